@@ -158,7 +158,7 @@ public final class Raft {
       return 0;
     }
     int timeout = core.timer.timeout(core.membership(), core.leaderId(), core.term(), core.now);
-    long untilAlert = timeout - core.timer.elapsed() - core.settings.pauseTicks() - 1;
+    long untilAlert = (long) timeout - core.timer.elapsed() - core.settings.pauseTicks() - 1;
     return Math.min(untilAlert, Math.min(core.timer.idleTicks(core.now), reads.idleTicks()));
   }
 
