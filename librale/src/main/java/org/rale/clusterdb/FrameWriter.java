@@ -16,13 +16,14 @@ import org.rale.wire.EntryCodec;
  * counts only with its end mark, and nobody is told of it before the sync.
  */
 final class FrameWriter {
-  private static final int BUFFER_BYTES = 256 << 10;
+  private static final int FIRST_BUFFER_BYTES = 4 << 10;
+  private static final int MAX_BUFFER_BYTES = 256 << 10;
   private static final byte[] ZEROS = new byte[64 << 10];
 
   private final Storage.StorageFile file;
   private final long salt;
   private final FrameSeal seal;
-  private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+  private ByteBuffer buffer = ByteBuffer.allocateDirect(FIRST_BUFFER_BYTES);
 
   /** The checksum of the header checksums of this batch's frames. */
   private final CRC32C chain = new CRC32C();
@@ -117,7 +118,7 @@ final class FrameWriter {
     int typeAndLength = type.code << 24 | length;
     int headerCrc = seal.header(position(), typeAndLength, batch, contentCrc);
     if (buffer.remaining() < Layout.FRAME_HEADER_BYTES) {
-      flush();
+      makeRoom();
     }
     buffer.putInt(headerCrc).putInt(typeAndLength).putLong(batch).putInt(contentCrc);
     put(bytes, offset, length);
@@ -174,11 +175,20 @@ final class FrameWriter {
     int done = 0;
     while (done < length) {
       if (!buffer.hasRemaining()) {
-        flush();
+        makeRoom();
       }
       int count = Math.min(buffer.remaining(), length - done);
       buffer.put(bytes, offset + done, count);
       done += count;
+    }
+  }
+
+  /** The buffer grows on demand, since most files only ever get short batches. */
+  private void makeRoom() throws IOException {
+    if (buffer.capacity() < MAX_BUFFER_BYTES) {
+      buffer = ByteBuffer.allocateDirect(8 * buffer.capacity()).put(buffer.flip());
+    } else {
+      flush();
     }
   }
 }

@@ -64,16 +64,12 @@ public final class DiskWork {
       }
       DiskTask task = tasks.remove();
       taken.add(task);
-      bytes += task instanceof DiskTask.Write one ? bytes(one.batch()) : 0;
+      bytes += task instanceof DiskTask.Write one ? Entry.memoryBytes(one.batch().entries()) : 0;
       if (!write || bytes >= MERGED_BYTES) {
         break;
       }
     }
     return taken;
-  }
-
-  private static long bytes(Batch batch) {
-    return batch.entries().stream().mapToLong(Entry::memoryBytes).sum();
   }
 
   /** Returns whether a compaction is in progress, so that there is work even without a task. */

@@ -263,15 +263,12 @@ final class Core {
   }
 
   void checkInvariants() {
-    Invariant.check(
-        applied <= Math.min(commit, log.durable())
-            && commit <= log.lastIndex()
-            && log.baseIndex() <= applied,
-        "base %s, applied %s, commit %s, durable %s, last %s",
-        log.baseIndex(),
-        applied,
-        commit,
-        log.durable(),
-        log.lastIndex());
+    if (applied > Math.min(commit, log.durable())
+        || commit > log.lastIndex()
+        || log.baseIndex() > applied) {
+      throw Invariant.broken(
+          "base %s, applied %s, commit %s, durable %s, last %s",
+          log.baseIndex(), applied, commit, log.durable(), log.lastIndex());
+    }
   }
 }

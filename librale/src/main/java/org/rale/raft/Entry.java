@@ -1,5 +1,7 @@
 package org.rale.raft;
 
+import java.util.List;
+
 /**
  * An entry of the log.
  *
@@ -25,5 +27,14 @@ public record Entry(long index, long term, Payload payload) {
       return OVERHEAD * (1L + members.membership().size());
     }
     return OVERHEAD;
+  }
+
+  /** Returns about how much memory all these entries take, in bytes. */
+  public static long memoryBytes(List<Entry> entries) {
+    long bytes = 0;
+    for (Entry entry : entries) {
+      bytes += entry.memoryBytes();
+    }
+    return bytes;
   }
 }

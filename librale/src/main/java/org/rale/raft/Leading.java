@@ -1,5 +1,7 @@
 package org.rale.raft;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
@@ -208,7 +210,7 @@ final class Leading {
       }
     }
     replication.appendAll();
-    if (isReady()) {
+    if (isReady() && (reads.hasUnsentRound() || reads.isWaiting())) {
       if (reads.hasUnsentRound()) {
         replication.sendRound(reads.closeRound());
       }
@@ -219,15 +221,16 @@ final class Leading {
 
   /** Returns what this leader knows about each peer, for STATUS. */
   List<PeerStatus> peerStatus() {
-    return replication.peers().stream()
-        .map(
-            peer ->
-                new PeerStatus(
-                    peer.peer,
-                    peer.match(),
-                    core.now - peer.acknowledgedAt(),
-                    core.now - peer.heardAt(),
-                    peer.mode().name().toLowerCase(java.util.Locale.ROOT)))
-        .toList();
+    List<PeerStatus> peers = new ArrayList<>(replication.peers().size());
+    for (Progress peer : replication.peers()) {
+      peers.add(
+          new PeerStatus(
+              peer.peer,
+              peer.match(),
+              core.now - peer.acknowledgedAt(),
+              core.now - peer.heardAt(),
+              peer.mode().word));
+    }
+    return Collections.unmodifiableList(peers);
   }
 }

@@ -1,10 +1,12 @@
 package org.rale.raft;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 
 /**
  * The members of the cluster, sorted by id.
@@ -88,6 +90,23 @@ public record Membership(List<Member> members) {
       }
     }
     return voters / 2 + 1;
+  }
+
+  /**
+   * Returns the highest number that a majority of the voters has reached; 0 without voters.
+   *
+   * @param progress the number that a voter has reached, by its id
+   */
+  long reachedByQuorum(IntToLongFunction progress) {
+    long[] reached = new long[members.size()];
+    int voters = 0;
+    for (Member member : members) {
+      if (member.voter()) {
+        reached[voters++] = progress.applyAsLong(member.id());
+      }
+    }
+    Arrays.sort(reached, 0, voters);
+    return voters == 0 ? 0 : reached[voters - quorum()];
   }
 
   /**

@@ -1,6 +1,7 @@
 package org.rale.raft;
 
 import java.util.ArrayDeque;
+import java.util.Locale;
 
 /** What a leader knows about one peer during its term. */
 final class Progress {
@@ -18,7 +19,10 @@ final class Progress {
      * Nothing. The peer's disk has lost entries that the peer had acknowledged, so none of its
      * answers counts any more (S-06).
      */
-    LOST
+    LOST;
+
+    /** What STATUS calls it. */
+    final String word = name().toLowerCase(Locale.ROOT);
   }
 
   final int peer;

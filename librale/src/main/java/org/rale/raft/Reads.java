@@ -104,6 +104,11 @@ final class Reads {
     return roundUnsent;
   }
 
+  /** Whether reads wait on this leader for a majority. */
+  boolean isWaiting() {
+    return !waiting.isEmpty();
+  }
+
   /**
    * Returns the current round, for heartbeats that are sent now, and closes it: later reads need a
    * new round, because answers to these heartbeats prove nothing about them.

@@ -119,13 +119,20 @@ final class Replication {
 
   /** Whether there may be something to do in the ticks between two heartbeats. */
   boolean needsEachTick() {
-    return !departing.isEmpty() || peers.values().stream().anyMatch(this::losesHeartbeats);
+    for (Progress peer : peers.values()) {
+      if (losesHeartbeats(peer)) {
+        return true;
+      }
+    }
+    return !departing.isEmpty();
   }
 
   void sendRound(long round) {
-    peers.values().stream()
-        .filter(peer -> core.membership().isVoter(peer.peer))
-        .forEach(peer -> sendHeartbeat(peer, round));
+    for (Progress peer : peers.values()) {
+      if (core.membership().isVoter(peer.peer)) {
+        sendHeartbeat(peer, round);
+      }
+    }
   }
 
   private void sendHeartbeat(Progress peer, long round) {
@@ -136,7 +143,9 @@ final class Replication {
 
   /** Sends each peer as many entries as its window allows. */
   void appendAll() {
-    peers.values().forEach(peer -> append(peer, false));
+    for (Progress peer : peers.values()) {
+      append(peer, false);
+    }
   }
 
   /**
@@ -158,8 +167,7 @@ final class Replication {
       }
       List<Entry> entries = core.log.slice(peer.next(), core.settings.maxAppendBytes());
       core.sequence++;
-      long bytes = entries.stream().mapToLong(Entry::memoryBytes).sum();
-      peer.sent(prev + entries.size(), bytes, core.now);
+      peer.sent(prev + entries.size(), Entry.memoryBytes(entries), core.now);
       core.out.send(
           peer.peer,
           new Message.AppendRequest(
@@ -262,12 +270,7 @@ final class Replication {
    * 5.4.2, S-08).
    */
   void countCommit() {
-    long[] matches =
-        core.membership().voters().stream().mapToLong(this::durableMatch).sorted().toArray();
-    if (matches.length == 0) {
-      return;
-    }
-    long onMajority = matches[matches.length - core.membership().quorum()];
+    long onMajority = core.membership().reachedByQuorum(this::durableMatch);
     if (onMajority > core.commit() && core.log.termAt(onMajority) == core.term()) {
       core.commitTo(onMajority);
     }
@@ -288,12 +291,8 @@ final class Replication {
    * @param ownRound the latest round; this node confirms it itself
    */
   long confirmedRound(long ownRound) {
-    long[] rounds =
-        core.membership().voters().stream()
-            .mapToLong(voter -> voter == core.self() ? ownRound : round(voter))
-            .sorted()
-            .toArray();
-    return rounds.length == 0 ? 0 : rounds[rounds.length - core.membership().quorum()];
+    return core.membership()
+        .reachedByQuorum(voter -> voter == core.self() ? ownRound : round(voter));
   }
 
   private long round(int voter) {
@@ -358,10 +357,11 @@ final class Replication {
    * one; {@link Long#MAX_VALUE} if there are none.
    */
   long neededAfter() {
-    return peers.values().stream()
-        .mapToLong(peer -> peer.neededAfter(core.now, core.settings))
-        .min()
-        .orElse(Long.MAX_VALUE);
+    long index = Long.MAX_VALUE;
+    for (Progress peer : peers.values()) {
+      index = Math.min(index, peer.neededAfter(core.now, core.settings));
+    }
+    return index;
   }
 
   boolean isPeer(int id) {

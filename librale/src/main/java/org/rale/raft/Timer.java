@@ -122,8 +122,10 @@ final class Timer {
    */
   int timeout(Membership membership, int silent, long term, long now) {
     int higherPriorities = 0;
-    for (int voter : membership.voters()) {
-      if (voter != silent && priorityOf(voter) > settings.priority()) {
+    for (Member member : membership.members()) {
+      if (member.voter()
+          && member.id() != silent
+          && priorityOf(member.id()) > settings.priority()) {
         higherPriorities++;
       }
     }

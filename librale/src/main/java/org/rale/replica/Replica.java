@@ -149,7 +149,9 @@ public final class Replica {
       coordinator.advance();
       requests.advance();
       List<Effect> effects = context.raft().drain(budget - appliedBytes);
-      effects.forEach(this::carryOut);
+      for (Effect effect : effects) {
+        carryOut(effect);
+      }
       moved = noticeLeaderChange() || !effects.isEmpty();
     }
     requests.serveReads();

@@ -1,6 +1,5 @@
 package org.rale.sim;
 
-import java.util.stream.Stream;
 import org.rale.raft.Entry;
 import org.rale.raft.Membership;
 import org.rale.raft.RaftStatus;
@@ -38,8 +37,7 @@ final class CommittedByMajority {
               + entry);
     }
     // Within a turn the membership may change between the count and now.
-    boolean held =
-        Stream.of(before.membership(), status.membership()).anyMatch(one -> isHeld(one, entry));
+    boolean held = isHeld(before.membership(), entry) || isHeld(status.membership(), entry);
     if (!held) {
       throw new SimFailure(
           "node "
@@ -53,8 +51,12 @@ final class CommittedByMajority {
   }
 
   private boolean isHeld(Membership members, Entry entry) {
-    long holders =
-        members.voters().stream().map(world::machine).filter(each -> holds(each, entry)).count();
+    int holders = 0;
+    for (int voter : members.voters()) {
+      if (holds(world.machine(voter), entry)) {
+        holders++;
+      }
+    }
     return holders >= members.quorum();
   }
 

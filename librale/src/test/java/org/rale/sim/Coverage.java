@@ -1,6 +1,6 @@
 package org.rale.sim;
 
-import java.util.EnumMap;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -11,18 +11,18 @@ final class Coverage {
   /** Fewer seeds than this say nothing of what is seldom. */
   static final long ENOUGH_SEEDS = 1_000;
 
-  private final EnumMap<Seen, Long> counts = new EnumMap<>(Seen.class);
+  private final long[] counts = new long[Seen.values().length];
 
   void saw(Seen what) {
-    counts.merge(what, 1L, Long::sum);
+    counts[what.ordinal()]++;
   }
 
   long of(Seen what) {
-    return counts.getOrDefault(what, 0L);
+    return counts[what.ordinal()];
   }
 
   void add(Coverage other) {
-    other.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
+    Arrays.setAll(counts, i -> counts[i] + other.counts[i]);
   }
 
   /** What was gone through too seldom, one sentence each; nothing where the seeds are too few. */
@@ -52,16 +52,16 @@ final class Coverage {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Coverage coverage && counts.equals(coverage.counts);
+    return other instanceof Coverage coverage && Arrays.equals(counts, coverage.counts);
   }
 
   @Override
   public int hashCode() {
-    return counts.hashCode();
+    return Arrays.hashCode(counts);
   }
 
   @Override
   public String toString() {
-    return counts.toString();
+    return table();
   }
 }

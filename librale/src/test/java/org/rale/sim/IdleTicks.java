@@ -42,7 +42,7 @@ final class IdleTicks {
    */
   long look(List<ReplicaInput> inputs, Ticker.Passed ticks, long idle) {
     int passed = ticks.idle().size() + ticks.due().size();
-    boolean paused = ticks.due().stream().anyMatch(ReplicaInput.Woke.class::isInstance);
+    boolean paused = !ticks.due().isEmpty() && ticks.due().get(0) instanceof ReplicaInput.Woke;
     if (inputs.isEmpty() && act != null && passed > 0 && passed <= left && !paused) {
       throw new SimFailure(
           "node " + life.id() + " called " + left + " ticks idle, and does in them: " + act);

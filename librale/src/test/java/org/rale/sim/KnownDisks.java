@@ -1,6 +1,5 @@
 package org.rale.sim;
 
-import java.util.stream.Stream;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.RaftStatus;
@@ -33,10 +32,10 @@ final class KnownDisks {
     }
     long incarnation = life.replica().identity().incarnation();
     boolean named =
-        Stream.concat(Stream.of(status.membership()), life.shadow().memberships())
-            .flatMap(members -> members.member(life.id()).stream())
-            .filter(Member::voter)
-            .anyMatch(member -> member.incarnation() == incarnation);
+        isVoter(status.membership(), life.id(), incarnation)
+            || life.shadow()
+                .memberships()
+                .anyMatch(members -> isVoter(members, life.id(), incarnation));
     if (!named) {
       throw new SimFailure(
           "node "
@@ -48,5 +47,10 @@ final class KnownDisks {
               + ", which is no voter in "
               + status.membership());
     }
+  }
+
+  private static boolean isVoter(Membership members, int id, long incarnation) {
+    Member member = members.member(id).orElse(null);
+    return member != null && member.voter() && member.incarnation() == incarnation;
   }
 }

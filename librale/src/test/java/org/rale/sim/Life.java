@@ -25,8 +25,6 @@ import org.rale.wire.PeerMessage;
 final class Life implements Outbox {
   /**
    * @param pausedBefore how long the machine had stood still when it was asked
-   */
-  /**
    * @param appliedBefore what any node had applied by then
    */
   private record Asked(

@@ -1,6 +1,7 @@
 package org.rale.sim;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +45,8 @@ final class Shadow {
   /** The newest snapshot that the disk has said it holds. */
   private long durableSnapshot;
 
-  private final TreeMap<Long, Entry> entries = new TreeMap<>();
+  /** The log behind {@link #snapshotIndex}. */
+  private final List<Entry> entries = new ArrayList<>();
 
   /** Those of the entries that hold a membership: judges ask for the last one after each turn. */
   private final TreeMap<Long, Entry> memberships = new TreeMap<>();
@@ -84,7 +86,10 @@ final class Shadow {
   }
 
   private void put(Entry entry) {
-    entries.put(entry.index(), entry);
+    if (entry.index() != snapshotIndex + entries.size() + 1) {
+      throw new SimFailure("a log that ends at " + last + " goes on with " + entry);
+    }
+    entries.add(entry);
     if (entry.payload() instanceof Payload.Members) {
       memberships.put(entry.index(), entry);
     }
@@ -134,12 +139,12 @@ final class Shadow {
 
   private void cut(Entry next) {
     cuts++;
-    Entry before = entries.get(next.index());
+    Entry before = at(next.index());
     if (before != null && before.term() == next.term()) {
       cutInVain = cutInVain == null ? before : cutInVain;
     }
     coverage.saw(Seen.CONFLICT);
-    entries.tailMap(next.index(), true).clear();
+    from(next.index()).clear();
     SortedMap<Long, Entry> gone = memberships.tailMap(next.index(), true);
     gone.values().forEach(entry -> coverage.saw(Seen.MEMBERSHIP_ROLLBACK));
     gone.clear();
@@ -187,16 +192,18 @@ final class Shadow {
 
   /** The entries that came since the last call. */
   List<Entry> fresh() {
-    List<Entry> fresh =
-        freshFrom == Long.MAX_VALUE
-            ? List.of()
-            : List.copyOf(entries.tailMap(freshFrom, true).values());
+    List<Entry> fresh = freshFrom == Long.MAX_VALUE ? List.of() : List.copyOf(from(freshFrom));
     freshFrom = Long.MAX_VALUE;
     return fresh;
   }
 
+  private List<Entry> from(long index) {
+    return entries.subList((int) (index - snapshotIndex - 1), entries.size());
+  }
+
   @Nullable Entry at(long index) {
-    return entries.get(index);
+    long place = index - snapshotIndex - 1;
+    return place < 0 || place >= entries.size() ? null : entries.get((int) place);
   }
 
   long snapshotIndex() {
@@ -224,7 +231,7 @@ final class Shadow {
   /** Whether the disk has said that it holds the entry, or a snapshot over it. */
   boolean holds(Entry entry) {
     return entry.index() <= durableSnapshot
-        || (entry.index() <= durable && entry.equals(entries.get(entry.index())));
+        || (entry.index() <= durable && entry.equals(at(entry.index())));
   }
 
   /** The membership entry before the index, as far as the log goes back. */

@@ -110,7 +110,12 @@ public final class MembershipGossip {
 
   /** Whether a node told something that has no link, so that it will be forgotten. */
   public boolean hasStrangers() {
-    return heard.values().stream().anyMatch(each -> !isLinked(each.from()));
+    for (var each : heard.values()) {
+      if (!isLinked(each.from())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean isExpired(Heard each) {

@@ -50,8 +50,10 @@ public final class Operations {
   /** The unanswered requests by deadline, so never more than {@link #byId} has. */
   private final TreeSet<Operation> byDeadline =
       new TreeSet<>(
-          Comparator.<Operation>comparingLong(operation -> operation.deadline)
-              .thenComparingLong(operation -> operation.id));
+          (a, b) ->
+              a.deadline == b.deadline
+                  ? Long.compare(a.id, b.id)
+                  : Long.compare(a.deadline, b.deadline));
 
   /** The first request id of this process. It is random, so that no other process has the same. */
   private final long firstId;

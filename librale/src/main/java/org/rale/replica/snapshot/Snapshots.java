@@ -138,6 +138,9 @@ public final class Snapshots {
    * table has not reached, and nobody would take it.
    */
   public void sendWanted() {
+    if (wanted.isEmpty()) {
+      return;
+    }
     // Without a link, a frozen table would be kept that can't be sent.
     List<Integer> linked = wanted.stream().filter(context.links::isUp).toList();
     linked.forEach(wanted::remove);
