@@ -36,20 +36,10 @@ public final class ClusterDb implements Closeable {
 
   private final Storage storage;
   private final RandomGenerator random;
+  private final Appender log;
 
   private Identity identity;
-  private HardState hardState;
   private long snapshotIndex;
-
-  /** The commit index that the last batch recorded. */
-  private long commit;
-
-  private EntryPositions positions;
-  private FrameWriter writer;
-
-  /** The length of the file. Everything from the writer's position on is zeros. */
-  private long size;
-
   private @Nullable Compaction compaction;
   private @Nullable FrameReader reader;
   private @Nullable Throwable failure;
@@ -62,12 +52,8 @@ public final class ClusterDb implements Closeable {
     this.storage = storage;
     this.random = random;
     this.identity = found.header().identity();
-    this.hardState = found.replay().hardState();
     this.snapshotIndex = found.replay().snapshot().index();
-    this.commit = found.replay().store().appliedIndex();
-    this.positions = found.replay().positions();
-    this.writer = writer;
-    this.size = found.size();
+    this.log = new Appender(found, writer, this::dropCompaction);
   }
 
   /**
@@ -139,7 +125,7 @@ public final class ClusterDb implements Closeable {
 
   /** Returns how many bytes of the file are in use. */
   public long bytes() {
-    return writer.position();
+    return log.writer().position();
   }
 
   /**
@@ -152,8 +138,8 @@ public final class ClusterDb implements Closeable {
    */
   public void perform(DiskTask task) throws IOException {
     requireAlive();
-    HardState formerState = hardState;
-    long formerCommit = commit;
+    HardState formerState = log.hardState();
+    long formerCommit = log.commit();
     try {
       if (task instanceof DiskTask.Write write) {
         write(write.batch());
@@ -163,10 +149,11 @@ public final class ClusterDb implements Closeable {
         beginCompaction(compact.meta(), compact.store());
       } else if (task instanceof DiskTask.Install install) {
         install(install.meta(), install.store(), install.hardState());
+      } else {
+        throw new IllegalStateException("nobody handles " + task);
       }
     } catch (NoRoomException e) {
-      hardState = formerState;
-      commit = formerCommit;
+      log.rollBack(formerState, formerCommit);
       throw e;
     } catch (Throwable e) {
       failure = e;
@@ -204,10 +191,11 @@ public final class ClusterDb implements Closeable {
   }
 
   private boolean advance(Compaction running) throws IOException, ClusterDbException {
-    FrameReader old = reader == null ? writer.reader() : reader;
+    FrameReader old = reader == null ? log.writer().reader() : reader;
     reader = old;
     try {
-      if (!running.step(old, writer.position(), positions, hardState, commit)) {
+      if (!running.step(
+          old, log.writer().position(), log.positions(), log.hardState(), log.commit())) {
         return false;
       }
       switchTo(running.rewrite(), running.meta(), running.positions());
@@ -229,7 +217,7 @@ public final class ClusterDb implements Closeable {
     if (compaction != null) {
       compaction.rewrite().writer().file().close();
     }
-    writer.file().close();
+    log.writer().file().close();
   }
 
   private void write(Batch batch) throws IOException {
@@ -237,145 +225,31 @@ public final class ClusterDb implements Closeable {
     if (batch.hardState() == null && entries.isEmpty()) {
       return;
     }
-    growFor(batch);
-    long start = writer.position();
-    fill(batch);
-    if (writer.position() > size) {
-      throw new IllegalStateException("a batch longer than its bound, of " + batch);
-    }
-    writer.file().sync();
+    long start = bytes();
+    log.write(batch);
     if (compaction != null && entries.isEmpty()) {
-      compaction.batchWritten(writer.position() - start);
+      compaction.batchWritten(bytes() - start);
     } else if (compaction != null) {
-      compaction.batchWritten(entries.get(0).index(), writer.position() - start);
+      compaction.batchWritten(entries.get(0).index(), bytes() - start);
     }
   }
 
-  /**
-   * Writes the batch into the room that {@link #growFor} made.
-   *
-   * <p>A file system that copies on write, such as btrfs, needs new space even for that, and takes
-   * it when it accepts the write. So a lack of it is told here, before the sync. A part of the
-   * batch may then be in the file; it does not count without its end mark, and the same bytes are
-   * written over it when there is room.
-   */
-  private void fill(Batch batch) throws IOException {
-    long start = writer.position();
-    long first = batch.entries().isEmpty() ? Long.MAX_VALUE : batch.entries().get(0).index();
-    long[] replaced = positions.from(first);
-    try {
-      append(writer, positions, batch);
-      writer.flush();
-    } catch (LackException e) {
-      writer.takeBack(start);
-      positions.putBack(first, replaced);
-      if (compaction == null) {
-        throw new NoRoomException(bytes(), e);
-      }
-      dropCompaction();
-      fill(batch);
+  /** Returns whether a compaction was in progress. */
+  private boolean dropCompaction() throws IOException {
+    if (compaction == null) {
+      return false;
     }
-  }
-
-  private void append(FrameWriter target, EntryPositions index, Batch batch) throws IOException {
-    target.begin();
-    if (batch.hardState() != null) {
-      setHardState(batch.hardState());
-      target.hardState(batch.hardState());
-    }
-    long expected = 0;
-    for (Entry entry : batch.entries()) {
-      if (expected != 0 && entry.index() != expected) {
-        throw new IllegalStateException(
-            "entry " + entry.index() + " where " + expected + " was due");
-      }
-      expected = entry.index() + 1;
-      index.put(entry.index(), target.position());
-      target.entry(entry);
-    }
-    advanceCommit(batch.commit(), index.last());
-    target.end(commit);
-  }
-
-  private void advanceCommit(long next, long last) {
-    if (next > last) {
-      throw new IllegalStateException("a log up to " + last + " committed up to " + next);
-    }
-    // A write that was ordered before an install may know an older commit index than the snapshot.
-    commit = Math.max(commit, next);
-  }
-
-  /**
-   * Sets term and vote. Refuses a falling term, and a vote for another node in the same term
-   * (S-01).
-   */
-  private void setHardState(HardState next) {
-    boolean back = next.term() < hardState.term();
-    boolean changed =
-        next.term() == hardState.term()
-            && hardState.votedFor() != 0
-            && next.votedFor() != hardState.votedFor();
-    if (back || changed) {
-      throw new IllegalStateException(next + " after " + hardState);
-    }
-    hardState = next;
-  }
-
-  /**
-   * Extends the file with zeros if the batch may not fit into it, and syncs. This has three
-   * advantages:
-   *
-   * <ul>
-   *   <li>The next syncs don't change the length of the file, which makes them about twice as fast.
-   *   <li>A full disk is noticed before any of the batch is written, unless the file system copies
-   *       on write.
-   *   <li>A power loss never leaves a file that ends inside a batch. Such a file was cut short.
-   * </ul>
-   */
-  private void growFor(Batch batch) throws NoRoomException, IOException {
-    long end = writer.position() + Layout.boundOf(batch);
-    if (end <= size) {
-      return;
-    }
-    try {
-      growTo(Layout.grownSize(end));
-    } catch (LackException e) {
-      growToFit(end);
-    }
-  }
-
-  /**
-   * Extends the file by no more than the batch needs, because the disk is almost full. If even that
-   * fails, a compaction is dropped: the log needs the space more than the new file does.
-   */
-  private void growToFit(long end) throws NoRoomException, IOException {
-    try {
-      growTo(Layout.align(end));
-    } catch (LackException e) {
-      if (compaction == null) {
-        throw new NoRoomException(bytes(), e);
-      }
-      dropCompaction();
-      growToFit(end);
-    }
-  }
-
-  private void growTo(long grown) throws IOException {
-    writer.zeros(size, grown);
-    writer.file().sync();
-    size = grown;
-  }
-
-  private void dropCompaction() throws IOException {
-    if (compaction != null) {
-      compaction.rewrite().abandon();
-      compaction = null;
-      reader = null;
-    }
+    compaction.rewrite().abandon();
+    compaction = null;
+    reader = null;
+    return true;
   }
 
   private void join(long clusterId, Batch batch) throws IOException {
-    if (clusterId == 0 || identity.inCluster() || positions.last() != 0 || compaction != null) {
+    if (clusterId == 0
+        || identity.inCluster()
+        || log.positions().last() != 0
+        || compaction != null) {
       throw new IllegalStateException(identity + " can't enter cluster " + clusterId);
     }
     Identity joined = identity.inCluster(clusterId);
@@ -385,28 +259,30 @@ public final class ClusterDb implements Closeable {
         SnapshotMeta.NONE,
         index,
         rewrite -> {
-          rewrite.beginSnapshot(SnapshotMeta.NONE, hardState);
+          rewrite.beginSnapshot(SnapshotMeta.NONE, log.hardState());
           rewrite.endSnapshot();
-          append(rewrite.writer(), index, batch);
+          log.append(rewrite.writer(), index, batch);
         });
     identity = joined;
   }
 
   private void beginCompaction(SnapshotMeta meta, FrozenStore store) throws IOException {
-    if (compaction != null || meta.index() < snapshotIndex || meta.index() > positions.last()) {
+    if (compaction != null
+        || meta.index() < snapshotIndex
+        || meta.index() > log.positions().last()) {
       throw new IllegalStateException(
           "a compaction at index "
               + meta.index()
               + " of a log from "
               + snapshotIndex
               + " to "
-              + positions.last()
+              + log.positions().last()
               + (compaction == null ? "" : " while another is under way"));
     }
     requireIndex(meta, store);
     try {
       Rewrite rewrite = Rewrite.begin(storage, identity, random.nextLong());
-      compaction = new Compaction(rewrite, meta, store, hardState);
+      compaction = new Compaction(rewrite, meta, store, log.hardState());
     } catch (LackException e) {
       Rewrite.deleteLeftOver(storage);
       throw new NoRoomException(bytes(), 0, e);
@@ -416,8 +292,7 @@ public final class ClusterDb implements Closeable {
   private void install(SnapshotMeta meta, FrozenStore store, HardState state) throws IOException {
     requireIndex(meta, store);
     dropCompaction();
-    setHardState(state);
-    commit = meta.index();
+    log.install(state, meta.index());
     replace(
         identity,
         meta,
@@ -458,11 +333,9 @@ public final class ClusterDb implements Closeable {
   /** Replaces the old file with the new one, and continues with that. */
   private void switchTo(Rewrite rewrite, SnapshotMeta meta, EntryPositions index)
       throws IOException {
-    Storage.StorageFile old = writer.file();
-    writer = rewrite.seal();
-    size = writer.position();
+    Storage.StorageFile old = log.writer().file();
+    log.switchTo(rewrite.seal(), index);
     snapshotIndex = meta.index();
-    positions = index;
     old.close();
   }
 

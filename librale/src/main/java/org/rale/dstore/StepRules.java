@@ -167,7 +167,7 @@ final class StepRules {
     return oldest;
   }
 
-  /** Takes the steps in turn. Returns a key that would be changed twice, or null. */
+  /** Takes the steps in order. Returns a key that would be changed twice, or null. */
   private @Nullable Bytes takeAll(List<Step> steps) {
     for (Step step : steps) {
       Bytes twice = take(step);

@@ -29,17 +29,12 @@ public final class Raft {
    */
   public static final long ANY_INCARNATION = 0;
 
-  /**
-   * A message whose term is this far ahead is ignored (S-17). No node misses that many elections,
-   * so its sender is broken, and adopting such terms would soon leave no higher ones to use.
-   */
-  private static final long MAX_TERMS_AHEAD = 1L << 32;
-
   private final Core core;
   private final Election election;
   private final Following following;
   private final Reads reads;
-  private @Nullable Leading leading;
+  private final RoleChanges roles;
+  private final MessageHandler messages;
 
   public Raft(RaftSettings settings, Restored restored, RandomGenerator random) {
     this(settings, ANY_INCARNATION, restored, random);
@@ -58,18 +53,21 @@ public final class Raft {
     election = new Election(core);
     following = new Following(core);
     reads = new Reads(core, random.nextLong() >>> 2);
+    roles = new RoleChanges(core, election, reads);
+    messages = new MessageHandler(core, roles, election, following, reads);
   }
 
   /** Takes one input. Its effects are collected until the next {@link #drain}. */
   public void step(Input input) {
+    Leading leading = roles.leading();
     if (input instanceof Input.Received received) {
-      receive(received.from(), received.message());
+      messages.receive(received.from(), received.message());
     } else if (input instanceof Input.Tick) {
       tick();
     } else if (input instanceof Input.Persisted persisted) {
       core.out.persisted(persisted.batch());
       if (election.ownVoteDurable()) {
-        lead();
+        roles.lead();
       }
     } else if (input instanceof Input.SnapshotArrived arrived) {
       following.snapshotArrived(arrived.from(), arrived.meta());
@@ -98,6 +96,7 @@ public final class Raft {
 
   /** Forgets measured silences and losses: they belong to the former network path. */
   private void pathChanged(int peer) {
+    Leading leading = roles.leading();
     if (leading != null) {
       leading.replication().pathChanged(peer);
     } else if (peer == core.leaderId()) {
@@ -122,9 +121,10 @@ public final class Raft {
    *     are ready
    */
   public List<Effect> drain(long applyBytes) {
-    settle();
+    roles.settle();
     core.applyReady(applyBytes);
     List<Effect> effects = core.out.drain(core.hardState(), core.commit(), core.now);
+    Leading leading = roles.leading();
     core.forgetApplied(leading == null ? Long.MAX_VALUE : leading.replication().neededAfter());
     core.checkInvariants();
     return effects;
@@ -140,6 +140,7 @@ public final class Raft {
 
   /** Returns why an {@link Input.Propose} would be refused now, or null if it would be accepted. */
   public @Nullable Refusal refusal() {
+    Leading leading = roles.leading();
     return leading == null ? Refusal.NOT_LEADER : leading.refusal();
   }
 
@@ -151,6 +152,7 @@ public final class Raft {
    * notice that before it blames the leader (S-13).
    */
   public long idleTicks() {
+    Leading leading = roles.leading();
     if (leading != null) {
       return Math.min(leading.idleTicks(), reads.idleTicks());
     }
@@ -171,13 +173,13 @@ public final class Raft {
   }
 
   public RaftStatus status() {
-    Leading current = leading;
+    Leading leading = roles.leading();
     return new RaftStatus(
         core.role(),
         core.term(),
         core.votedFor(),
         core.leaderId(),
-        current != null && current.isReady(),
+        leading != null && leading.isReady(),
         isRemoved(),
         core.log.lastIndex(),
         core.log.lastTerm(),
@@ -189,7 +191,7 @@ public final class Raft {
         core.membership(),
         core.memberships.at(core.commit()),
         departing(),
-        current == null ? List.of() : current.peerStatus());
+        leading == null ? List.of() : leading.peerStatus());
   }
 
   /** Returns the membership in force: the last one in the log, committed or not (S-09). */
@@ -247,8 +249,8 @@ public final class Raft {
    * on other nodes.
    */
   public List<Integer> departing() {
-    Leading current = leading;
-    return current == null ? List.of() : List.copyOf(current.replication().departing());
+    Leading leading = roles.leading();
+    return leading == null ? List.of() : List.copyOf(leading.replication().departing());
   }
 
   /** Whether this node knows that it was removed from the cluster. */
@@ -261,6 +263,7 @@ public final class Raft {
   }
 
   private void request(Input input) {
+    Leading leading = roles.leading();
     if (input instanceof Input.Propose propose) {
       if (leading == null) {
         refuse(propose.token());
@@ -287,6 +290,7 @@ public final class Raft {
   }
 
   private void read(long token) {
+    Leading leading = roles.leading();
     if (leading != null) {
       leading.read(core.self(), token);
     } else if (core.leaderId() == Core.NOBODY) {
@@ -301,6 +305,7 @@ public final class Raft {
   }
 
   private void tick() {
+    Leading leading = roles.leading();
     core.now++;
     reads.tick();
     if (leading != null) {
@@ -312,7 +317,7 @@ public final class Raft {
                 + core.self()
                 + " gives up leading term "
                 + core.term());
-        follow(core.term(), Core.NOBODY);
+        roles.follow(core.term(), Core.NOBODY);
       }
       return;
     }
@@ -334,6 +339,7 @@ public final class Raft {
    * rely on a lease, and acknowledgements still decide who is active.
    */
   private void woke(int missedTicks) {
+    Leading leading = roles.leading();
     core.now += missedTicks;
     if (leading != null && missedTicks >= core.settings.electionTicksMax()) {
       core.out.note(
@@ -341,178 +347,9 @@ public final class Raft {
           "this process stood still for "
               + (long) missedTicks * core.settings.tickMs()
               + " ms: it leads no more");
-      follow(core.term(), Core.NOBODY);
+      roles.follow(core.term(), Core.NOBODY);
     } else if (leading == null) {
       core.timer.slept(core.now);
-    }
-  }
-
-  private void receive(int from, Message message) {
-    if (from == core.self() || (core.membership().isEmpty() && isVoteRequest(message))) {
-      // A node that belongs to no cluster votes for nobody.
-      return;
-    }
-    if (message.term() - core.term() > MAX_TERMS_AHEAD) {
-      core.out.note(
-          Event.Level.ERROR,
-          "node "
-              + from
-              + " claims term "
-              + message.term()
-              + " while term "
-              + core.term()
-              + " runs: what it says is ignored");
-      return;
-    }
-    if (message instanceof Message.PreVoteRequest request) {
-      election.onPreVoteRequest(from, request);
-      return;
-    }
-    if (message instanceof Message.PreVoteResponse response && response.term() <= core.term()) {
-      // The sender may be in an older term and still grant a pre-vote for the new one.
-      election.onPreVoteResponse(from, response);
-      return;
-    }
-    if (message.term() > core.term()) {
-      if (message instanceof Message.VoteRequest request
-          && !request.transfer()
-          && election.hearsLeader()) {
-        // S-10: while a leader is heard, the term is not adopted, so the leader keeps its follower.
-        election.answer(from, request, Denial.LEADER_HEARD);
-        return;
-      }
-      follow(message.term(), Core.NOBODY);
-    } else if (message.term() < core.term()) {
-      answerOldTerm(from, message);
-      return;
-    }
-    if (isSentByLeader(message)) {
-      if (leading != null) {
-        core.out.note(
-            Event.Level.ERROR,
-            "node " + from + " claims to lead term " + core.term() + ", which this node leads");
-        return;
-      }
-      hearLeader(from);
-      fromLeader(from, message);
-    } else {
-      fromPeer(from, message);
-    }
-  }
-
-  private static boolean isVoteRequest(Message message) {
-    return message instanceof Message.PreVoteRequest || message instanceof Message.VoteRequest;
-  }
-
-  /** Whether only a leader sends this kind of message. */
-  private static boolean isSentByLeader(Message message) {
-    return message instanceof Message.AppendRequest
-        || message instanceof Message.Heartbeat
-        || message instanceof Message.SnapshotPiece;
-  }
-
-  private void answerOldTerm(int from, Message message) {
-    if (message instanceof Message.VoteRequest request) {
-      election.onLateVoteRequest(from, request);
-    } else if (message instanceof Message.AppendRequest request) {
-      following.refuseOldLeader(from, request);
-    } else if (message instanceof Message.Heartbeat || message instanceof Message.SnapshotPiece) {
-      core.out.sendDurably(
-          from,
-          new Message.HeartbeatResponse(core.term(), 0, Message.HeartbeatResponse.LOSS_UNKNOWN));
-    } else if (message instanceof Message.ReadIndexRequest request) {
-      core.out.send(from, new Message.ReadIndexResponse(core.term(), request.id(), -1));
-    }
-  }
-
-  private void hearLeader(int from) {
-    election.heardLeader();
-    if (core.role() != Role.FOLLOWER || core.leaderId() != from) {
-      boolean newLeader = core.leaderId() != from;
-      follow(core.term(), from);
-      if (newLeader) {
-        core.out.note(Event.Level.INFO, "following node " + from + " in term " + core.term());
-      }
-    }
-    core.timer.heard(from, core.term(), core.now);
-  }
-
-  private void fromLeader(int from, Message message) {
-    if (message instanceof Message.AppendRequest request) {
-      following.onAppend(from, request);
-    } else if (message instanceof Message.Heartbeat heartbeat) {
-      following.onHeartbeat(from, heartbeat);
-    } else if (message instanceof Message.SnapshotPiece piece) {
-      following.onPiece(from, piece);
-    } else {
-      throw new IllegalStateException("nobody handles " + message);
-    }
-  }
-
-  private void fromPeer(int from, Message message) {
-    if (message instanceof Message.VoteRequest request) {
-      election.onVoteRequest(from, request);
-    } else if (message instanceof Message.VoteResponse response) {
-      if (election.onVoteResponse(from, response)) {
-        lead();
-      }
-    } else if (message instanceof Message.TimeoutNow && from == core.leaderId()) {
-      // The campaign starts a new term, in which answers of the old leader are ignored.
-      reads.refuseAll();
-      election.timeoutNow(from);
-    } else if (message instanceof Message.ReadIndexResponse response) {
-      following.learnCommit(response.index());
-      reads.answered(response);
-    } else if (message instanceof Message.ReadIndexRequest request) {
-      if (leading == null) {
-        core.out.send(from, new Message.ReadIndexResponse(core.term(), request.id(), -1));
-      } else {
-        leading.read(from, request.id());
-      }
-    } else if (leading != null && leading.replication().isPeer(from)) {
-      fromFollower(leading, from, message);
-    }
-  }
-
-  private static void fromFollower(Leading leading, int from, Message message) {
-    if (message instanceof Message.AppendResponse response) {
-      leading.onAppendResponse(from, response);
-    } else if (message instanceof Message.HeartbeatResponse response) {
-      leading.onHeartbeatResponse(from, response);
-    } else if (message instanceof Message.SnapshotResponse response) {
-      leading.onSnapshotResponse(from, response);
-    } else if (!(message instanceof Message.TimeoutNow)) {
-      // A TimeoutNow counts only if it comes from the leader that this node follows.
-      throw new IllegalStateException("nobody handles " + message);
-    }
-  }
-
-  private void follow(long term, int leader) {
-    boolean change = leading != null || core.leaderId() != leader || term != core.term();
-    if (change) {
-      reads.refuseAll();
-    }
-    if (leading != null) {
-      for (Progress peer : leading.replication().peers()) {
-        core.out.add(new Effect.StopSnapshot(peer.peer));
-      }
-      leading = null;
-    }
-    core.follow(term, leader);
-  }
-
-  private void lead() {
-    core.becomeLeader();
-    leading = new Leading(core, reads, election.transferredFrom(), election.electors());
-  }
-
-  private void settle() {
-    if (leading != null) {
-      leading.settle();
-      if (!core.mayLead()) {
-        core.out.note(Event.Level.INFO, "this node is no voter any more and leads no more");
-        follow(core.term(), Core.NOBODY);
-      }
     }
   }
 }

@@ -7,7 +7,7 @@ import java.util.List;
  * The part of the log that is in memory: all entries after {@link #baseIndex}. The file may hold
  * older ones, too.
  *
- * <p>Entries up to {@link #handed} were given to the disk, and those up to {@link #durable} are
+ * <p>Entries up to {@link #submitted} were given to the disk, and those up to {@link #durable} are
  * known to be on it. Cutting the log lowers both.
  */
 final class RaftLog {
@@ -19,7 +19,10 @@ final class RaftLog {
   private long baseIndex;
 
   private long baseTerm;
-  private long handed;
+
+  /** The last index that was given to the disk, durable or not. */
+  private long submitted;
+
   private long durable;
   private long bytes;
 
@@ -30,7 +33,7 @@ final class RaftLog {
     baseIndex = snapshot.index();
     baseTerm = snapshot.term();
     append(restored);
-    handed = lastIndex();
+    submitted = lastIndex();
     durable = lastIndex();
   }
 
@@ -91,7 +94,7 @@ final class RaftLog {
     for (long last = lastIndex(); last >= index; last--) {
       bytes -= entries.removeLast().memoryBytes();
     }
-    handed = Math.min(handed, index - 1);
+    submitted = Math.min(submitted, index - 1);
     durable = Math.min(durable, index - 1);
     cuts++;
     return before - bytes;
@@ -125,13 +128,13 @@ final class RaftLog {
 
   /** Returns the entries that were not given to the disk yet, and marks them as given. */
   List<Entry> takeUnwritten() {
-    List<Entry> fresh = slice(handed + 1, Long.MAX_VALUE);
-    handed = lastIndex();
+    List<Entry> fresh = slice(submitted + 1, Long.MAX_VALUE);
+    submitted = lastIndex();
     return fresh;
   }
 
-  boolean hasUnhanded() {
-    return handed < lastIndex();
+  boolean hasUnwritten() {
+    return submitted < lastIndex();
   }
 
   /** Returns a number that rises each time that entries are cut or replaced. */
@@ -198,7 +201,7 @@ final class RaftLog {
     bytes = 0;
     baseIndex = meta.index();
     baseTerm = meta.term();
-    handed = meta.index();
+    submitted = meta.index();
     durable = meta.index();
     cuts++;
   }

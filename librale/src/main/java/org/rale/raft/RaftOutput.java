@@ -33,13 +33,13 @@ final class RaftOutput {
   private final List<Effect> now = new ArrayList<>();
   private final List<Effect.Send> held = new ArrayList<>();
   private final Queue<InFlight> inFlight = new ArrayDeque<>();
-  private HardState handed;
+  private HardState submitted;
   private HardState durable;
   private long batches;
 
   RaftOutput(RaftLog log, HardState restored) {
     this.log = log;
-    this.handed = restored;
+    this.submitted = restored;
     this.durable = restored;
   }
 
@@ -106,8 +106,8 @@ final class RaftOutput {
    */
   List<Effect> drain(HardState state, long commit, long tick) {
     List<Effect> effects = new ArrayList<>();
-    boolean stateChanged = !state.equals(handed);
-    boolean needsWrite = stateChanged || log.hasUnhanded();
+    boolean stateChanged = !state.equals(submitted);
+    boolean needsWrite = stateChanged || log.hasUnwritten();
     if (needsWrite) {
       effects.add(persist(stateChanged ? state : null, state, commit, tick));
       held.clear();
@@ -134,7 +134,7 @@ final class RaftOutput {
   private Effect.Persist persist(
       @Nullable HardState changed, HardState state, long commit, long tick) {
     List<Entry> entries = log.takeUnwritten();
-    handed = state;
+    submitted = state;
     batches++;
     inFlight.add(new InFlight(batches, log.lastIndex(), log.cuts(), state, tick));
     return new Effect.Persist(batches, changed, entries, commit, held);

@@ -14,8 +14,8 @@
  * generator is passed in, so the same inputs always give the same effects.
  *
  * <p>Start reading at {@link org.rale.raft.Raft}, which passes each input to the class that handles
- * it. {@link org.rale.raft.Core} holds the state that these classes share. The parts of the Raft
- * paper are here:
+ * it, and messages to {@link org.rale.raft.MessageHandler}. {@link org.rale.raft.Core} holds the
+ * state that these classes share. The parts of the Raft paper are here:
  *
  * <ul>
  *   <li>State (figure 2): {@link org.rale.raft.Core}, {@link org.rale.raft.HardState}, {@link

@@ -5,20 +5,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
-import org.rale.bytes.MalformedException;
 import org.rale.clusterdb.Batch;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
 import org.rale.clusterdb.Recovered;
-import org.rale.dstore.DStore;
-import org.rale.dstore.Outcome;
 import org.rale.raft.Effect;
-import org.rale.raft.Entry;
 import org.rale.raft.Event;
 import org.rale.raft.Input;
 import org.rale.raft.Member;
 import org.rale.raft.Message;
-import org.rale.raft.Payload;
 import org.rale.raft.RaftStatus;
 import org.rale.replica.membership.Bootstrap;
 import org.rale.replica.membership.GracefulShutdown;
@@ -29,7 +24,6 @@ import org.rale.replica.node.NodeContext;
 import org.rale.replica.node.PeerFormats;
 import org.rale.replica.node.StateHashes;
 import org.rale.replica.requests.Lessor;
-import org.rale.replica.requests.Operation;
 import org.rale.replica.requests.Operations;
 import org.rale.replica.requests.Requester;
 import org.rale.replica.snapshot.Snapshots;
@@ -44,12 +38,9 @@ import org.rale.wire.PeerMessage;
  * So everything that came together goes to the disk with one sync, and to each peer in one message.
  */
 public final class Replica {
-  /** A backlog of unapplied entries is worked off in about this many turns. */
-  private static final int BACKLOG_TURNS = 8;
-
   private final NodeContext context;
   private final Snapshots snapshots;
-  private final StateHashes stateHashes = new StateHashes();
+  private final Applier applier;
   private final Reports reports;
   private final Bootstrap bootstrap;
   private final MembershipCoordinator coordinator;
@@ -61,9 +52,6 @@ public final class Replica {
   private int knownLeader = -1;
   private long knownTerm = -1;
   private boolean wasLeader;
-
-  /** Bytes of entries applied in this turn; see {@link ReplicaConfig#applyBytesATurn}. */
-  private long appliedBytes;
 
   /** The last known data of each member by id, so that a removed one can still be told. */
   private final Map<Integer, Member> lastKnownMembers = new HashMap<>();
@@ -79,6 +67,7 @@ public final class Replica {
     shutdown = new GracefulShutdown(context, operations);
     cutOff = new CutOff(context);
     bootstrap = new Bootstrap(context, operations);
+    StateHashes stateHashes = new StateHashes();
     reports = new Reports(context, snapshots, stateHashes, new Problem(context, bootstrap, cutOff));
     PeerFormats formats = new PeerFormats(context);
     coordinator = new MembershipCoordinator(context, operations, formats);
@@ -86,6 +75,7 @@ public final class Replica {
     requests =
         new RequestRouter(
             context, operations, coordinator, bootstrap, reports, leases, formats, cutOff);
+    applier = new Applier(context, requests.proposals, leases, gossip, stateHashes);
   }
 
   public void step(ReplicaInput input) {
@@ -141,14 +131,13 @@ public final class Replica {
 
   /** Ends a turn: carries out everything that the steps since the last call made necessary. */
   public void flush() {
-    appliedBytes = 0;
-    long budget = applyBudget();
+    applier.beginTurn();
     boolean moved = true;
     while (moved) {
       bootstrap.advance();
       coordinator.advance();
       requests.advance();
-      List<Effect> effects = context.raft().drain(budget - appliedBytes);
+      List<Effect> effects = context.raft().drain(applier.bytesLeft());
       for (Effect effect : effects) {
         carryOut(effect);
       }
@@ -160,16 +149,6 @@ public final class Replica {
     if (context.isViewOld()) {
       context.out.publish(context.freshView(gossip.newest(), departing()));
     }
-  }
-
-  /**
-   * How many bytes of entries this turn may apply: at least an eighth of the backlog. What comes in
-   * during a turn is bounded, so the backlog stays below eight times that (S-16), however much
-   * slower the table is than the network.
-   */
-  private long applyBudget() {
-    return Math.max(
-        context.config.applyBytesATurn(), context.raft().unappliedBytes() / BACKLOG_TURNS);
   }
 
   /** Whether the last turn left work for the next one, which should then follow at once. */
@@ -310,10 +289,7 @@ public final class Replica {
     } else if (message instanceof PeerMessage.Members members) {
       gossip.hear(sender, members);
     } else if (message instanceof PeerMessage.StateDigest digest) {
-      if (from == context.raft().leaderId()
-          && stateHashes.fromLeader(digest.index(), digest.hash())) {
-        diverged(digest.index());
-      }
+      applier.compare(from, digest);
     } else if (!(message instanceof PeerMessage.Parting
         || message instanceof PeerMessage.KeepAlive)) {
       // The transport handles those two itself.
@@ -356,7 +332,7 @@ public final class Replica {
     } else if (effect instanceof Effect.Persist persist) {
       persist(persist);
     } else if (effect instanceof Effect.Apply apply) {
-      apply(apply.entries());
+      applier.apply(apply.entries());
     } else if (effect instanceof Effect.Accepted accepted) {
       if (accepted.token() < NodeContext.LEAVE_TOKEN) {
         coordinator.accepted(accepted.token(), accepted.index());
@@ -379,23 +355,7 @@ public final class Replica {
       context.viewChanged();
       gossip.tellAll();
     } else {
-      carryOutSnapshot(effect);
-    }
-  }
-
-  private void carryOutSnapshot(Effect effect) {
-    if (effect instanceof Effect.SendSnapshot send) {
-      snapshots.send(send.to());
-    } else if (effect instanceof Effect.StopSnapshot stop) {
-      snapshots.stop(stop.to());
-    } else if (effect instanceof Effect.PieceAnswer answer) {
-      snapshots.answered(answer.from(), answer.answer());
-    } else if (effect instanceof Effect.Piece piece) {
-      snapshots.receive(piece);
-    } else if (effect instanceof Effect.Install install) {
-      snapshots.install(install);
-    } else {
-      throw new IllegalStateException("nobody handles " + effect);
+      snapshots.carryOut(effect);
     }
   }
 
@@ -413,67 +373,6 @@ public final class Replica {
           persist.then().forEach(this::post);
           context.ask(new Input.Persisted(persist.batch()));
         });
-  }
-
-  private void apply(List<Entry> entries) {
-    for (int i = 0; i < entries.size(); i++) {
-      if (i % DStore.PREFETCHED == 0) {
-        List<Entry> rest = entries.subList(i, entries.size());
-        int due = Math.min(rest.size(), DStore.PREFETCHED);
-        context.store().prefetch(Payload.Command.of(rest, due));
-      }
-      apply(entries.get(i));
-    }
-  }
-
-  private void apply(Entry entry) {
-    appliedBytes += entry.memoryBytes();
-    if (entry.payload() instanceof Payload.Command command) {
-      try {
-        Operation operation = requests.proposals.applying(entry);
-        Outcome outcome = context.store().apply(entry.index(), command.bytes());
-        leases.applied(entry, outcome);
-        requests.proposals.applied(operation, entry, outcome);
-      } catch (MalformedException e) {
-        // Every node has this entry. One that can't apply it would differ from the others for good.
-        throw new IllegalStateException(
-            "entry " + entry.index() + " is no command: " + e.getMessage(), e);
-      }
-    } else {
-      context.store().skip(entry.index());
-      leases.applied(entry, null);
-      if (entry.payload() instanceof Payload.Members) {
-        gossip.tellAll();
-      }
-    }
-    if (StateHashes.isDue(entry.index())) {
-      digest(entry.index());
-    }
-  }
-
-  private void digest(long index) {
-    long hash = context.store().stateHash();
-    if (stateHashes.own(index, hash)) {
-      diverged(index);
-    }
-    if (context.leads()) {
-      for (Member member : context.membership().members()) {
-        if (member.id() != context.nodeId()) {
-          context.out.send(member.id(), new PeerMessage.StateDigest(index, hash));
-        }
-      }
-    }
-  }
-
-  private void diverged(long index) {
-    context.note(
-        Event.Level.ERROR,
-        "the table of node "
-            + context.nodeId()
-            + " differs from the leader's at index "
-            + index
-            + ": memory, disk or code is broken on one of them. Compare STATUS (state_hash) of all"
-            + " nodes, then REMOVE the odd one, empty its data directory and ADD it again");
   }
 
   /** Tells the other parts of a change of leader, term or role. Returns whether there was one. */

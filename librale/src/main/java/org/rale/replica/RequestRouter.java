@@ -248,7 +248,7 @@ public final class RequestRouter {
     switch (operation.phase()) {
       case READABLE -> reads.drop(operation);
       case APPENDED -> proposals.drop(operation);
-      case IN_LINE, FORWARDED -> forwarder.drop(operation);
+      case TO_FORWARD, FORWARDED -> forwarder.drop(operation);
       case WATCHING -> {
         watches.drop(operation);
         keyWatches.drop(operation);

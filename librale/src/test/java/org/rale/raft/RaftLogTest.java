@@ -66,7 +66,7 @@ class RaftLogTest {
     RaftLog log = log(0, 0);
     log.append(List.of(entry(1, 1), entry(2, 1)));
     assertThat(log.takeUnwritten()).containsExactly(entry(1, 1), entry(2, 1));
-    assertThat(log.hasUnhanded()).isFalse();
+    assertThat(log.hasUnwritten()).isFalse();
     log.truncateFrom(2);
     log.append(entry(2, 2));
     assertThat(log.takeUnwritten()).containsExactly(entry(2, 2));

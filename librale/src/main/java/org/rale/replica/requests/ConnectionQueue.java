@@ -211,7 +211,7 @@ public final class ConnectionQueue {
     int begunReads = underWay.size() - changes - (idle.size() - idleChanges);
     return begunReads == 0
         && (before == null
-            || before.phase() == Operation.Phase.IN_LINE
+            || before.phase() == Operation.Phase.TO_FORWARD
             || (before.phase() == Operation.Phase.FORWARDED
                 && before.forwardedTo() == raft.leaderId()));
   }

@@ -24,7 +24,7 @@ public final class Operation {
      */
     HELD,
     /** It waits in {@link RequestForwarder} until the leader has answered some earlier requests. */
-    IN_LINE,
+    TO_FORWARD,
     /** It was sent to the leader. */
     FORWARDED,
     /** It is a read that has its read index, and is answered when {@link #index} is applied. */
@@ -226,8 +226,8 @@ public final class Operation {
     term = atTerm;
   }
 
-  void inLine() {
-    enterPhase(Phase.IN_LINE);
+  void toForward() {
+    enterPhase(Phase.TO_FORWARD);
   }
 
   void forwarded(int to) {

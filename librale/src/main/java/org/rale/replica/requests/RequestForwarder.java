@@ -45,7 +45,7 @@ public final class RequestForwarder {
   }
 
   public void send(Operation operation) {
-    operation.inLine();
+    operation.toForward();
     if (waiting.isEmpty()) {
       checkedLeader = context.raft().leaderId();
     }
@@ -203,7 +203,7 @@ public final class RequestForwarder {
 
   /** Forgets a request that is answered elsewhere. */
   public void drop(Operation operation) {
-    if (operation.phase() == Operation.Phase.IN_LINE) {
+    if (operation.phase() == Operation.Phase.TO_FORWARD) {
       waiting.remove(operation);
     } else if (operation.phase() == Operation.Phase.FORWARDED) {
       remove(operation);

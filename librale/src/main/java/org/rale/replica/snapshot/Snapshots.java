@@ -71,6 +71,23 @@ public final class Snapshots {
     this.logBytes = use.logBytes();
   }
 
+  /** Carries out an effect that concerns snapshots; any other one is a bug. */
+  public void carryOut(Effect effect) {
+    if (effect instanceof Effect.SendSnapshot send) {
+      send(send.to());
+    } else if (effect instanceof Effect.StopSnapshot stop) {
+      stop(stop.to());
+    } else if (effect instanceof Effect.PieceAnswer answer) {
+      answered(answer.from(), answer.answer());
+    } else if (effect instanceof Effect.Piece piece) {
+      receive(piece);
+    } else if (effect instanceof Effect.Install install) {
+      install(install);
+    } else {
+      throw new IllegalStateException("nobody handles " + effect);
+    }
+  }
+
   public long snapshotIndex() {
     return snapshotIndex;
   }
@@ -127,7 +144,7 @@ public final class Snapshots {
   }
 
   /** The peer needs a snapshot; {@link #sendWanted} begins a new one. */
-  public void send(int peer) {
+  private void send(int peer) {
     senders.remove(peer);
     wanted.add(peer);
   }
@@ -157,12 +174,12 @@ public final class Snapshots {
     sendNext(peer, sender);
   }
 
-  public void stop(int peer) {
+  private void stop(int peer) {
     wanted.remove(peer);
     senders.remove(peer);
   }
 
-  public void answered(int peer, Message.SnapshotResponse answer) {
+  private void answered(int peer, Message.SnapshotResponse answer) {
     SnapshotSender sender = senders.get(peer);
     if (sender == null || sender.meta().index() != answer.index()) {
       return;
@@ -212,7 +229,7 @@ public final class Snapshots {
   }
 
   /** Handles a piece that came from the leader. */
-  public void receive(Effect.Piece effect) {
+  private void receive(Effect.Piece effect) {
     if (context.raft().isInstalling()) {
       // This piece came in the same turn as the last one of another snapshot, whose table is still
       // needed.
@@ -270,7 +287,7 @@ public final class Snapshots {
   }
 
   /** Installs the snapshot that has just come, because Raft asks for it. */
-  public void install(Effect.Install effect) {
+  private void install(Effect.Install effect) {
     SnapshotReceiver done = receiver;
     DStore store = done == null ? null : done.table();
     if (done == null || store == null || !done.meta().equals(effect.meta())) {
