@@ -8,8 +8,11 @@ import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcServer;
+import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -46,8 +49,13 @@ final class SofaJRaftNode extends StateMachineAdapter implements RpcProcessor<by
     options.setLogUri(Path.of(args[0], "entries").toString());
     options.setRaftMetaUri(Path.of(args[0], "meta").toString());
     PeerId self = JRaftUtils.getPeerId(args[1]);
-    RaftGroupService service = new RaftGroupService(GROUP, self, options);
-    service.getRpcServer().registerProcessor(table);
+    // The one that it would make itself listens on all addresses of the machine.
+    RpcServer server =
+        new BoltRpcServer(
+            new com.alipay.remoting.rpc.RpcServer(self.getIp(), self.getPort(), true));
+    RaftRpcServerFactory.addRaftRequestProcessors(server);
+    server.registerProcessor(table);
+    RaftGroupService service = new RaftGroupService(GROUP, self, options, server);
     table.node = service.start();
   }
 
