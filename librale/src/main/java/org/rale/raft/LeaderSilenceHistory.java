@@ -89,11 +89,6 @@ final class LeaderSilenceHistory {
     return most;
   }
 
-  /** Returns how many of the next ticks forget nothing. */
-  long idleTicks(long now) {
-    return windowTicks - now % windowTicks - 1;
-  }
-
   private void forgetUpTo(long current) {
     long from = Math.max(window + 1, current - WINDOWS + 1);
     for (long number = from; number <= current; number++) {

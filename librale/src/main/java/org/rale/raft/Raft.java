@@ -147,9 +147,6 @@ public final class Raft {
   /**
    * Returns how many of the next ticks only move the clock, if no other input comes before them; 0
    * or less if the next one may do more.
-   *
-   * <p>A follower counts on none near its election timeout: if its process stands still, it must
-   * notice that before it blames the leader (S-13).
    */
   public long idleTicks() {
     Leading leading = roles.leading();
@@ -159,9 +156,7 @@ public final class Raft {
     if (core.leaderId() == Core.NOBODY || following.isInstalling()) {
       return 0;
     }
-    int timeout = core.timer.timeout(core.membership(), core.leaderId(), core.term(), core.now);
-    long untilAlert = (long) timeout - core.timer.elapsed() - core.settings.pauseTicks() - 1;
-    return Math.min(untilAlert, Math.min(core.timer.idleTicks(core.now), reads.idleTicks()));
+    return Math.min(core.timer.idleTicks(), reads.idleTicks());
   }
 
   /**

@@ -119,8 +119,8 @@ public record RaftSettings(
   }
 
   /**
-   * Returns how long a process must have stood still to notice it (S-13): half of the shortest
-   * election timeout, so that the rest of it is left to hear the leader again.
+   * Returns how long a process must be overdue to notice that it stood still (S-13): half of the
+   * shortest election timeout, so that the rest of it is left to hear the leader again.
    */
   public int pauseTicks() {
     return Math.max(3, electionTicksMin / 2);

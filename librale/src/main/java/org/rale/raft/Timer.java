@@ -98,17 +98,20 @@ final class Timer {
     return silences.longestOf(leader, term, now);
   }
 
-  /** Returns how many of the next ticks leave {@link #timeout} as it is. */
-  long idleTicks(long now) {
-    return silences.idleTicks(now);
-  }
-
   /**
    * Whether the timer was restarted within the shortest timeout, so that a leader heard then counts
    * as alive.
    */
   boolean fresh() {
     return elapsed < settings.electionTicksMin();
+  }
+
+  /**
+   * Returns how many of the next ticks a follower may sleep through. A pause that is too short to
+   * be noticed may follow them, and the timer must still be {@link #fresh} after both (S-10, S-13).
+   */
+  int idleTicks() {
+    return settings.electionTicksMin() - elapsed - settings.pauseTicks() - 1;
   }
 
   int elapsed() {

@@ -3,6 +3,8 @@ package org.rale.sim;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.loop.Ticker;
+import org.rale.raft.RaftSettings;
+import org.rale.raft.Role;
 import org.rale.replica.ReplicaInput;
 
 /**
@@ -47,8 +49,25 @@ final class IdleTicks {
       throw new SimFailure(
           "node " + life.id() + " called " + left + " ticks idle, and does in them: " + act);
     }
+    requireAlert(idle);
     act = null;
     left = idle;
     return watches ? 0 : idle;
+  }
+
+  /** A follower that sleeps, and stands still without noticing it, still protects its leader. */
+  private void requireAlert(long idle) {
+    RaftSettings settings = life.machine.config().raft();
+    long unnoticed = life.status().silentTicks() + idle + settings.pauseTicks();
+    if (idle > 0
+        && life.status().role() != Role.LEADER
+        && unnoticed >= settings.electionTicksMin()) {
+      throw new SimFailure(
+          "node "
+              + life.id()
+              + " may take "
+              + unnoticed
+              + " ticks of its own sleep for silence of its leader");
+    }
   }
 }
