@@ -19,6 +19,7 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.log.Logs;
 import org.rale.raled.net.NativeCode;
 import org.rale.raled.rejoin.Server;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
@@ -227,6 +228,11 @@ public final class Main {
       LastResort.install(logs::close);
       Daemon daemon = new Daemon(file, environment, config, factory.apply(config), logs);
       return daemon.run(pidFile, out, err);
+    } catch (RuntimeException | Error e) {
+      // LastResort would find the logs closed.
+      LoggerFactory.getLogger(Main.class).error("raled ends after an unexpected failure", e);
+      err.println("raled: unexpected failure, please report it with the log: " + e);
+      return ExitCode.FAILED;
     } finally {
       logs.close();
     }

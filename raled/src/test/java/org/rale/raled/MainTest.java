@@ -47,6 +47,9 @@ class MainTest {
   private int run(ConfigSearch search, String... args) {
     Function<NodeConfig, Node> ended =
         config -> {
+          if (config.nodeName().equals("buggy")) {
+            throw new IllegalStateException("a bug");
+          }
           FakeNode node = new FakeNode(config);
           node.end(config.nodeName().equals("failing") ? ExitCode.FAILED : ExitCode.OK);
           return node;
@@ -71,6 +74,14 @@ class MainTest {
         """
             .formatted(OwnAddress.TEXT, dir, dir, dir);
     return Files.writeString(dir.resolve("n.conf"), text + more).toString();
+  }
+
+  @Test
+  void anUnexpectedFailureOfTheStartIsToldAndLogged() throws IOException {
+    assertThat(run("--config", config("node_name = buggy\nraled_log_file = own.log\n")))
+        .isEqualTo(ExitCode.FAILED);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("unexpected failure", "a bug");
+    assertThat(dir.resolve("log/own.log")).content().contains("IllegalStateException: a bug");
   }
 
   private String out() {
