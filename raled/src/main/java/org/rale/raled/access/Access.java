@@ -171,10 +171,10 @@ public final class Access implements AutoCloseable {
    * @param from its address; null if it has none
    */
   public RequestHandler session(RequestHandler node, Caller caller, @Nullable SocketAddress from) {
-    return new Session(node, caller, from == null ? LocalAddress.ANY : from);
+    return new ConnectionAccess(node, caller, from == null ? LocalAddress.ANY : from);
   }
 
-  private final class Session implements RequestHandler {
+  private final class ConnectionAccess implements RequestHandler {
     private final RequestHandler node;
     private final SocketAddress from;
 
@@ -183,7 +183,7 @@ public final class Access implements AutoCloseable {
     /** The latest login. It counts, even if an earlier one takes longer. */
     private volatile AccessRequest.@Nullable Login latest;
 
-    Session(RequestHandler node, Caller caller, SocketAddress from) {
+    ConnectionAccess(RequestHandler node, Caller caller, SocketAddress from) {
       this.node = node;
       this.caller = caller;
       this.from = from;

@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.seal.DatagramOpener;
 import org.rale.raled.seal.DatagramSealer;
+import org.rale.raled.seal.SealKeys;
 import org.rale.raled.seal.Secrets;
-import org.rale.raled.seal.Session;
 
 /**
  * The keys for the datagrams of one peer. Each link through a sealed channel brings new ones, and
@@ -23,7 +23,7 @@ final class DatagramKeys {
   private static final int MAX_OPENERS = 4;
 
   /** The keys of one link. */
-  private record Keys(Session session, DatagramOpener opener) {}
+  private record Keys(SealKeys session, DatagramOpener opener) {}
 
   private final Deque<Keys> accepted = new ArrayDeque<>();
   private volatile @Nullable DatagramSealer sealer;
@@ -34,7 +34,7 @@ final class DatagramKeys {
    * @param standing all links to the peer that are open
    */
   void accept(Link link, List<Link> standing) {
-    Session session = link.session();
+    SealKeys session = link.session();
     if (session != null) {
       accepted.addFirst(new Keys(session, session.datagramsIn()));
       if (accepted.size() > MAX_OPENERS) {

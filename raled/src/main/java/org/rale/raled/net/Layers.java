@@ -13,9 +13,9 @@ import org.rale.raled.clients.HandshakeThread;
 import org.rale.raled.config.NodeCertificate;
 import org.rale.raled.config.Security;
 import org.rale.raled.seal.SealException;
+import org.rale.raled.seal.SealKeys;
 import org.rale.raled.seal.SealedHandler;
 import org.rale.raled.seal.Secrets;
-import org.rale.raled.seal.Session;
 import org.rale.raled.security.Protection;
 import org.rale.raled.security.Tls;
 import org.rale.raled.security.TlsFailure;
@@ -128,7 +128,7 @@ final class Layers {
   }
 
   private Optional<String> lackingInSecret(Channel channel) {
-    Session session = session(channel);
+    SealKeys session = session(channel);
     if (protection.secrets().isEmpty()) {
       return Optional.empty();
     }
@@ -157,7 +157,7 @@ final class Layers {
 
   /** Whether a link relies on another secret than the one that this node prefers. */
   boolean usesFormerSecret(Channel channel) {
-    Session session = session(channel);
+    SealKeys session = session(channel);
     Secrets secrets = protection.secrets();
     return session != null && !secrets.isEmpty() && !session.usesFirstOf(secrets);
   }
@@ -167,7 +167,7 @@ final class Layers {
     return session(channel) != null;
   }
 
-  private static @Nullable Session session(Channel channel) {
+  private static @Nullable SealKeys session(Channel channel) {
     return channel.attr(SealedHandler.SESSION).get();
   }
 

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.seal.DatagramSealer;
+import org.rale.raled.seal.SealKeys;
 import org.rale.raled.seal.SealedHandler;
-import org.rale.raled.seal.Session;
 import org.rale.wire.Identity;
 import org.rale.wire.MessageSize;
 import org.rale.wire.PeerMessage;
@@ -46,7 +46,7 @@ final class Link {
   private final boolean dialled;
   private final long upSinceNanos;
   private final Contact contact;
-  private final @Nullable Session session;
+  private final @Nullable SealKeys session;
   private final @Nullable DatagramSealer sealer;
 
   /**
@@ -122,7 +122,7 @@ final class Link {
   }
 
   /** The handshake of its sealed channel, or null if the link is in plain text. */
-  @Nullable Session session() {
+  @Nullable SealKeys session() {
     return session;
   }
 

@@ -63,12 +63,12 @@ final class Accepting implements Handshake {
       int at = chosen * PROOF_BYTES;
       byte[] proof = Arrays.copyOfRange(proofs, at, at + PROOF_BYTES);
       for (int index = 0; index < agreed.size(); index++) {
-        if (MessageDigest.isEqual(proof, Session.proof(agreed.get(index), true))) {
+        if (MessageDigest.isEqual(proof, SealKeys.proof(agreed.get(index), true))) {
           last[CHOSEN_AT] = (byte) chosen;
-          byte[] own = Session.proof(agreed.get(index), false);
+          byte[] own = SealKeys.proof(agreed.get(index), false);
           System.arraycopy(own, 0, last, LAST_PROOF_AT, PROOF_BYTES);
           return new Step(
-              Bytes.wrap(last), new Session(agreed.get(index), secrets.get(index), false), null);
+              Bytes.wrap(last), new SealKeys(agreed.get(index), secrets.get(index), false), null);
         }
       }
     }

@@ -66,7 +66,7 @@ final class Dialling implements Handshake {
     for (int index = 0; index < secrets.size(); index++) {
       byte[] one = Handshake.agreed(greeting, answer, shared, secrets.get(index));
       agreed.add(one);
-      System.arraycopy(Session.proof(one, true), 0, proofs, index * PROOF_BYTES, PROOF_BYTES);
+      System.arraycopy(SealKeys.proof(one, true), 0, proofs, index * PROOF_BYTES, PROOF_BYTES);
     }
     return new Step(Bytes.wrap(proofs), null, null);
   }
@@ -76,10 +76,10 @@ final class Dialling implements Handshake {
     int chosen = last[CHOSEN_AT] & 0xff;
     byte[] proof = Arrays.copyOfRange(last, LAST_PROOF_AT, LAST_BYTES);
     if (chosen >= agreed.size()
-        || !MessageDigest.isEqual(proof, Session.proof(agreed.get(chosen), false))) {
+        || !MessageDigest.isEqual(proof, SealKeys.proof(agreed.get(chosen), false))) {
       throw new SealException("it claims to know this node's shared_secret, and does not");
     }
-    return new Step(Bytes.EMPTY, new Session(agreed.get(chosen), secrets.get(chosen), true), null);
+    return new Step(Bytes.EMPTY, new SealKeys(agreed.get(chosen), secrets.get(chosen), true), null);
   }
 
   private static SealException notUnderstood() {

@@ -18,7 +18,7 @@ final class Frames {
   private long opened;
   private long sealed;
 
-  Frames(Session session) {
+  Frames(SealKeys session) {
     this.in = session.framesIn();
     this.out = session.framesOut();
   }

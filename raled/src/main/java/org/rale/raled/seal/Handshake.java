@@ -28,7 +28,7 @@ sealed interface Handshake permits Dialling, Accepting {
    * @param session set if this was the end
    * @param refusal set if the connection must be closed behind the answer
    */
-  record Step(Bytes answer, @Nullable Session session, @Nullable SealException refusal) {}
+  record Step(Bytes answer, @Nullable SealKeys session, @Nullable SealException refusal) {}
 
   byte FIRST_BYTE = (byte) 0x8f;
   int MAGIC = 0x8f_52_53;

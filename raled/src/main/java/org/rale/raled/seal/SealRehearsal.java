@@ -36,8 +36,8 @@ public final class SealRehearsal {
         Handshake.Step answer = accepting.take(dialling.begin());
         Handshake.Step proofs = dialling.take(answer.answer().toByteArray());
         Handshake.Step last = accepting.take(proofs.answer().toByteArray());
-        Session from = dialling.take(last.answer().toByteArray()).session();
-        Session to = last.session();
+        SealKeys from = dialling.take(last.answer().toByteArray()).session();
+        SealKeys to = last.session();
         if (from == null || to == null) {
           throw new IllegalStateException("two sides with one secret have refused each other");
         }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
   /** What the two nodes have agreed on. Null on a channel without a handshake. */
-  public static final AttributeKey<Session> SESSION =
+  public static final AttributeKey<SealKeys> SESSION =
       AttributeKey.valueOf(SealedHandler.class, "session");
 
   /** How long a handshake may take, in milliseconds. */
@@ -180,7 +180,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
       ctx.writeAndFlush(Unpooled.wrappedBuffer(step.answer().toByteArray()));
     }
     SealException refusal = step.refusal();
-    Session session = step.session();
+    SealKeys session = step.session();
     if (refusal != null) {
       fail(ctx, refusal);
     } else if (session != null) {

@@ -12,7 +12,7 @@ public final class SealedStreams {
   private final OutputStream rawOut;
   private final Frames frames;
 
-  private SealedStreams(InputStream rawIn, OutputStream rawOut, Session session) {
+  private SealedStreams(InputStream rawIn, OutputStream rawOut, SealKeys session) {
     this.rawIn = rawIn;
     this.rawOut = rawOut;
     this.frames = new Frames(session);
@@ -38,7 +38,7 @@ public final class SealedStreams {
       readFully(in, message, 1, message.length - 1);
       Handshake.Step step = handshake.take(message);
       out.write(step.answer().toByteArray());
-      @Nullable Session session = step.session();
+      @Nullable SealKeys session = step.session();
       if (session != null) {
         return new SealedStreams(in, out, session);
       }

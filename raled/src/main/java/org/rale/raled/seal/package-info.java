@@ -4,7 +4,7 @@
  * <p>{@link org.rale.raled.seal.Dialling} and {@link org.rale.raled.seal.Accepting} are the two
  * sides of the handshake, without I/O. {@link org.rale.raled.seal.SealedHandler} runs it in a Netty
  * pipeline, and {@link org.rale.raled.seal.SealedStreams} on a blocking socket. The {@link
- * org.rale.raled.seal.Session} that results has keys for the connection's frames, and for the
+ * org.rale.raled.seal.SealKeys} that results has keys for the connection's frames, and for the
  * datagrams of the two processes. docs/PEER_PROTOCOL.md has the format.
  */
 @NullMarked

@@ -11,7 +11,7 @@ final class SealedDatagramsTest {
   private static final byte[] DATAGRAM = {1, 2, 3, 4, 5};
   private static final Secrets SECRETS = Secrets.of(List.of("a secret of the cluster"));
 
-  private record Pair(Session dialling, Session accepting) {}
+  private record Pair(SealKeys dialling, SealKeys accepting) {}
 
   private static Pair shakeHands() throws SealException {
     Dialling dialling = new Dialling(SECRETS);

@@ -71,7 +71,7 @@ final class SealedHandlerTest {
     }
   }
 
-  private static Session session(EmbeddedChannel channel) {
+  private static SealKeys session(EmbeddedChannel channel) {
     return channel.attr(SealedHandler.SESSION).get();
   }
 

@@ -7,7 +7,7 @@ import java.security.MessageDigest;
  * What two nodes have agreed on in a handshake: new keys that nobody else knows, one for each
  * direction and purpose.
  */
-public final class Session {
+public final class SealKeys {
   private static final int ID_BYTES = 8;
 
   private final byte[] agreed;
@@ -18,7 +18,7 @@ public final class Session {
    * @param agreed what all keys are made of
    * @param secret the one that both sides have proved
    */
-  Session(byte[] agreed, byte[] secret, boolean dialled) {
+  SealKeys(byte[] agreed, byte[] secret, boolean dialled) {
     this.agreed = agreed;
     this.secret = secret;
     this.dialled = dialled;
