@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Election and heartbeat messages travel as datagrams. While {@link UdpPath} sees no datagrams
  * get through, they are sent over the link as well. All other messages use the link. The messages
- * of one turn are collected, and {@link #flush} hands them to the event loops.
+ * of one turn are collected, and {@link #flush} sends them.
  *
  * <p>The datagrams to a node are numbered. The first number is the wall clock in milliseconds times
  * 2^20, so that a restarted process continues above its predecessor, and replayed datagrams of the
@@ -246,7 +246,11 @@ public final class NettyTransport implements Transport {
     if (!outgoing.isEmpty()) {
       List<Outgoing> batch = outgoing;
       outgoing = new ArrayList<>();
-      peerLoop.execute(() -> sendDatagrams(batch));
+      if (peerLoop.loop().inEventLoop()) {
+        sendDatagrams(batch);
+      } else {
+        peerLoop.execute(() -> sendDatagrams(batch));
+      }
     }
   }
 
@@ -359,7 +363,9 @@ public final class NettyTransport implements Transport {
       return;
     }
     LinkChannels.configure(channel);
-    channel.pipeline().addLast(new LinkDecoder(), LinkHandler.accepting(peerLinks, timing));
+    channel
+        .pipeline()
+        .addLast(new LinkDecoder(), LinkHandler.accepting(peerLinks.handshakes(), timing));
   }
 
   @Override
@@ -442,7 +448,7 @@ public final class NettyTransport implements Transport {
 
     @Override
     public ChannelFuture connect(Dialer dialer, InetSocketAddress address) {
-      LinkHandler handler = started().newHandler(dialer);
+      LinkHandler handler = started().handshakes().newHandler(dialer);
       ChannelFuture connecting =
           new Bootstrap()
               .group(loops.peerLoop())
@@ -462,7 +468,7 @@ public final class NettyTransport implements Transport {
       connecting.addListener(
           done -> {
             if (!done.isSuccess()) {
-              started().connectFailed(handler);
+              started().handshakes().connectFailed(handler);
             }
           });
       return connecting;
@@ -470,7 +476,7 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void failed(Dialer dialer, String reason) {
-      started().failed(dialer, reason);
+      started().handshakes().failed(dialer, reason);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package org.rale.raled.net;
 
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,25 +12,22 @@ import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.replica.Admission;
 import org.rale.replica.ClusterView;
-import org.rale.wire.Handshake;
-import org.rale.wire.Handshake.Refusal;
 import org.rale.wire.Handshake.Refused;
-import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Manages the links to all nodes: dials the members, and decides which links may stay. {@link
- * LinkReports} keeps the ones that stand. Confined to the peer event loop, except for methods that
- * say otherwise.
+ * LinkHandshakes} makes them. Confined to the peer event loop, except for methods that say
+ * otherwise.
  *
  * <p>Each {@link #publish} judges all links again (S-06). In addition, when this node joins a
  * cluster, it closes its links to nodes that are in no cluster, so that a new handshake follows.
  * Such a node may join another cluster at any time, and only the side whose cluster id changes
  * would notice.
  */
-final class PeerLinks implements LinkOwner {
+final class PeerLinks {
   private static final Logger log = LoggerFactory.getLogger(PeerLinks.class);
 
   /**
@@ -47,10 +43,6 @@ final class PeerLinks implements LinkOwner {
   static final int MAX_KNOWN = 2 * MAX_ACCEPTED;
 
   private final PeerEventLoop peerLoop;
-  private final long process;
-  private final int priority;
-  private final LinkTiming timing;
-  private final Layers layers;
   private final TransportCounters counters;
   private final PeerEvents events;
   private final Function<Integer, Peer> newPeer;
@@ -59,13 +51,7 @@ final class PeerLinks implements LinkOwner {
   /** By node id. Written on the peer event loop, and also read by the node's loop. */
   private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
 
-  private final Map<LinkHandler, Dialer> diallersByHandler = new HashMap<>();
-
-  private final LinkAdmission admission;
-  private final LinkReports reports;
-  private final LinkUpgrades upgrades;
-  private final LinkLogLimiter logLimiter = new LinkLogLimiter();
-  private final Introductions introductions = new Introductions();
+  private final LinkHandshakes handshakes;
   private ClusterView view;
   private boolean closed;
 
@@ -81,18 +67,14 @@ final class PeerLinks implements LinkOwner {
       Function<Integer, Peer> newPeer,
       Function<Member, Dialer> newDialer) {
     this.peerLoop = peerLoop;
-    this.process = process;
-    this.priority = priority;
-    this.timing = timing;
-    this.layers = layers;
     this.counters = counters;
     this.events = events;
     this.view = view;
     this.newPeer = newPeer;
     this.newDialer = newDialer;
-    this.admission = new LinkAdmission(peers, timing);
-    this.reports = new LinkReports(peers, peerLoop, timing, logLimiter, events);
-    this.upgrades = new LinkUpgrades(peers, peerLoop, timing, layers);
+    this.handshakes =
+        new LinkHandshakes(
+            peerLoop, process, priority, timing, layers, counters, events, view, newPeer, peers);
   }
 
   /** The node with this id, or null if it is unknown. Any thread may call this. */
@@ -100,8 +82,12 @@ final class PeerLinks implements LinkOwner {
     return peers.get(nodeId);
   }
 
+  LinkHandshakes handshakes() {
+    return handshakes;
+  }
+
   LinkUpgrades upgrades() {
-    return upgrades;
+    return handshakes.upgrades();
   }
 
   /** Any thread may call this. */
@@ -120,23 +106,6 @@ final class PeerLinks implements LinkOwner {
     return peer == null && peers.size() < MAX_KNOWN ? getOrAdd(nodeId) : peer;
   }
 
-  /** Returns the handler for a new connection to the member. It begins with this node's Hello. */
-  LinkHandler newHandler(Dialer dialer) {
-    peerLoop.check();
-    LinkHandler handler =
-        LinkHandler.dialling(
-            this,
-            timing,
-            new Handshake.Hello(view.self(), process, dialer.member().id(), priority));
-    diallersByHandler.put(handler, dialer);
-    return handler;
-  }
-
-  /** Called when the TCP connection could not be made. */
-  void connectFailed(LinkHandler handler) {
-    diallersByHandler.remove(handler);
-  }
-
   void publish(ClusterView next) {
     peerLoop.check();
     if (closed) {
@@ -153,7 +122,7 @@ final class PeerLinks implements LinkOwner {
       recheck(peer.dialled(), joined);
       recheck(peer.accepted(), joined);
     }
-    introductions.removeKnown(next).forEach(this::becameKnown);
+    handshakes.viewChanged(next);
     for (Member member : next.peers()) {
       Peer peer = getOrAdd(member.id());
       if (peer.dialer() == null) {
@@ -186,251 +155,6 @@ final class PeerLinks implements LinkOwner {
     }
   }
 
-  @Override
-  public void helloReceived(LinkHandler handler, Handshake.Hello hello) {
-    peerLoop.execute(() -> admit(handler, hello));
-  }
-
-  private void admit(LinkHandler handler, Handshake.Hello hello) {
-    if (closed || !handler.channel().isOpen()) {
-      handler.channel().close();
-      return;
-    }
-    Optional<Refused> refused = unprotected(handler).or(() -> admission.judge(view, hello));
-    if (refused.isEmpty() && admission.waitsForTwin(hello.sender(), hello.process())) {
-      peerLoop.schedule(() -> admit(handler, hello), LinkTiming.TWIN_TIMEOUT_MS);
-      return;
-    }
-    if (refused.isEmpty()) {
-      Link link = accepted(handler, hello);
-      admitLink(link);
-      handler.open(link, welcome());
-    } else if (introductions.allows(view, hello.sender(), refused.get(), false)) {
-      Link link = accepted(handler, hello);
-      openProvisionally(new Introductions.ProvisionalLink(handler, link, refused.get(), null));
-      handler.open(link, welcome());
-    } else {
-      logRefusal(handler, hello.sender(), refused.get());
-      handler.refuse(refused.get());
-    }
-  }
-
-  private Optional<Refused> unprotected(LinkHandler handler) {
-    return layers
-        .missingOfNode(handler.channel())
-        .map(reason -> new Refused(view.self(), Refusal.VERSION, reason));
-  }
-
-  private Handshake.Welcome welcome() {
-    return new Handshake.Welcome(view.self(), process, priority);
-  }
-
-  private Link accepted(LinkHandler handler, Handshake.Hello hello) {
-    return newLink(
-        handler, hello.sender(), hello.process(), hello.priority(), hello.version(), false);
-  }
-
-  private void admitLink(Link link) {
-    Peer peer = getOrAdd(link.peer().nodeId());
-    reports.opened(peer, link);
-    reports.watchForClose(peer, link);
-    Dialer dialer = peer.dialer();
-    if (dialer != null) {
-      // The peer is reachable again, so dial it now instead of waiting for the timer.
-      dialer.wake();
-    }
-    Link older = peer.dialled();
-    if (older != null && older != link) {
-      upgrades.accepted(peer, link);
-      older.channel().pipeline().get(LinkHandler.class).probe();
-    }
-  }
-
-  private void openProvisionally(Introductions.ProvisionalLink provisional) {
-    introductions.add(provisional);
-    peerLoop.schedule(
-        () -> {
-          if (introductions.expire(provisional)) {
-            closeUnknown(provisional);
-          }
-        },
-        provisional.timeoutMs());
-  }
-
-  private void becameKnown(Introductions.ProvisionalLink provisional) {
-    Dialer dialer = provisional.dialer();
-    if (dialer != null && !isCurrent(dialer)) {
-      provisional.link().close();
-      return;
-    }
-    if (admission.waitsForTwin(provisional.link().peer(), provisional.link().process())) {
-      // By the next handshake it is known which of the two processes is alive.
-      provisional.link().close();
-      if (dialer != null) {
-        dialer.attemptFailed(false);
-      }
-      return;
-    }
-    if (dialer != null) {
-      dialer.linkOpened();
-    }
-    admitLink(provisional.link());
-  }
-
-  private void closeUnknown(Introductions.ProvisionalLink provisional) {
-    Dialer dialer = provisional.dialer();
-    if (dialer == null) {
-      logRefusal(provisional.handler(), provisional.link().peer(), provisional.refused());
-    } else if (isCurrent(dialer)) {
-      counters.linksRefused.increment();
-      dialRefused(dialer, provisional.refused());
-    }
-    provisional.handler().part(provisional.refused());
-  }
-
-  private void logRefusal(LinkHandler handler, Identity peer, Refused refused) {
-    counters.linksRefused.increment();
-    log.atLevel(logLimiter.levelOfRefusal(peer.nodeId(), refused.reason(), nanos()))
-        .log(
-            "a link of node {} at {} is refused: {}",
-            peer.nodeId(),
-            handler.channel().remoteAddress(),
-            refused.reason());
-  }
-
-  @Override
-  public void answerReceived(LinkHandler handler, Handshake answer) {
-    peerLoop.check();
-    Dialer dialer = diallersByHandler.remove(handler);
-    if (dialer == null || !isCurrent(dialer)) {
-      handler.channel().close();
-      return;
-    }
-    if (answer instanceof Handshake.Welcome welcome) {
-      welcomed(dialer, handler, welcome);
-      return;
-    }
-    if (answer instanceof Refused refused) {
-      dialRefused(dialer, refused);
-    }
-    handler.channel().close();
-  }
-
-  private void welcomed(Dialer dialer, LinkHandler handler, Handshake.Welcome welcome) {
-    Identity sender = welcome.sender();
-    Optional<Refused> refused =
-        unprotected(handler).or(() -> admission.judge(view, welcome, dialer.member().id()));
-    if (refused.isEmpty() && admission.waitsForTwin(sender, welcome.process())) {
-      dialer.attemptFailed(false);
-      handler.channel().close();
-    } else if (refused.isEmpty()) {
-      Link link = dialled(handler, welcome);
-      Peer peer = getOrAdd(sender.nodeId());
-      dialer.linkOpened();
-      reports.opened(peer, link);
-      handler.open(link, null);
-      reports.watchForClose(peer, link);
-      upgrades.dialled(dialer, link);
-    } else if (introductions.allows(view, sender, refused.get(), true)) {
-      Link link = dialled(handler, welcome);
-      openProvisionally(new Introductions.ProvisionalLink(handler, link, refused.get(), dialer));
-      handler.open(link, null);
-    } else {
-      counters.linksRefused.increment();
-      dialRefused(dialer, refused.get());
-      handler.part(refused.get());
-    }
-  }
-
-  private Link dialled(LinkHandler handler, Handshake.Welcome welcome) {
-    return newLink(
-        handler, welcome.sender(), welcome.process(), welcome.priority(), welcome.version(), true);
-  }
-
-  private void dialRefused(Dialer dialer, Refused refused) {
-    if (dialer.isLinked()) {
-      log.warn(
-          "the link to node {} stays as it is, a new one is refused: {}",
-          dialer.member().id(),
-          refused.reason());
-      return;
-    }
-    dialer.tryOtherWay();
-    log.debug("link to node {} is refused: {}", dialer.member().id(), refused.reason());
-    dialer.attemptFailed(true);
-    events.linkRefused(dialer.member().id(), refused);
-  }
-
-  @Override
-  public void layerFailed(LinkHandler handler, Layers.Layer layer, String reason) {
-    peerLoop.check();
-    Dialer dialer = diallersByHandler.remove(handler);
-    if (dialer == null || !isCurrent(dialer)) {
-      return;
-    }
-    if (layers.allowsPlain() && dialer.leaveOut(layer)) {
-      log.debug("node {} is dialled without {} next: {}", dialer.member().id(), layer, reason);
-      dialer.attemptFailed(false);
-    } else {
-      dialRefused(dialer, new Refused(view.self(), Refusal.VERSION, reason));
-    }
-  }
-
-  @Override
-  public void handshakeFailed(LinkHandler handler, String reason) {
-    peerLoop.check();
-    Dialer dialer = diallersByHandler.remove(handler);
-    if (dialer != null && dialer.isLinked()) {
-      log.info(
-          "the link to node {} stays as it is, a new one failed: {}", dialer.member().id(), reason);
-      upgrades.failed(dialer);
-    } else if (dialer != null) {
-      dialer.tryOtherWay();
-      failed(dialer, reason);
-      dialer.attemptFailed(false);
-    }
-  }
-
-  /** Reports a failed attempt, unless the link is no longer wanted. */
-  void failed(Dialer dialer, String reason) {
-    if (isCurrent(dialer)) {
-      log.debug("node {} is not reached: {}", dialer.member().id(), reason);
-      events.linkFailed(dialer.member().id(), reason);
-    }
-  }
-
-  /** Whether the dialler is still in use. The last attempt of a stopped one may end later. */
-  private boolean isCurrent(Dialer dialer) {
-    Peer peer = peers.get(dialer.member().id());
-    return !closed && peer != null && peer.dialer() == dialer;
-  }
-
-  @Override
-  public void noCommonVersion(LinkHandler handler, String sentence) {
-    peerLoop.execute(
-        () -> {
-          Dialer dialer = diallersByHandler.remove(handler);
-          Refused refused = new Refused(view.self(), Refusal.VERSION, sentence);
-          if (dialer == null) {
-            counters.linksRefused.increment();
-            handler.refuse(refused);
-          } else {
-            handler.channel().close();
-            if (isCurrent(dialer)) {
-              dialRefused(dialer, refused);
-            }
-          }
-        });
-  }
-
-  @Override
-  public void received(Link link, PeerMessage message) {
-    boolean isAccepted = link.isReported() || message instanceof PeerMessage.Members;
-    if (isAccepted && !events.received(link.peer(), message)) {
-      counters.inboxFull.increment();
-    }
-  }
-
   /** Called by the node's loop when election messages begin to take another path. */
   void pathChanged(int nodeId) {
     events.pathChanged(nodeId);
@@ -444,50 +168,6 @@ final class PeerLinks implements LinkOwner {
     }
   }
 
-  @Override
-  public void parted(Link link, PeerMessage.Parting parting) {
-    peerLoop.execute(
-        () -> {
-          Peer peer = peers.get(link.peer().nodeId());
-          Introductions.ProvisionalLink provisional = introductions.remove(link);
-          Dialer dialer = provisional == null ? null : provisional.dialer();
-          if (dialer != null) {
-            dialer.attemptFailed(true);
-          } else if (provisional != null) {
-            logRefusal(provisional.handler(), link.peer(), provisional.refused());
-          }
-          // A node that dialled and got only a provisional link may run on a replaced disk. What it
-          // says then tells nothing about the member.
-          if (peer != null && !closed && (link.isReported() || dialer != null)) {
-            logLimiter.noteRejection(peer.nodeId(), nanos());
-            events.linkRefused(
-                peer.nodeId(), new Refused(link.peer(), parting.refusal(), parting.reason()));
-          }
-        });
-  }
-
-  private long nanos() {
-    return timing.nanoClock().getAsLong();
-  }
-
-  private Link newLink(
-      LinkHandler handler,
-      Identity peer,
-      long peerProcess,
-      int peerPriority,
-      int version,
-      boolean dialled) {
-    return new Link(
-        handler.channel(),
-        peer,
-        peerProcess,
-        peerPriority,
-        version,
-        dialled,
-        nanos(),
-        getOrAdd(peer.nodeId()).contact());
-  }
-
   private static void closeIfAny(@Nullable Link link) {
     if (link != null) {
       link.close();
@@ -498,8 +178,7 @@ final class PeerLinks implements LinkOwner {
   void close() {
     peerLoop.check();
     closed = true;
-    reports.close();
-    upgrades.close();
+    handshakes.close();
     for (Peer peer : List.copyOf(peers.values())) {
       Dialer dialer = peer.dialer();
       if (dialer != null) {
@@ -508,8 +187,6 @@ final class PeerLinks implements LinkOwner {
       closeIfAny(peer.dialled());
       closeIfAny(peer.accepted());
     }
-    diallersByHandler.keySet().forEach(handler -> handler.channel().close());
-    introductions.close();
   }
 
   /** The current path to each node, for the log. Any thread may call this. */
