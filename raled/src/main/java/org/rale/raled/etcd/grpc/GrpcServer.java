@@ -62,6 +62,8 @@ public final class GrpcServer {
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(new OwnLoops(loops))
             .directExecutor()
+            // A window that adapts itself sends a ping for each lone request.
+            .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
             .keepAliveTime(PING_INTERVAL_S, TimeUnit.SECONDS)
             .permitKeepAliveTime(SHORTEST_PING_INTERVAL_S, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
