@@ -7,6 +7,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,9 +15,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.DiskTask;
-import org.rale.clusterdb.Lack;
 import org.rale.loop.DiskThread;
-import org.rale.loop.DiskWork;
 import org.rale.loop.Inbox;
 import org.rale.loop.Ticker;
 import org.rale.raft.Event;
@@ -29,8 +28,6 @@ import org.rale.request.PathInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
-import org.rale.wire.Handshake;
-import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,14 +39,16 @@ import org.slf4j.LoggerFactory;
  * <p>Any thread may run a turn, but only one at a time. A turn steps everything that waits, and
  * then flushes the results together.
  */
-final class Engine implements PeerEvents {
+final class Engine {
   private static final Logger LOG = LoggerFactory.getLogger("org.rale.replica");
 
   /** More than there are monitors. They pile up only while the node's loop stands still. */
   private static final int MAX_METRICS_ASKED = 64;
 
   private final Inbox inbox = new Inbox(MemoryShare.bytes());
+  final InboxEvents events = new InboxEvents(inbox);
   private final ReentrantLock turn = new ReentrantLock();
+  private final Condition turnEnded = turn.newCondition();
   private final Map<Long, Consumer<Response>> callbacks = new ConcurrentHashMap<>();
   private final AtomicLong tokens = new AtomicLong();
   private final RequestMeter meter = new RequestMeter();
@@ -59,6 +58,7 @@ final class Engine implements PeerEvents {
       new ArrayBlockingQueue<>(MAX_METRICS_ASKED);
 
   private final int nodeId;
+  private final long tickNanos;
   private final Transport transport;
   private final DiskThread disk;
   private final Ticker ticker;
@@ -68,6 +68,9 @@ final class Engine implements PeerEvents {
   private volatile @Nullable Throwable failure;
   private volatile boolean stopped;
 
+  /** Whether a {@link Scheduler} takes the turns. */
+  private volatile boolean scheduled;
+
   /** How often {@link #view} has had another leader. Only turns use it. */
   private long leaderChanges;
 
@@ -75,9 +78,10 @@ final class Engine implements PeerEvents {
       NodeSettings settings, ClusterDb.Opened opened, RandomGenerator random, Transport transport) {
     this.nodeId = settings.replica().self().id();
     this.transport = transport;
+    this.tickNanos = settings.tickMs() * 1_000_000L;
     this.ticker =
         new Ticker(System::nanoTime, settings.tickMs(), settings.replica().raft().pauseTicks());
-    this.disk = new DiskThread("rale-disk-" + nodeId, opened.db(), new DiskReports(), this::fail);
+    this.disk = new DiskThread("rale-disk-" + nodeId, opened.db(), events, this::fail);
     this.replica = new Replica(settings.replica(), opened.recovered(), random, new ReplicaOutbox());
     this.view = replica.view();
     this.appliedIndex = replica.appliedIndex();
@@ -94,7 +98,7 @@ final class Engine implements PeerEvents {
 
   /** Starts the transport and the disk thread. Call it once, before the first turn. */
   void start() {
-    transport.start(this, view);
+    transport.start(events, view);
     disk.start();
   }
 
@@ -145,9 +149,34 @@ final class Engine implements PeerEvents {
    *     failed
    */
   boolean turn() {
-    if (!turn.tryLock()) {
+    if (scheduled) {
+      // Messages that another thread sends could overtake those of the scheduler's thread.
+      throwFailure();
       return false;
     }
+    return turn.tryLock() && turnAndUnlock();
+  }
+
+  /** Leaves all further turns to the scheduler. */
+  void runOn(Scheduler scheduler) {
+    Runnable task =
+        new Runnable() {
+          @Override
+          public void run() {
+            turn.lock();
+            turnEnded.signalAll();
+            turnAndUnlock();
+            if (!stopped) {
+              scheduler.at(ticker.nextAt(), this);
+            }
+          }
+        };
+    scheduled = true;
+    inbox.listen(() -> scheduler.soon(task));
+    inbox.wake();
+  }
+
+  private boolean turnAndUnlock() {
     boolean behind = false;
     try {
       throwFailure();
@@ -178,7 +207,7 @@ final class Engine implements PeerEvents {
     inputs.forEach(replica::step);
     ticks.due().forEach(replica::step);
     replica.flush();
-    if (ticker.rest(replica.idleTicks())) {
+    if (ticker.rest(replica.idleTicks()) && !scheduled) {
       // A thread in await() may count on a longer rest.
       inbox.wake();
     }
@@ -223,9 +252,19 @@ final class Engine implements PeerEvents {
     meter.refused(request, refusal.code());
   }
 
-  /** Waits until there is something to do in a turn. */
+  /** Waits until there is something to do in a turn, or until the scheduler has taken one. */
+  @SuppressWarnings("WaitNotInLoop") // The callers loop.
   void await() throws InterruptedException {
-    inbox.await(ticker.nanosToNext());
+    if (!scheduled) {
+      inbox.await(ticker.nanosToNext());
+      return;
+    }
+    turn.lock();
+    try {
+      turnEnded.awaitNanos(tickNanos);
+    } finally {
+      turn.unlock();
+    }
   }
 
   /** Evaluates a question about the replica between two turns. Waits for a running turn to end. */
@@ -299,63 +338,6 @@ final class Engine implements PeerEvents {
     if (cause != null) {
       throw new IllegalStateException(
           "node " + nodeId + " has failed: " + cause.getMessage(), cause);
-    }
-  }
-
-  @Override
-  public boolean received(Identity sender, PeerMessage message) {
-    return inbox.offer(new ReplicaInput.FromPeer(sender, message));
-  }
-
-  @Override
-  public void linkUp(Identity peer, int priority, int version) {
-    inbox.force(new ReplicaInput.LinkUp(peer, priority, version));
-  }
-
-  @Override
-  public void linkDown(int peer) {
-    inbox.force(new ReplicaInput.LinkDown(peer));
-  }
-
-  @Override
-  public void linkBroke(int peer) {
-    inbox.force(new ReplicaInput.LinkBroke(peer));
-  }
-
-  @Override
-  public void pathChanged(int peer) {
-    inbox.force(new ReplicaInput.PathChanged(peer));
-  }
-
-  @Override
-  public void forwardDropped(int peer, long id) {
-    inbox.force(new ReplicaInput.ForwardDropped(peer, id));
-  }
-
-  @Override
-  public void linkFailed(int peer, String reason) {
-    inbox.force(new ReplicaInput.LinkFailed(peer, reason));
-  }
-
-  @Override
-  public void linkRefused(int peer, Handshake.Refused refused) {
-    inbox.force(new ReplicaInput.LinkRefused(peer, refused));
-  }
-
-  private final class DiskReports implements DiskWork.Reports {
-    @Override
-    public void done(long sequence) {
-      inbox.force(new ReplicaInput.DiskDone(sequence));
-    }
-
-    @Override
-    public void givenUp(long sequence, Lack lack, String why) {
-      inbox.force(new ReplicaInput.NoRoom(sequence, lack, why));
-    }
-
-    @Override
-    public void full(Lack lack, String why) {
-      inbox.force(new ReplicaInput.DiskFull(lack, why));
     }
   }
 

@@ -27,9 +27,9 @@ import org.rale.request.Response.Failed;
 /**
  * A RALE node that runs inside this process. All methods are safe to call from any thread.
  *
- * <p>The node works only in turns. Either keep one thread in {@link #run}, as the daemon does, or
- * call {@link #quorumProcess} every few milliseconds. {@link #processCommand} also takes turns
- * while it waits.
+ * <p>The node works only in turns. Give them to an event loop with {@link #runOn}, as the daemon
+ * does, keep one thread in {@link #run}, or call {@link #quorumProcess} every few milliseconds.
+ * {@link #processCommand} also takes turns while it waits.
  */
 public final class Rale implements AutoCloseable {
   private final RaleConfig config;
@@ -103,6 +103,15 @@ public final class Rale implements AutoCloseable {
         engine.await();
       }
     }
+  }
+
+  /**
+   * Leaves all further turns to an event loop, and returns at once. Call it once, in place of
+   * {@link #run}. That loop must not call methods that wait: {@link #processCommand}, {@link
+   * #finit} and {@link #close}.
+   */
+  public void runOn(Scheduler scheduler) {
+    engine.runOn(scheduler);
   }
 
   /**

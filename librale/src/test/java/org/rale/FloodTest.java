@@ -81,7 +81,7 @@ final class FloodTest {
     ClusterDb.Opened opened = ClusterDb.open(storage, 1, new SplittableRandom(1));
     engine = new Engine(NodeSettings.of(config), opened, new SplittableRandom(2), lines);
     engine.start();
-    engine.linkUp(TWO, 1, 2);
+    engine.events.linkUp(TWO, 1, 2);
     long own = opened.recovered().identity().incarnation();
     Membership three = new Membership(List.of(member(1, own), member(2, 102), member(3, 103)));
     Entry members = new Entry(1, 1, new Payload.Members(three));
@@ -104,7 +104,7 @@ final class FloodTest {
   }
 
   private void hear(Message message) {
-    assertThat(engine.received(TWO, new PeerMessage.Raft(message))).isTrue();
+    assertThat(engine.events.received(TWO, new PeerMessage.Raft(message))).isTrue();
   }
 
   private void turn() throws InterruptedException {

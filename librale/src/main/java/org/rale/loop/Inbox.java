@@ -47,12 +47,21 @@ public final class Inbox {
   private List<ReplicaInput> others = new ArrayList<>();
 
   private boolean woken;
+  private volatile Runnable listener = () -> {};
 
   /**
    * @param maxRequestBytes how much memory the waiting client requests may take
    */
   public Inbox(long maxRequestBytes) {
     requestQuota = new Quota(MAX_REQUESTS, maxRequestBytes);
+  }
+
+  /**
+   * Sets whom to tell whenever {@link #await} would return, for a taker that does not wait there.
+   * It is called on any thread, and must not block.
+   */
+  public void listen(Runnable taker) {
+    listener = taker;
   }
 
   /** Adds a client's request. Returns false if the limit is reached. */
@@ -66,10 +75,11 @@ public final class Inbox {
       requestQuota.take(size);
       requests.add(request);
       filled.signal();
-      return true;
     } finally {
       lock.unlock();
     }
+    listener.run();
+    return true;
   }
 
   /** Adds a message from another node. Returns false if the limit is reached. */
@@ -82,10 +92,11 @@ public final class Inbox {
       }
       messageQuota.take(size);
       put(message);
-      return true;
     } finally {
       lock.unlock();
     }
+    listener.run();
+    return true;
   }
 
   /** Adds an event of this process, which is never refused. */
@@ -96,6 +107,7 @@ public final class Inbox {
     } finally {
       lock.unlock();
     }
+    listener.run();
   }
 
   /** Adds an event that must not overtake the requests that already wait: the end of the node. */
@@ -107,6 +119,7 @@ public final class Inbox {
     } finally {
       lock.unlock();
     }
+    listener.run();
   }
 
   private void put(ReplicaInput input) {
@@ -128,6 +141,9 @@ public final class Inbox {
         }
         taken.add(next);
       }
+      if (!requests.isEmpty()) {
+        listener.run();
+      }
       return taken;
     } finally {
       lock.unlock();
@@ -143,6 +159,7 @@ public final class Inbox {
     } finally {
       lock.unlock();
     }
+    listener.run();
   }
 
   /** Waits until there is an input, {@link #wake} is called, or the time has passed. */

@@ -95,6 +95,11 @@ public final class Ticker {
     return next < before;
   }
 
+  /** Returns the reading of the clock at which a tick is due that is not idle. */
+  public long nextAt() {
+    return next;
+  }
+
   /** Returns how many nanoseconds are left until a tick is due that is not idle. */
   public long nanosToNext() {
     return Math.max(0, next - nanos.getAsLong());

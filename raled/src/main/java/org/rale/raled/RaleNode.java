@@ -80,7 +80,6 @@ final class RaleNode implements Node {
   private volatile boolean failed;
   private volatile @Nullable Network network;
   private volatile @Nullable Rale rale;
-  private volatile @Nullable Thread loop;
   private volatile @Nullable HttpServices http;
 
   RaleNode(NodeConfig config) {
@@ -126,9 +125,7 @@ final class RaleNode implements Node {
                 config,
                 protection);
       }
-      Thread thread = new Thread(() -> run(node), "rale-loop");
-      loop = thread;
-      thread.start();
+      node.runOn(net.scheduler(this::turnFailed));
       Expiry.watch(protection, net.threads());
       Settling.begin(progress.fileBytes(), isSealed());
       hooks.start();
@@ -262,25 +259,17 @@ final class RaleNode implements Node {
         + ")";
   }
 
+  /** The node's state can't be trusted any more, so leadership is not handed over. */
+  private void turnFailed(Throwable logged) {
+    failed = true;
+    log.debug("the node takes no more turns", logged);
+    requestStop(false);
+  }
+
   /** Formats the address in the usual way: {@code [::1]:7400}. */
   static String address(InetSocketAddress address) {
     String host = NetUtil.toAddressString(address.getAddress());
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
-  }
-
-  /** The work of the thread {@code rale-loop}. */
-  private void run(Rale node) {
-    try {
-      node.run();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException | Error e) {
-      // The exception was logged where it happened. The node's state can't be trusted any more, so
-      // leadership is not handed over.
-      failed = true;
-      log.debug("the loop ended", e);
-      requestStop(false);
-    }
   }
 
   private RequestHandler connection(Channel channel) {
@@ -456,10 +445,6 @@ final class RaleNode implements Node {
       access.close();
       // Only now, because the last hook reports that this node no longer leads.
       hooks.stop(graceful || failed ? HOOKS_TIMEOUT : Duration.ZERO);
-    }
-    Thread thread = loop;
-    if (thread != null) {
-      thread.join(1000);
     }
     log.info("stopped");
   }

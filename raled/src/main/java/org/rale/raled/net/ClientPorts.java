@@ -157,6 +157,7 @@ final class ClientPorts {
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
+                loops.accepted(channel);
                 channel.attr(COUNTED_CONNECTION).get().begin(channel);
               }
             });

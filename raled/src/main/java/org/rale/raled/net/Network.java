@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.rale.Scheduler;
 import org.rale.raled.clients.RequestHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,6 +101,15 @@ public final class Network implements AutoCloseable {
   /** The threads that serve all sockets. */
   public EventLoopGroup threads() {
     return loops.all();
+  }
+
+  /**
+   * Returns what runs the node's turns on the thread that has its links.
+   *
+   * @param failed gets what a turn has thrown; no other one follows
+   */
+  public Scheduler scheduler(Consumer<Throwable> failed) {
+    return new LoopScheduler(loops.peerLoop(), failed);
   }
 
   public NettyTransport transport() {

@@ -52,7 +52,8 @@ final class PeerEventLoop implements Executor {
   /** Throws if the caller is not on this event loop, which is a bug in this package. */
   void check() {
     if (!loop.inEventLoop()) {
-      throw new IllegalStateException("not at home but on " + Thread.currentThread().getName());
+      throw new IllegalStateException(
+          "state about peers is used by thread " + Thread.currentThread().getName());
     }
   }
 }
