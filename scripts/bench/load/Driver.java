@@ -49,4 +49,7 @@ interface Driver {
 
   /** Sends what was started so far; who starts from {@code ended} need not call it. */
   default void flush() throws Exception {}
+
+  /** Disconnects, when no operation is under way. */
+  void close() throws Exception;
 }

@@ -2,6 +2,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -13,12 +14,14 @@ import org.HdrHistogram.Recorder;
 
 /**
  * The client of scripts/bench/compare, the same for all systems but for their {@link Driver}. A
- * fixed number of operations are under way, and each one that ends starts the next. Prints one
- * object of JSON.
+ * fixed number of operations are under way, and each one that ends starts the next. Each line of
+ * its input asks for a measurement, and is answered with an object of JSON. The process stays for
+ * all of them, so that its code is compiled only once.
  *
- * <p>It reads system properties: protocol (one of DRIVERS), address and authority (see {@link
- * Driver#open}), operation (fill, mix, or one of {@link Driver.Operation}), keys, value_bytes,
- * outstanding, connections, warm_up and seconds, and nodes: the ids of the servers' processes.
+ * <p>A line has settings NAME=VALUE, with tabs in between: protocol (one of DRIVERS), address and
+ * authority (see {@link Driver#open}), operation (fill, mix, or one of {@link Driver.Operation}),
+ * keys, value_bytes, outstanding, connections, warm_up and seconds, and nodes: the ids of the
+ * servers' processes.
  */
 final class Load implements Driver.Ended {
   private static final long MOST_NANOS = 3_600_000_000_000L;
@@ -55,8 +58,18 @@ final class Load implements Driver.Ended {
   private volatile String sample = "";
 
   public static void main(String[] args) {
-    try {
-      new Load().run();
+    try (Scanner lines = new Scanner(System.in, StandardCharsets.UTF_8)) {
+      while (lines.hasNextLine()) {
+        for (String setting : lines.nextLine().split("\t")) {
+          String[] parts = setting.split("=", 2);
+          System.setProperty(parts[0], parts[1]);
+        }
+        Load load = new Load();
+        load.run();
+        for (Driver driver : load.drivers) {
+          driver.close();
+        }
+      }
     } catch (Exception e) {
       fail(e);
     }
@@ -90,6 +103,7 @@ final class Load implements Driver.Ended {
     }
     if (fills) {
       slots.await();
+      System.out.println("{}");
       return;
     }
     Thread.sleep((long) (Double.parseDouble(System.getProperty("warm_up")) * 1000));

@@ -19,7 +19,9 @@ final class RaleDriver implements Driver {
 
   private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
   private final Queue<Integer> underWay = new ArrayDeque<>();
+  private volatile boolean closed;
   private Ended ended;
+  private Socket socket;
   private OutputStream out;
 
   @Override
@@ -28,13 +30,19 @@ final class RaleDriver implements Driver {
     this.ended = ended;
     String[] parts = address.split(":");
     SocketFactory sockets = authority.isEmpty() ? SocketFactory.getDefault() : tls(authority);
-    Socket socket = sockets.createSocket(parts[0], Integer.parseInt(parts[1]));
+    socket = sockets.createSocket(parts[0], Integer.parseInt(parts[1]));
     socket.setTcpNoDelay(true);
     out = socket.getOutputStream();
     InputStream in = socket.getInputStream();
     Thread reader = new Thread(() -> read(in), "replies");
     reader.setDaemon(true);
     reader.start();
+  }
+
+  @Override
+  public void close() throws Exception {
+    closed = true;
+    socket.close();
   }
 
   private static SocketFactory tls(String authority) throws Exception {
@@ -109,8 +117,10 @@ final class RaleDriver implements Driver {
         flush();
       }
     } catch (IOException e) {
-      e.printStackTrace();
-      System.exit(1);
+      if (!closed) {
+        e.printStackTrace();
+        System.exit(1);
+      }
     }
   }
 

@@ -29,6 +29,7 @@ final class EtcdDriver implements Driver {
   private final List<Long> leases = new ArrayList<>();
   private final AtomicInteger nextLease = new AtomicInteger();
   private Ended ended;
+  private Client client;
   private KV keys;
   private Lease lease;
 
@@ -43,7 +44,7 @@ final class EtcdDriver implements Driver {
       builder.sslContext(tls -> tls.trustManager(new File(authority)));
       etcdctl.add("--cacert=" + authority);
     }
-    Client client = builder.build();
+    client = builder.build();
     keys = client.getKVClient();
     lease = client.getLeaseClient();
     if (operation == Operation.KEEPALIVE) {
@@ -51,11 +52,16 @@ final class EtcdDriver implements Driver {
         leases.add(lease.grant(LEASE_SECONDS).get().getID());
       }
     } else if (operation == Operation.WATCH) {
-      watch(client);
+      watch();
     }
   }
 
-  private void watch(Client client) throws Exception {
+  @Override
+  public void close() throws Exception {
+    client.close();
+  }
+
+  private void watch() throws Exception {
     CompletableFuture<Void> created = new CompletableFuture<>();
     WatchOption all = WatchOption.builder().isPrefix(true).withCreateNotify(true).build();
     client

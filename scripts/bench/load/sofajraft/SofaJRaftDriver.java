@@ -34,6 +34,12 @@ final class SofaJRaftDriver implements Driver {
     leader = findLeader();
   }
 
+  @Override
+  public void close() throws Exception {
+    client.shutdown();
+    members.shutdown();
+  }
+
   private Endpoint findLeader() throws Exception {
     RouteTable routes = RouteTable.getInstance();
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS);

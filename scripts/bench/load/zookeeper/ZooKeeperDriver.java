@@ -43,6 +43,11 @@ final class ZooKeeperDriver implements Driver {
   }
 
   @Override
+  public void close() throws Exception {
+    session.close();
+  }
+
+  @Override
   public void fill(int slot, byte[] key, byte[] value) {
     session.create(
         path(key),

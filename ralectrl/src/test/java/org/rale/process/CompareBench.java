@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -26,14 +28,16 @@ final class CompareBench {
   private final Path home;
   private final int keys = Integer.getInteger("keys");
   private final int seconds = Integer.getInteger("seconds");
-  private final String warmUp = System.getProperty("warm_up");
+  private final int warmUp = Integer.getInteger("warm_up");
   private final Duration rest = Duration.ofSeconds(Integer.getInteger("rest"));
   private final List<Contender> contenders = new ArrayList<>();
-  private final BenchCall call;
+  private final Map<String, LoadProcess> clients = new HashMap<>();
+
+  /** The run ends: what fails now fails because of that. */
+  private volatile boolean ending;
 
   private CompareBench(Path home) throws IOException {
     this.home = home;
-    this.call = new BenchCall(home);
     boolean etcdProtocol = isEtcdProtocol();
     contenders.add(new Rale(home.resolve("rale"), etcdProtocol, false));
     for (String name : System.getProperty("beside").split(",")) {
@@ -54,9 +58,9 @@ final class CompareBench {
 
   /**
    * It reads system properties: case (idle, names of {@link CompareCase}, or all; with commas),
-   * keys, seconds and warm_up (or nothing) of each turn, rest (seconds before idle nodes are
-   * measured, and while they are), output (text or json), protocol (rale or etcd), and beside: tls,
-   * etcd, zookeeper, sofajraft, with commas.
+   * keys, seconds and warm_up of each turn, rest (seconds before idle nodes are measured, and while
+   * they are), output (text or json), protocol (rale or etcd), and beside: tls, etcd, zookeeper,
+   * sofajraft, with commas.
    */
   public static void main(String[] args) throws Exception {
     List<String> wanted = List.of(System.getProperty("case").split(","));
@@ -78,7 +82,7 @@ final class CompareBench {
       boolean json = System.getProperty("output").equals("json");
       System.out.println(json ? table.json() : table.text());
     } catch (IOException e) {
-      if (!bench.call.isEnding()) {
+      if (!bench.ending) {
         throw e;
       }
     }
@@ -86,7 +90,7 @@ final class CompareBench {
 
   /** At the end, at Ctrl-C and after a failure: no process and no file stays. */
   private void clean() {
-    call.end();
+    ending = true;
     synchronized (contenders) {
       List<ProcessHandle> left = ProcessHandle.current().descendants().toList();
       while (!left.isEmpty()) {
@@ -118,7 +122,7 @@ final class CompareBench {
       try {
         start(each);
       } catch (AssertionError e) {
-        if (!call.isEnding()) {
+        if (!ending) {
           say(e.getMessage() + logs());
         }
         throw new IOException(each.label() + " has not started", e);
@@ -129,7 +133,16 @@ final class CompareBench {
     if (!cases.isEmpty()) {
       for (Contender each : contenders) {
         say("filling " + keys + " keys of " + each.label());
-        call.ask(load(each, new CompareCase("fill", 256)));
+        load(each, new CompareCase("fill", 256), 0, 0);
+        say("warming up " + each.label());
+        // Four Java processes that share the processors need this long to compile their code.
+        for (CompareCase warm :
+            List.of(
+                new CompareCase("put", 64),
+                new CompareCase("mix", 16),
+                new CompareCase("get", 1))) {
+          load(each, warm, rest.toSeconds() / 4, 0);
+        }
       }
     }
     for (CompareCase each : cases) {
@@ -143,10 +156,13 @@ final class CompareBench {
 
   private void start(Contender contender) throws Exception {
     synchronized (contenders) {
-      if (call.isEnding()) {
+      if (ending) {
         throw new IOException("the run was ended");
       }
       contender.start();
+      if (!clients.containsKey(contender.protocol())) {
+        clients.put(contender.protocol(), new LoadProcess(contender.protocol(), home));
+      }
     }
     contender.address();
   }
@@ -197,7 +213,7 @@ final class CompareBench {
       int index = (first + count) % turns.length;
       Contender contender = contenders.get(index);
       say(one.name() + ", " + contender.label());
-      JsonNode reply = call.ask(load(contender, one));
+      JsonNode reply = load(contender, one, warmUp, seconds);
       if (reply.get("errors").longValue() > 0) {
         say(one.name() + ", " + contender.label() + ": errors: " + reply);
       }
@@ -212,27 +228,24 @@ final class CompareBench {
   }
 
   /** The address is asked for anew each time: leadership may have moved. */
-  private List<String> load(Contender contender, CompareCase one) throws Exception {
-    List<String> command = new ArrayList<>(Contender.java(contender.protocol()));
-    // As scripts/ralectrl: one collector, half a gigabyte.
-    command.addAll(List.of("-XX:+UseSerialGC", "-Xmx512m"));
-    command.add("-Dprotocol=" + contender.protocol());
-    command.add("-Daddress=" + contender.address());
-    command.add("-Dauthority=" + contender.authority());
-    command.add("-Doperation=" + one.operation());
-    command.add("-Dkeys=" + keys);
-    command.add("-Dvalue_bytes=" + VALUE_BYTES);
-    command.add("-Doutstanding=" + one.outstanding());
-    boolean jetcd = contender.protocol().equals("etcd");
-    // Its calls have no order to keep, so that more connections would only be more work.
-    command.add("-Dconnections=" + (jetcd ? 1 : one.connections()));
-    // Java takes that long to compile it.
-    command.add("-Dwarm_up=" + (warmUp.isEmpty() ? jetcd ? "15" : "3" : warmUp));
-    command.add("-Dseconds=" + seconds);
-    command.add(
-        "-Dnodes="
-            + String.join(",", contender.nodes().stream().map(node -> "" + node.pid()).toList()));
-    command.add("Load");
-    return command;
+  private JsonNode load(
+      Contender contender, CompareCase one, long warmUpSeconds, long measuredSeconds)
+      throws Exception {
+    // The calls of jetcd have no order to keep, so that more connections would only be more work.
+    int connections = contender.protocol().equals("etcd") ? 1 : one.connections();
+    List<String> nodes = contender.nodes().stream().map(node -> "" + node.pid()).toList();
+    return clients
+        .get(contender.protocol())
+        .measure(
+            "address=" + contender.address(),
+            "authority=" + contender.authority(),
+            "operation=" + one.operation(),
+            "keys=" + keys,
+            "value_bytes=" + VALUE_BYTES,
+            "outstanding=" + one.outstanding(),
+            "connections=" + connections,
+            "warm_up=" + warmUpSeconds,
+            "seconds=" + measuredSeconds,
+            "nodes=" + String.join(",", nodes));
   }
 }
