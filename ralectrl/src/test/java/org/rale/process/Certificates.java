@@ -2,9 +2,19 @@ package org.rale.process;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+import org.rale.settings.BadValueException;
+import org.rale.settings.PemFile;
 
 /** scripts/certificates. */
 final class Certificates {
@@ -17,6 +27,38 @@ final class Certificates {
   static Path ofThreeNodes(Path directory) throws IOException, InterruptedException {
     run("new", directory.toString(), "node1=127.0.0.1", "node2=127.0.0.1", "node3=127.0.0.1");
     return directory;
+  }
+
+  /**
+   * Makes sockets that trust the authority of this directory, and show the certificate of this
+   * name.
+   */
+  static SSLSocketFactory sockets(Path directory, String name) throws IOException {
+    try {
+      char[] password = {};
+      KeyStore store = KeyStore.getInstance("JKS");
+      store.load(null, null);
+      store.setCertificateEntry("ca", pem(directory, "ca.crt").certificates().get(0));
+      store.setKeyEntry(
+          "own",
+          pem(directory, name + ".key").key(),
+          password,
+          pem(directory, name + ".crt").certificates().toArray(Certificate[]::new));
+      KeyManagerFactory own = KeyManagerFactory.getInstance("SunX509");
+      own.init(store, password);
+      TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
+      trusted.init(store);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(own.getKeyManagers(), trusted.getTrustManagers(), null);
+      return context.getSocketFactory();
+    } catch (GeneralSecurityException | BadValueException e) {
+      throw new IOException(e);
+    }
+  }
+
+  private static PemFile pem(Path directory, String name) throws IOException {
+    Path file = directory.resolve(name);
+    return new PemFile(file, Files.readString(file));
   }
 
   static void run(String... words) throws IOException, InterruptedException {

@@ -241,7 +241,7 @@ final class Chaos {
 
   /**
    * @param args directory, nodes, seed, minutes, scenario or "all", the prefix of the namespaces or
-   *     "-" for loopback
+   *     "-" for loopback, and "open", "secret" or "secure"
    */
   public static void main(String[] args) throws Exception {
     Path home = Path.of(args[0]);
@@ -254,9 +254,11 @@ final class Chaos {
             .mapToObj(id -> withNet ? Host.namespace(args[5] + id, "10.77.0." + id) : Host.LOOPBACK)
             .toList();
     Cluster cluster = Cluster.of(home, hosts);
-    if (args.length > 6) {
+    if (args[6].equals("secure")) {
+      cluster.secure(home.resolve("ca"));
+    } else if (args[6].equals("secret")) {
       for (Daemon node : cluster.nodes) {
-        node.secrets(args[6]);
+        node.secrets("a secret that all daemons share");
       }
     }
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));

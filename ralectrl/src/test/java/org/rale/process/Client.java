@@ -14,6 +14,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import javax.net.SocketFactory;
 
 /** One connection to a node: lines out, lines in, no more than nc would do. */
 final class Client implements AutoCloseable {
@@ -36,8 +37,13 @@ final class Client implements AutoCloseable {
    * @param patience how long to wait for the connection, and for each reply
    */
   static Client tcp(String ip, int port, Duration patience) throws IOException {
+    return tcp(SocketFactory.getDefault(), ip, port, patience);
+  }
+
+  static Client tcp(SocketFactory sockets, String ip, int port, Duration patience)
+      throws IOException {
     int millis = (int) patience.toMillis();
-    Socket socket = new Socket();
+    Socket socket = sockets.createSocket();
     try {
       socket.connect(new InetSocketAddress(ip, port), millis);
       socket.setTcpNoDelay(true);

@@ -35,6 +35,16 @@ final class Cluster implements AutoCloseable {
     return of(home).form();
   }
 
+  /** From their next start on, all have TLS, a shared secret and logins. */
+  void secure(Path files) throws IOException, InterruptedException {
+    List<String> words = new ArrayList<>(List.of("new", files.toString()));
+    nodes.forEach(node -> words.add("node" + node.id + "=" + node.host.ip()));
+    Certificates.run(words.toArray(String[]::new));
+    for (Daemon node : nodes) {
+      node.secure(files);
+    }
+  }
+
   /** Starts all, lets node 1 found a cluster, and adds the others. */
   Cluster form() throws IOException {
     startAll();

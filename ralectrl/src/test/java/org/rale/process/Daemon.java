@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import javax.net.SocketFactory;
 
 /** One node: its directory, ports and configuration, and its process while there is one. */
 final class Daemon implements AutoCloseable {
@@ -40,6 +41,7 @@ final class Daemon implements AutoCloseable {
   private int files;
   private boolean asShipped;
   private boolean overSocket;
+  private SocketFactory sockets = SocketFactory.getDefault();
 
   /** What the other nodes know it by. */
   private String address;
@@ -123,6 +125,14 @@ final class Daemon implements AutoCloseable {
         .set("tls_cert_file", files.resolve("node" + id + ".crt").toString())
         .set("tls_key_file", files.resolve("node" + id + ".key").toString())
         .set("tls_ca_file", files.resolve("ca.crt").toString());
+  }
+
+  /** The same with a shared secret and logins. Its clients log in with the node's certificate. */
+  Daemon secure(Path files) throws IOException {
+    tls(files).secrets("a secret that all daemons share").set("require_auth", "true");
+    overSocket = false;
+    sockets = Certificates.sockets(files, "node" + id);
+    return this;
   }
 
   /** From the next start on, the node serves clients of etcd too. */
@@ -301,7 +311,7 @@ final class Daemon implements AutoCloseable {
     if (overSocket) {
       return Client.unix(socket());
     }
-    return Client.tcp(host.ip(), dstorePort, patience);
+    return Client.tcp(sockets, host.ip(), dstorePort, patience);
   }
 
   /** One request over a connection of its own. */

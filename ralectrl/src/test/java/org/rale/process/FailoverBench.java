@@ -85,10 +85,13 @@ final class FailoverBench {
     }
   }
 
-  private Cluster cluster(String name) throws IOException {
+  private Cluster cluster(String name) throws IOException, InterruptedException {
     Cluster cluster = Cluster.of(home.resolve(name));
     for (Daemon node : cluster.nodes) {
       node.asShipped();
+    }
+    if (Boolean.getBoolean("secure")) {
+      cluster.secure(home.resolve(name + "-ca"));
     }
     // A node that stands still would outlive an interrupted run.
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
