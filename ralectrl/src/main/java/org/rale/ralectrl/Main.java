@@ -17,6 +17,7 @@ public final class Main {
    * org.rale.ralectrl.output.ExitCode}.
    */
   public static void main(String[] arguments) {
+    Preloading.begin(arguments);
     Ralectrl program =
         new Ralectrl(
             System.getenv(),

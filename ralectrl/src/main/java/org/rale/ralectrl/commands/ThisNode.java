@@ -3,7 +3,7 @@ package org.rale.ralectrl.commands;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,11 +53,15 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
 
   /** Returns the usual address if somebody listens there, and otherwise the node's own. */
   ServerAddress addressUnlessServed(ServerAddress.Tcp usual) {
-    if (address.equals(usual)) {
+    // Not equals: the first one of a record takes 30 ms.
+    if (address instanceof ServerAddress.Tcp tcp
+        && tcp.port() == usual.port()
+        && tcp.host().equals(usual.host())) {
       return address;
     }
-    try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(usual.host(), usual.port()), CONNECT_MS);
+    // A channel, since the classes of a plain socket would take milliseconds more.
+    try (SocketChannel channel = SocketChannel.open()) {
+      channel.socket().connect(new InetSocketAddress(usual.host(), usual.port()), CONNECT_MS);
       return usual;
     } catch (IOException e) {
       return address;
