@@ -58,6 +58,9 @@ final class EtcdDriver implements Driver {
 
   @Override
   public void close() throws Exception {
+    // They would end amid a later case.
+    CompletableFuture.allOf(leases.stream().map(lease::revoke).toArray(CompletableFuture[]::new))
+        .get();
     client.close();
   }
 

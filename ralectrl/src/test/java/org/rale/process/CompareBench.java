@@ -22,6 +22,10 @@ final class CompareBench {
   /** Seconds for each of what the machine allows. */
   private static final double LONGEST_LIMIT = 3;
 
+  /** A case is measured in rounds, because the speed of a machine moves within seconds. */
+  private static final int MOST_ROUNDS = 5;
+
+  private static final double CONNECTING_SECONDS = 0.3;
   private static final String IDLE = "idle";
   private static final int LOG_LINES = 12;
 
@@ -58,7 +62,7 @@ final class CompareBench {
 
   /**
    * It reads system properties: case (idle, names of {@link CompareCase}, or all; with commas),
-   * keys, seconds and warm_up of each turn, rest (seconds before idle nodes are measured, and while
+   * keys, seconds and warm_up of each case, rest (seconds before idle nodes are measured, and while
    * they are), output (text or json), protocol (rale or etcd), and beside: tls, etcd, zookeeper,
    * sofajraft, with commas.
    */
@@ -205,31 +209,39 @@ final class CompareBench {
 
   /**
    * @param first whose turn it is first
-   * @return in the order of the contenders
+   * @return the turn with the median rate of each, in the order of the contenders
    */
   private List<CompareTable.Turn> turns(CompareCase one, int first) throws Exception {
-    CompareTable.Turn[] turns = new CompareTable.Turn[contenders.size()];
-    for (int count = 0; count < turns.length; count++) {
-      int index = (first + count) % turns.length;
-      Contender contender = contenders.get(index);
-      say(one.name() + ", " + contender.label());
-      JsonNode reply = load(contender, one, warmUp, seconds);
-      if (reply.get("errors").longValue() > 0) {
-        say(one.name() + ", " + contender.label() + ": errors: " + reply);
-      }
-      turns[index] =
-          new CompareTable.Turn(
-              reply.get("operations_per_second").doubleValue(),
-              reply.get("p50_ms").doubleValue(),
-              reply.get("p99_ms").doubleValue(),
-              reply.get("processor_ms").doubleValue());
+    say(one.name());
+    List<List<CompareTable.Turn>> turns = new ArrayList<>();
+    contenders.forEach(each -> turns.add(new ArrayList<>()));
+    int rounds = Math.min(seconds, MOST_ROUNDS);
+    for (int count = 0; count < rounds * turns.size(); count++) {
+      int index = (first + count) % turns.size();
+      double before = count < turns.size() ? warmUp : CONNECTING_SECONDS;
+      turns.get(index).add(turn(contenders.get(index), one, before, (double) seconds / rounds));
     }
-    return List.of(turns);
+    turns.forEach(each -> each.sort(Comparator.comparingDouble(CompareTable.Turn::rate)));
+    return turns.stream().map(each -> each.get(rounds / 2)).toList();
+  }
+
+  private CompareTable.Turn turn(
+      Contender contender, CompareCase one, double warmUpSeconds, double measuredSeconds)
+      throws Exception {
+    JsonNode reply = load(contender, one, warmUpSeconds, measuredSeconds);
+    if (reply.get("errors").longValue() > 0) {
+      say(one.name() + ", " + contender.label() + ": errors: " + reply);
+    }
+    return new CompareTable.Turn(
+        reply.get("operations_per_second").doubleValue(),
+        reply.get("p50_ms").doubleValue(),
+        reply.get("p99_ms").doubleValue(),
+        reply.get("processor_ms").doubleValue());
   }
 
   /** The address is asked for anew each time: leadership may have moved. */
   private JsonNode load(
-      Contender contender, CompareCase one, long warmUpSeconds, long measuredSeconds)
+      Contender contender, CompareCase one, double warmUpSeconds, double measuredSeconds)
       throws Exception {
     // The calls of jetcd have no order to keep, so that more connections would only be more work.
     int connections = contender.protocol().equals("etcd") ? 1 : one.connections();
