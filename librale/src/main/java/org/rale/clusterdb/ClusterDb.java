@@ -36,7 +36,7 @@ public final class ClusterDb implements Closeable {
 
   private final Storage storage;
   private final RandomGenerator random;
-  private final Appender log;
+  private final Appender appender;
 
   private Identity identity;
   private long snapshotIndex;
@@ -53,7 +53,7 @@ public final class ClusterDb implements Closeable {
     this.random = random;
     this.identity = found.header().identity();
     this.snapshotIndex = found.replay().snapshot().index();
-    this.log = new Appender(found, writer, this::dropCompaction);
+    this.appender = new Appender(found, writer, this::dropCompaction);
   }
 
   /**
@@ -125,7 +125,7 @@ public final class ClusterDb implements Closeable {
 
   /** Returns how many bytes of the file are in use. */
   public long bytes() {
-    return log.writer().position();
+    return appender.writer().position();
   }
 
   /**
@@ -138,8 +138,8 @@ public final class ClusterDb implements Closeable {
    */
   public void perform(DiskTask task) throws IOException {
     requireAlive();
-    HardState formerState = log.hardState();
-    long formerCommit = log.commit();
+    HardState formerState = appender.hardState();
+    long formerCommit = appender.commit();
     try {
       if (task instanceof DiskTask.Write write) {
         write(write.batch());
@@ -153,7 +153,7 @@ public final class ClusterDb implements Closeable {
         throw new IllegalStateException("nobody handles " + task);
       }
     } catch (NoRoomException e) {
-      log.rollBack(formerState, formerCommit);
+      appender.rollBack(formerState, formerCommit);
       throw e;
     } catch (Throwable e) {
       failure = e;
@@ -191,11 +191,15 @@ public final class ClusterDb implements Closeable {
   }
 
   private boolean advance(Compaction running) throws IOException, ClusterDbException {
-    FrameReader old = reader == null ? log.writer().reader() : reader;
+    FrameReader old = reader == null ? appender.writer().reader() : reader;
     reader = old;
     try {
       if (!running.step(
-          old, log.writer().position(), log.positions(), log.hardState(), log.commit())) {
+          old,
+          appender.writer().position(),
+          appender.positions(),
+          appender.hardState(),
+          appender.commit())) {
         return false;
       }
       switchTo(running.rewrite(), running.meta(), running.positions());
@@ -217,7 +221,7 @@ public final class ClusterDb implements Closeable {
     if (compaction != null) {
       compaction.rewrite().writer().file().close();
     }
-    log.writer().file().close();
+    appender.writer().file().close();
   }
 
   private void write(Batch batch) throws IOException {
@@ -226,7 +230,7 @@ public final class ClusterDb implements Closeable {
       return;
     }
     long start = bytes();
-    log.write(batch);
+    appender.write(batch);
     if (compaction != null && entries.isEmpty()) {
       compaction.batchWritten(bytes() - start);
     } else if (compaction != null) {
@@ -248,7 +252,7 @@ public final class ClusterDb implements Closeable {
   private void join(long clusterId, Batch batch) throws IOException {
     if (clusterId == 0
         || identity.inCluster()
-        || log.positions().last() != 0
+        || appender.positions().last() != 0
         || compaction != null) {
       throw new IllegalStateException(identity + " can't enter cluster " + clusterId);
     }
@@ -259,9 +263,9 @@ public final class ClusterDb implements Closeable {
         SnapshotMeta.NONE,
         index,
         rewrite -> {
-          rewrite.beginSnapshot(SnapshotMeta.NONE, log.hardState());
+          rewrite.beginSnapshot(SnapshotMeta.NONE, appender.hardState());
           rewrite.endSnapshot();
-          log.append(rewrite.writer(), index, batch);
+          appender.append(rewrite.writer(), index, batch);
         });
     identity = joined;
   }
@@ -269,20 +273,20 @@ public final class ClusterDb implements Closeable {
   private void beginCompaction(SnapshotMeta meta, FrozenStore store) throws IOException {
     if (compaction != null
         || meta.index() < snapshotIndex
-        || meta.index() > log.positions().last()) {
+        || meta.index() > appender.positions().last()) {
       throw new IllegalStateException(
           "a compaction at index "
               + meta.index()
               + " of a log from "
               + snapshotIndex
               + " to "
-              + log.positions().last()
+              + appender.positions().last()
               + (compaction == null ? "" : " while another is under way"));
     }
     requireIndex(meta, store);
     try {
       Rewrite rewrite = Rewrite.begin(storage, identity, random.nextLong());
-      compaction = new Compaction(rewrite, meta, store, log.hardState());
+      compaction = new Compaction(rewrite, meta, store, appender.hardState());
     } catch (LackException e) {
       Rewrite.deleteLeftOver(storage);
       throw new NoRoomException(bytes(), 0, e);
@@ -292,7 +296,7 @@ public final class ClusterDb implements Closeable {
   private void install(SnapshotMeta meta, FrozenStore store, HardState state) throws IOException {
     requireIndex(meta, store);
     dropCompaction();
-    log.install(state, meta.index());
+    appender.install(state, meta.index());
     replace(
         identity,
         meta,
@@ -333,8 +337,8 @@ public final class ClusterDb implements Closeable {
   /** Replaces the old file with the new one, and continues with that. */
   private void switchTo(Rewrite rewrite, SnapshotMeta meta, EntryPositions index)
       throws IOException {
-    Storage.StorageFile old = log.writer().file();
-    log.switchTo(rewrite.seal(), index);
+    Storage.StorageFile old = appender.writer().file();
+    appender.switchTo(rewrite.seal(), index);
     snapshotIndex = meta.index();
     old.close();
   }
