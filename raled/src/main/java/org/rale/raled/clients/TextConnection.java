@@ -350,7 +350,9 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
     if (ctx.channel().isWritable()) {
-      drain();
+      // In the loop's next round: a client that reads long replies fast must not hold up the node's
+      // turns.
+      ctx.executor().schedule(FatalErrors.guarded(this::drain), 0, TimeUnit.MILLISECONDS);
     }
     ctx.fireChannelWritabilityChanged();
   }

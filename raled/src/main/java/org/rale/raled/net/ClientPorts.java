@@ -147,7 +147,8 @@ final class ClientPorts {
   private ServerBootstrap server(
       EventLoops loops, Class<? extends ServerChannel> kind, ConnectionGate gate) {
     return new ServerBootstrap()
-        .group(loops.all())
+        .group(
+            loops.clientLoop(), gate == tcpGate ? loops.chosenBy(gate::open) : loops.clientLoop())
         .channel(kind)
         .option(ChannelOption.AUTO_READ, false)
         .option(ChannelOption.SO_BACKLOG, BACKLOG)
@@ -157,7 +158,7 @@ final class ClientPorts {
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
-                loops.accepted(channel);
+
                 channel.attr(COUNTED_CONNECTION).get().begin(channel);
               }
             });

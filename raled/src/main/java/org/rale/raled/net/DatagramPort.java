@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
+import org.rale.raft.Membership;
 import org.rale.raled.clients.FatalErrors;
 import org.rale.raled.seal.DatagramOpener;
 import org.rale.raled.seal.DatagramSealer;
@@ -38,6 +39,9 @@ final class DatagramPort {
    */
   private static final WriteBufferWaterMark SEND_WATER_MARK =
       new WriteBufferWaterMark(64 << 10, 256 << 10);
+
+  /** A turn may ask every member, so all their answers must be read before the next one. */
+  private static final int DATAGRAMS_A_READ = 2 * Membership.MAX_MEMBERS;
 
   /** Takes what arrives, on the peer event loop. */
   interface Listener {
@@ -72,7 +76,8 @@ final class DatagramPort {
             // a valid length.
             .option(
                 ChannelOption.RECVBUF_ALLOCATOR,
-                new FixedRecvByteBufAllocator(DatagramCodec.MAX_BYTES + 1))
+                new FixedRecvByteBufAllocator(DatagramCodec.MAX_BYTES + 1)
+                    .maxMessagesPerRead(DATAGRAMS_A_READ))
             .handler(new ErrorLogger())
             .bind(address)
             .awaitUninterruptibly();

@@ -1,6 +1,7 @@
 package org.rale.raled.net;
 
-import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -20,21 +21,25 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ThreadPerTaskExecutor;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 
 /**
  * The two threads that serve all sockets, and the channel classes that fit them: epoll, or NIO on a
  * system for which Netty has no native library. Both support TCP, UDP and Unix sockets.
  *
- * <p>The first thread, {@code rale-loop}, has the node's turns, its links and the first few
- * connections, so that a request passes no other thread but the disk's. The second, {@code
- * rale-net}, starts when more clients come, and keeps their work away from the first.
+ * <p>The first thread, {@code rale-loop}, has the node's turns, its datagrams, the links that it
+ * dials, and what connects to {@code dstore_port} while that has few clients. So their requests
+ * pass no other thread but the disk's. The second, {@code rale-net}, has all other connections: a
+ * crowd of clients or a long reply over HTTP delays no heartbeat, and a node that hangs can still
+ * say so.
  *
  * <p>Epoll and NIO differ in one respect. Netty's NIO transport closes a Unix socket when its
  * client half-closes it (in 4.2.18, {@code AbstractNioByteChannel} allows half-closure for TCP
@@ -46,15 +51,18 @@ final class EventLoops implements AutoCloseable {
   /** More threads would compete with the node's loop and its disk thread for the processors. */
   static final int THREADS = 2;
 
-  /** How many accepted connections the first thread takes: the links, and a few agents. */
-  static final int FIRST_CONNECTIONS = 24;
+  /**
+   * How many clients of {@code dstore_port} the first thread serves: the agents of a few machines.
+   */
+  static final int FEW_CLIENTS = 8;
 
   private static final long CLOSE_TIMEOUT_MS = 2_000;
 
   private final boolean epoll;
   private final MultiThreadIoEventLoopGroup group;
   private final SingleThreadEventLoop peerLoop;
-  private final AtomicInteger onPeerLoop = new AtomicInteger();
+  private final EventLoop clientLoop;
+  private volatile IntSupplier clients = () -> 0;
 
   private EventLoops(boolean epoll) {
     this.epoll = epoll;
@@ -63,9 +71,11 @@ final class EventLoops implements AutoCloseable {
         new MultiThreadIoEventLoopGroup(
             THREADS,
             new ThreadPerTaskExecutor(new DefaultThreadFactory("rale-net", true)),
-            loops -> () -> loops[onPeerLoop.get() < FIRST_CONNECTIONS ? 0 : 1],
+            loops -> () -> loops[clients.getAsInt() <= FEW_CLIENTS ? 0 : 1],
             factory);
-    this.peerLoop = (SingleThreadEventLoop) group.next();
+    Iterator<EventExecutor> both = group.iterator();
+    this.peerLoop = (SingleThreadEventLoop) both.next();
+    this.clientLoop = (EventLoop) both.next();
     peerLoop.execute(() -> Thread.currentThread().setName("rale-loop"));
   }
 
@@ -84,16 +94,19 @@ final class EventLoops implements AutoCloseable {
     return new EventLoops(false);
   }
 
-  MultiThreadIoEventLoopGroup all() {
+  /**
+   * Returns both event loops, for {@code dstore_port}. Called once.
+   *
+   * @param open how many clients that port has, with the one that needs a loop
+   */
+  EventLoopGroup chosenBy(IntSupplier open) {
+    clients = open;
     return group;
   }
 
-  /** Counts an accepted connection for its event loop, until it is closed. */
-  void accepted(Channel connection) {
-    if (peerLoop.equals(connection.eventLoop())) {
-      onPeerLoop.incrementAndGet();
-      connection.closeFuture().addListener(closed -> onPeerLoop.decrementAndGet());
-    }
+  /** The event loop that no heartbeat waits for. */
+  EventLoop clientLoop() {
+    return clientLoop;
   }
 
   /** The event loop that owns all state about peers, and takes the node's turns. */

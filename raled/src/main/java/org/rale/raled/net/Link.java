@@ -16,10 +16,10 @@ import org.rale.wire.PeerMessage;
  * A TCP connection to a node that has passed the handshake, with its queue of outgoing messages.
  *
  * <p>The node's loop calls {@link #offer} for each message of a turn and {@link #flush} once at the
- * end. That hands all of them to the channel's event loop in one task, which encodes and writes
- * them. {@link MessageSize} counts the messages from the offer until the kernel has them. So a peer
- * that reads slowly, or not at all, ties up a bounded amount of memory and never blocks the node's
- * loop (S-16).
+ * end. The channel's event loop, which is most often the same thread, encodes and writes them
+ * together. {@link MessageSize} counts the messages from the offer until the kernel has them. So a
+ * peer that reads slowly, or not at all, ties up a bounded amount of memory and never blocks the
+ * node's loop (S-16).
  */
 final class Link {
   /**
@@ -219,7 +219,6 @@ final class Link {
     Batch batch = new Batch(unflushed, unflushedBytes);
     unflushed = new ArrayList<>();
     unflushedBytes = 0;
-    // Netty runs the whole batch as one task on the channel's event loop.
     channel.writeAndFlush(batch).addListener(done -> queuedBytes.addAndGet(-batch.bytes()));
   }
 

@@ -98,9 +98,9 @@ public final class Network implements AutoCloseable {
     port.config().setAutoRead(true);
   }
 
-  /** The threads that serve all sockets. */
+  /** The thread that serves {@code http_port}. */
   public EventLoopGroup threads() {
-    return loops.all();
+    return loops.clientLoop();
   }
 
   /**
