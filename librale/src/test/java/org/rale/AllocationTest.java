@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -70,8 +69,7 @@ final class AllocationTest {
   }
 
   @Test
-  @DisplayName("a line with a PUT of 256 bytes becomes a request")
-  void parsesPut() throws Exception {
+  void parsingAPutOf256BytesAllocatesLittle() throws Exception {
     byte[] line = line("PUT key123456 " + VALUE);
     assertThat(bytesEach(i -> parser.parse(line, 0, line.length)))
         .as("448 were measured")
@@ -79,8 +77,7 @@ final class AllocationTest {
   }
 
   @Test
-  @DisplayName("a line with a GET becomes a request")
-  void parsesGet() throws Exception {
+  void parsingAGetAllocatesLittle() throws Exception {
     byte[] line = line("GET key123456");
     assertThat(bytesEach(i -> parser.parse(line, 0, line.length)))
         .as("152 were measured")
@@ -88,8 +85,7 @@ final class AllocationTest {
   }
 
   @Test
-  @DisplayName("a change of 256 bytes becomes the bytes of a log entry")
-  void encodesACommand() throws Exception {
+  void encodingAChangeOf256BytesAllocatesLittle() throws Exception {
     Bytes key = Bytes.utf8("key123456");
     Bytes value = Bytes.utf8(VALUE);
     StoreCommand put = new StoreCommand.Put(new Origin(1, 2, 3, 2, false, 0), key, value);
@@ -99,8 +95,7 @@ final class AllocationTest {
   }
 
   @Test
-  @DisplayName("an entry is written for disk or link without anything of its own")
-  void writesAnEntry() throws Exception {
+  void writingAnEntryForDiskOrLinkAllocatesNothingOfItsOwn() throws Exception {
     Entry entry = new Entry(7, 1, new Payload.Command(put(1)));
     ByteWriter out = new ByteWriter(1024);
     Operation write =
@@ -112,8 +107,7 @@ final class AllocationTest {
   }
 
   @Test
-  @DisplayName("a key of the table is overwritten")
-  void applies() throws Exception {
+  void overwritingAKeyAllocatesLittle() throws Exception {
     DStore store = new DStore();
     for (int i = 0; i < CHANGES; i++) {
       store.apply(i + 1, put(i % KEYS));
@@ -128,8 +122,7 @@ final class AllocationTest {
   }
 
   @Test
-  @DisplayName("a value of 256 bytes becomes a line")
-  void renders() throws Exception {
+  void renderingAValueOf256BytesAllocatesLittle() throws Exception {
     DStore store = new DStore();
     store.apply(1, put(5));
     Item item = store.get(Bytes.utf8("key5"));

@@ -3,7 +3,6 @@ package org.rale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.bytes.Bytes;
@@ -29,10 +28,9 @@ final class BoundsTest {
                 Origin.NONE, List.of(), List.of(new TxnOp.Put(KEY, KEY, -1)), List.of())));
   }
 
-  @DisplayName("S-17 a number that the codecs don't take is refused before the node sees it")
   @ParameterizedTest
   @MethodSource("negative")
-  void negativeNumbersAreRefused(Request request) {
+  void S_17_aNumberThatTheCodecsDoNotTakeIsRefusedBeforeTheNodeSeesIt(Request request) {
     assertThat(Bounds.refuse(request, 1 << 20)).isNotNull();
   }
 }

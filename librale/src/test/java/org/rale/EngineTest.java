@@ -11,7 +11,6 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
@@ -82,8 +81,7 @@ final class EngineTest {
   }
 
   @Test
-  @DisplayName("S-16 reads that a turn left are answered by the next ones, which wait for no input")
-  void readsThatWereLeft() throws Exception {
+  void S_16_readsThatATurnLeftAreAnsweredByTheNextOnesWhichWaitForNoInput() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       Engine engine = engine(storage);
       turnsUntilReplies(engine, 1, ADD_SELF);
@@ -149,9 +147,7 @@ final class EngineTest {
   }
 
   @Test
-  @DisplayName(
-      "S-15 those who wait when the node stops on a hung disk are told that they can't know")
-  void hungDisk() throws Exception {
+  void S_15_thoseWhoWaitWhenTheNodeStopsOnAHungDiskAreToldThatTheyCannotKnow() throws Exception {
     try (FileStorage files = FileStorage.open(directory)) {
       HangingStorage storage = new HangingStorage(files);
       Engine engine = engine(storage);

@@ -10,7 +10,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -147,8 +146,7 @@ final class FloodTest {
   }
 
   @Test
-  @DisplayName("S-16 what nobody has stepped yet is bounded, and messages of nodes find room")
-  void beforeTheTurn() throws Exception {
+  void S_16_whatNobodyHasSteppedYetIsBoundedAndMessagesOfNodesFindRoom() throws Exception {
     for (Thread thread : flood()) {
       thread.join();
     }
@@ -163,9 +161,9 @@ final class FloodTest {
         .containsExactly(new Message.HeartbeatResponse(1, 7, -1));
   }
 
+  /** A flood with a hung disk: bounded bytes, OVERLOADED, and heartbeats answered. */
   @Test
-  @DisplayName("S-16 a flood with a hung disk: bounded bytes, OVERLOADED, and heartbeats answered")
-  void underALeader() throws Exception {
+  void S_16_aFloodWithAHungDiskIsBoundedAndHeartbeatsAreAnswered() throws Exception {
     List<Thread> threads = flood();
     long round = 0;
     while (threads.stream().anyMatch(Thread::isAlive) || answered.get() < submitted.get()) {
@@ -186,8 +184,7 @@ final class FloodTest {
   }
 
   @Test
-  @DisplayName("S-16 a flood without a leader: bounded bytes, an answer to each, and an election")
-  void withoutALeader() throws Exception {
+  void S_16_aFloodWithoutALeaderIsBoundedAndAnsweredAndStopsNoElection() throws Exception {
     while (engine.ask(replica -> replica.raftStatus().leaderId()) >= 0) {
       turn();
     }

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
@@ -173,9 +172,8 @@ final class RaleTest {
   }
 
   @Test
-  @DisplayName(
-      "S-06 a member whose disk was emptied founds no second cluster, and is no member as before")
-  void S_06_an_emptied_member() throws Exception {
+  void S_06_aMemberWhoseDiskWasEmptiedFoundsNoSecondClusterAndIsNoMemberAsBefore()
+      throws Exception {
     startThree();
     eventually(1, "TRANSFER 1", "OK: leader is node 1");
     crash(3);
@@ -204,8 +202,7 @@ final class RaleTest {
   }
 
   @Test
-  @DisplayName("S-17 a program's own request with absurd sizes is refused and hurts nobody")
-  void S_17_sizesOfTheFace() throws Exception {
+  void S_17_aProgramsOwnRequestWithAbsurdSizesIsRefusedAndHurtsNobody() throws Exception {
     Rale node = startAlone(1);
     for (StoreCommand command :
         List.of(

@@ -20,7 +20,7 @@ final class CanarySurveyTest {
   private static final Path TABLE = Path.of("target", "canaries.md");
 
   @Test
-  void survey() throws Exception {
+  void theSurveyTellsHowOftenEachCanaryIsCaught() throws Exception {
     int seeds = Integer.getInteger("rale.canary.seeds");
     List<String> lines = new ArrayList<>();
     lines.add("| canary | rule | trial | first seed | found at, of " + seeds + " | by |");

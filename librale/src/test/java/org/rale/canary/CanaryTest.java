@@ -35,7 +35,7 @@ final class CanaryTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("canaries")
   @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
-  void isCaught(Canary canary) {
+  void eachCanaryIsCaughtByOneOfItsJudges(Canary canary) {
     Program program = Program.with(canary.patch(), ROOT);
     for (long seed = canary.first(); seed <= canary.last(); seed++) {
       Optional<Finding> found = canary.trial().run(program, seed);

@@ -6,7 +6,6 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,8 +22,7 @@ class AppendAllocationTest {
    * least one grows nothing, and the smallest object that there is has sixteen bytes.
    */
   @Test
-  @DisplayName("appending an entry allocates nothing for the entry")
-  void nothingPerEntry() throws Exception {
+  void appendingAnEntryAllocatesNothingForTheEntry() throws Exception {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     try (FileStorage storage = FileStorage.open(directory);
         ClusterDb db = ClusterDb.open(storage, Samples.NODE, new Random(1)).db()) {

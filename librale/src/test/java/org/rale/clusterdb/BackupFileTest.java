@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Iterator;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -206,8 +205,7 @@ final class BackupFileTest {
 
   @ParameterizedTest
   @EnumSource(Survival.class)
-  @DisplayName("S-04 power loss at every operation: what has the name is whole")
-  void S_04_powerLoss(Survival survival) throws Exception {
+  void S_04_whatHasTheNameIsWholeAfterPowerLossAtAnyOperation(Survival survival) throws Exception {
     int named = 0;
     boolean lost = true;
     for (int n = 1; lost; n++) {

@@ -16,7 +16,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
@@ -134,8 +133,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  @DisplayName("S-05 each byte flipped, each cut: the verdict is that of a start")
-  void S_05_theVerdictIsThatOfAStart() throws Exception {
+  void S_05_theVerdictOnEachFlippedByteAndEachCutIsThatOfAStart() throws Exception {
     byte[] image = image(plus(Samples.compact(9, 1, 3, 40)));
     byte[] log = image(LOG);
     for (byte[] whole : List.of(image, log)) {
@@ -267,8 +265,8 @@ final class ClusterDbFileTest {
     }
   }
 
+  /** A batch that was half written when it was read, and whole when the next one began. */
   @Test
-  @DisplayName("a batch that was half written when it was read, and whole when the next one began")
   void aTailThatIsBeingWrittenIsNoDamage() throws Exception {
     Growing growing = Growing.make();
     // Twice the header, then the first megabyte: all else comes later.
@@ -290,8 +288,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  @DisplayName("S-05 a file that was grown since its size was asked for was not cut short")
-  void S_05_aFileThatGrowsIsNotCutShort() throws Exception {
+  void S_05_aFileThatWasGrownSinceItsSizeWasAskedForWasNotCutShort() throws Exception {
     byte[] whole = image(LOG);
     byte[] early = Arrays.copyOf(whole, (int) survey(whole).reach().end() - 50);
     assertThat(survey(early).damage()).isNotNull();
@@ -302,8 +299,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  @DisplayName("records of a batch that is read again are taken back")
-  void recordsThatAreReadAgainAreTakenBack() throws Exception {
+  void recordsOfABatchThatIsReadAgainAreTakenBack() throws Exception {
     Growing growing = Growing.make();
     // The first of the entries is whole, and the second one is not.
     byte[] half =
@@ -372,8 +368,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  @DisplayName("S-05 beside a node that writes as fast as it can, never a word of damage")
-  void S_05_besideAWriter() throws Exception {
+  void S_05_noDamageIsReportedBesideANodeThatWritesAsFastAsItCan() throws Exception {
     Path file = temp.resolve(Layout.FILE);
     ExecutorService thread = Executors.newSingleThreadExecutor();
     try (FileStorage storage = FileStorage.open(temp)) {

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.clusterdb.VirtualStorage.Kind;
 import org.rale.clusterdb.VirtualStorage.Operation;
@@ -115,8 +114,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-02 a batch is one write and one sync, and most syncs change no size")
-  void aBatchIsOneWriteAndOneSync() throws Exception {
+  void S_02_aBatchIsOneWriteAndOneSyncAndMostSyncsChangeNoSize() throws Exception {
     perform(Samples.write(1, 1, 1));
     int size = storage.bytes(Layout.FILE).length;
     long start = db.bytes();
@@ -132,8 +130,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-05 the file grows in steps, by zeros that are durable before the batch")
-  void S_05_theFileGrowsBeforeTheBatch() throws Exception {
+  void S_05_theFileGrowsInStepsByZerosThatAreDurableBeforeTheBatch() throws Exception {
     storage.record();
     perform(Samples.write(1, 1, 1));
     assertThat(storage.operations())
@@ -148,8 +145,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-04 a new file: write, sync, rename, sync the directory")
-  void S_04_orderOfCreation() throws Exception {
+  void S_04_aNewFileIsWrittenSyncedAndRenamedAndThenItsDirectoryIsSynced() throws Exception {
     VirtualStorage fresh = new VirtualStorage(new Random(1));
     fresh.record();
     ClusterDb.open(fresh, NODE, new Random(2));
@@ -169,8 +165,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-04 the old file is closed only when the new one's name is durable")
-  void S_04_orderOfRewrites() throws Exception {
+  void S_04_theOldFileIsClosedOnlyWhenTheNewOnesNameIsDurable() throws Exception {
     perform(Samples.join());
     for (DiskTask task : List.of(Samples.compact(1, 1, 0, 0), Samples.install(90, 2, 9, 9))) {
       storage.record();
@@ -222,8 +217,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-01 a term never falls, and a vote is never changed")
-  void S_01_votesAreKept() throws Exception {
+  void S_01_aTermNeverFallsAndAVoteIsNeverChanged() throws Exception {
     perform(Samples.vote(5, 2), Samples.vote(5, 2));
     assertThatThrownBy(() -> db.perform(Samples.vote(5, 3)))
         .isInstanceOf(IllegalStateException.class);
@@ -263,8 +257,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-03 after a failed write or sync nothing is tried again")
-  void S_03_aFailureIsTheEnd() throws Exception {
+  void S_03_afterAFailedWriteOrSyncNothingIsTriedAgain() throws Exception {
     perform(Samples.write(1, 3, 1));
     for (int n = 1; n <= 2; n++) {
       storage.failAt(n);
@@ -297,8 +290,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  @DisplayName("S-03 where a write needs new room for old bytes, it waits for room as well")
-  void onACopyOnWriteDiskABatchWithoutRoomHasNotHappenedAndMayBeTriedAgain() throws Exception {
+  void S_03_whereAWriteNeedsNewRoomForOldBytesItWaitsForRoomAsWell() throws Exception {
     perform(Samples.write(1, 9, 1));
     storage.copyOnWrite(true);
     // The first one fits into the bytes that the file has already, the others don't.

@@ -2,7 +2,6 @@ package org.rale.clusterdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,9 +19,9 @@ final class CompactionPaceTest {
   }
 
   @ParameterizedTest(name = "a snapshot of {0} MB beside batches of {1} kB")
-  @DisplayName("what is written during a rewrite stays within its bound, and no step is a long one")
   @CsvSource({"20, 4000", "350, 60", "350, 400", "1700, 200", "1900, 512", "10000, 40"})
-  void theTailIsBounded(long snapshotMb, long batchKb) {
+  void whatIsWrittenDuringARewriteStaysWithinItsBoundAndNoStepIsALongOne(
+      long snapshotMb, long batchKb) {
     CompactionPace pace = new CompactionPace(snapshotMb * MB);
     long tail = 0;
     long written = 0;
@@ -39,8 +38,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  @DisplayName("beyond 2 GiB a writer that never rests gets a 32nd of the live data")
-  void theTailOfALargeTable() {
+  void beyond2GiBAWriterThatNeverRestsGetsA32ndOfTheLiveData() {
     long live = 20_000 * MB;
     CompactionPace pace = new CompactionPace(live);
     long tail = 0;
@@ -53,8 +51,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  @DisplayName("a writer that no step of the longest keeps up with is slowed down, not stopped")
-  void noStepOfTheSnapshotIsLongerThanTheLongest() {
+  void aWriterThatNoStepOfTheLongestKeepsUpWithIsSlowedDownNotStopped() {
     CompactionPace pace = new CompactionPace(1L << 40);
     for (int i = 0; i < 1_000; i++) {
       pace.batchWritten(8 * MB);
@@ -64,8 +61,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  @DisplayName("a copy of the tail catches up with any writer")
-  void theTailGetsAheadOfItsWriter() {
+  void aCopyOfTheTailCatchesUpWithAnyWriter() {
     CompactionPace pace = new CompactionPace(0);
     pace.batchWritten(30 * MB);
     assertThat(pace.tailStep(0)).isEqualTo(61 * MB);

@@ -7,7 +7,6 @@ import static org.rale.clusterdb.Samples.NODE;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.clusterdb.VirtualStorage.Kind;
 import org.rale.clusterdb.VirtualStorage.Operation;
@@ -71,8 +70,7 @@ final class CompactionTest {
   }
 
   @Test
-  @DisplayName("the new file is synced every few megabytes, so that the last sync has little to do")
-  void syncsAsItGoes() throws Exception {
+  void theNewFileIsSyncedEveryFewMegabytesSoThatTheLastSyncHasLittleToDo() throws Exception {
     storage.record();
     perform(Samples.compact(20, 1, 19, 1_000_000));
     while (!db.step()) {
@@ -98,8 +96,7 @@ final class CompactionTest {
   }
 
   @Test
-  @DisplayName("a writer that adds more than a step copies is caught up with")
-  void catchesUpWithAFastWriter() throws Exception {
+  void aWriterThatAddsMoreThanAStepCopiesIsCaughtUpWith() throws Exception {
     perform(Samples.large(21, 5, 1, 1 << 20), Samples.compact(20, 1, 19, 10));
     int steps = 0;
     for (long next = 26; !db.step(); next += 4) {
@@ -110,8 +107,7 @@ final class CompactionTest {
   }
 
   @Test
-  @DisplayName("S-07 entries that were copied already are replaced in the new file, too")
-  void S_07_conflictingEntriesWhileTheTailIsCopied() throws Exception {
+  void S_07_entriesThatWereCopiedAlreadyAreReplacedInTheNewFileToo() throws Exception {
     perform(Samples.large(21, 40, 1, 100_000), Samples.compact(20, 1, 5, 10));
     assertThat(stepWhileNewFileIsBelow(2_500_000)).isFalse();
     perform(Samples.write(23, 24, 2));
@@ -132,8 +128,7 @@ final class CompactionTest {
   }
 
   @Test
-  @DisplayName("an old conflict that reaches over the snapshot's index does not come back")
-  void oldConflictsBelowTheSnapshotStayResolved() throws Exception {
+  void anOldConflictThatReachesOverTheSnapshotsIndexDoesNotComeBack() throws Exception {
     perform(Samples.write(15, 16, 2), Samples.compact(16, 2, 5, 10));
     while (!db.step()) {
       assertThat(db.compacting()).isTrue();

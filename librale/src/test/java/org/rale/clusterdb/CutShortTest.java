@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.clusterdb.ClusterDbException.Kind;
 import org.rale.clusterdb.VirtualStorage.PowerLoss;
@@ -89,8 +88,7 @@ final class CutShortTest {
   }
 
   @Test
-  @DisplayName("S-05 cut in the log: refused, but where the first release may have ended the file")
-  void S_05_cutInTheLog() throws Exception {
+  void S_05_aCutInTheLogIsRefusedUnlessTheFirstReleaseMayHaveEndedTheFileThere() throws Exception {
     List<Written> log = writeLog();
     byte[] whole = storage.bytes(Layout.FILE);
     TreeSet<Integer> lengths = new TreeSet<>();
@@ -126,8 +124,7 @@ final class CutShortTest {
   }
 
   @Test
-  @DisplayName("S-05 cut in the snapshot or the header: refused at whatever length")
-  void S_05_cutInTheSealedPart() throws Exception {
+  void S_05_aCutInTheSnapshotOrTheHeaderIsRefusedAtAnyLength() throws Exception {
     ClusterDb db = ClusterDb.open(storage, NODE, new Random(2)).db();
     db.perform(Samples.join());
     db.perform(Samples.write(2, 9, 1));
@@ -144,8 +141,7 @@ final class CutShortTest {
   }
 
   @Test
-  @DisplayName("S-05 full disks, failing ones and lost power leave no file that looks cut short")
-  void S_05_noNodeLeavesSuchAFile() throws Exception {
+  void S_05_fullDisksFailingOnesAndLostPowerLeaveNoFileThatLooksCutShort() throws Exception {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       VirtualStorage disk = new VirtualStorage(new Random(seed));
@@ -162,8 +158,7 @@ final class CutShortTest {
   }
 
   @Test
-  @DisplayName("S-05 a length that is read, and was never synced, is made durable by a start")
-  void S_05_theLengthIsMadeDurable() throws Exception {
+  void S_05_aLengthThatIsReadAndWasNeverSyncedIsMadeDurableByAStart() throws Exception {
     for (int seed = 0; seed < 50; seed++) {
       VirtualStorage disk = new VirtualStorage(new Random(seed));
       ClusterDb db = ClusterDb.open(disk, NODE, new Random(seed)).db();

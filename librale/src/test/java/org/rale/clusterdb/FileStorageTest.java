@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,8 +64,7 @@ final class FileStorageTest {
   }
 
   @Test
-  @DisplayName("S-04 the directory is synced without opening anything, which may fail by then")
-  void S_04_theDirectoryIsKeptOpen() throws Exception {
+  void S_04_theDirectoryIsSyncedWithoutOpeningAnythingWhichMayFailByThen() throws Exception {
     Path directory = temp.resolve("a");
     try (FileStorage storage = FileStorage.open(directory)) {
       Files.move(directory, temp.resolve("b"));
@@ -129,8 +127,7 @@ final class FileStorageTest {
   }
 
   @Test
-  @DisplayName("a second open in the same process is refused, and does not drop the first lock")
-  void locksOutThisProcess() throws Exception {
+  void aSecondOpenInTheSameProcessIsRefusedAndDoesNotDropTheFirstLock() throws Exception {
     Path link = temp.resolve("link");
     Path directory = Files.createDirectory(temp.resolve("data"));
     Files.createSymbolicLink(link, directory);
@@ -282,8 +279,7 @@ final class FileStorageTest {
   }
 
   @Test
-  @DisplayName("S-18 what happens when a disk thread is interrupted after all")
-  void S_18_anInterruptEndsTheFile() throws Exception {
+  void S_18_anInterruptOfTheDiskThreadEndsTheFile() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       ClusterDb db = ClusterDb.open(storage, NODE, new Random(1)).db();
       db.perform(Samples.join());

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
@@ -56,9 +55,9 @@ class FormatVersionTest {
     return opened.recovered();
   }
 
+  /** Format 3: leases in the table, transactions and keys on a lease behind it. */
   @Test
-  @DisplayName("format 3: leases in the table, transactions and keys on a lease behind it")
-  void formatThree() throws Exception {
+  void filesOfFormat3AreOpenedWithTheirLeasesAndTransactions() throws Exception {
     Recovered whole = open(holding(kept("format-3-whole.db")));
     assertThat(whole.identity().clusterId()).isEqualTo(Samples.CLUSTER);
     assertThat(whole.hardState()).isEqualTo(new HardState(2, 8));
@@ -75,8 +74,7 @@ class FormatVersionTest {
   }
 
   @Test
-  @DisplayName("this release's own: a table with a lease, behind which a transaction is appended")
-  void ownFormat() throws Exception {
+  void thisReleaseReadsItsOwnTableWithALeaseAndATransactionBehindIt() throws Exception {
     VirtualStorage storage = holding(kept("format-3-log.db"));
     ClusterDb.Opened opened = ClusterDb.open(storage, Samples.NODE, new Random(2));
     ClusterDb db = opened.db();
@@ -112,8 +110,7 @@ class FormatVersionTest {
   }
 
   @Test
-  @DisplayName("table format 3: a compacted table, and a nested transaction behind it")
-  void tableFormatThree() throws Exception {
+  void aCompactedTableOfFormat3IsOpenedWithANestedTransactionBehindIt() throws Exception {
     Recovered kept = open(holding(kept("table-3.db")));
     assertThat(kept.store().format()).isEqualTo(3);
     assertThat(kept.store().oldestRevision()).isEqualTo(6);
@@ -127,8 +124,7 @@ class FormatVersionTest {
    * loss then left this file, which ends inside its last batch.
    */
   @Test
-  @DisplayName("S-05 a file that the first release left when the power failed is opened")
-  void lostPower() throws Exception {
+  void S_05_aFileThatTheFirstReleaseLeftWhenThePowerFailedIsOpened() throws Exception {
     Recovered recovered = open(holding(kept("first-release-lost-power.db")));
     assertThat(recovered.cutBytes()).isPositive();
     assertThat(recovered.snapshot().index()).isEqualTo(7);

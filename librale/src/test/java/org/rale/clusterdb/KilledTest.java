@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,9 +22,9 @@ final class KilledTest {
 
   @TempDir private Path temp;
 
+  /** {@code kill -9} at each write, sync, rename and deletion of a rewrite. */
   @Test
-  @DisplayName("S-02 S-04 kill -9 at each write, sync, rename and deletion of a rewrite")
-  void S_04_killedAtEachCall() throws Exception {
+  void S_02_S_04_theFileSurvivesAKillAtEachCallOfARewrite() throws Exception {
     int deaths = 0;
     boolean died = true;
     for (int n = 1; died; n++) {

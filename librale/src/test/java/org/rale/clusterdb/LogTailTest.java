@@ -3,7 +3,6 @@ package org.rale.clusterdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
@@ -25,8 +24,7 @@ class LogTailTest {
   }
 
   @Test
-  @DisplayName("what is committed goes into the table, and out of memory")
-  void committedEntriesGo() throws Exception {
+  void whatIsCommittedGoesIntoTheTableAndOutOfMemory() throws Exception {
     LogTail tail = tail(true);
     tail.commit(8);
     assertThat(store.appliedIndex()).isEqualTo(8);
@@ -42,8 +40,7 @@ class LogTailTest {
   }
 
   @Test
-  @DisplayName("a tool keeps all, and its table as of the snapshot")
-  void unapplied() throws Exception {
+  void aToolKeepsAllAndItsTableAsOfTheSnapshot() throws Exception {
     LogTail tail = tail(false);
     tail.commit(8);
     assertThat(tail.committed()).isEqualTo(8);
@@ -52,8 +49,7 @@ class LogTailTest {
   }
 
   @Test
-  @DisplayName("S-05 what no node writes is refused")
-  void contradictions() throws Exception {
+  void S_05_whatNoNodeWritesIsRefused() throws Exception {
     LogTail tail = tail(true);
     tail.commit(8);
     assertThatThrownBy(() -> tail.cutFrom(8))

@@ -13,7 +13,6 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,8 +112,7 @@ final class NewClusterTest {
   }
 
   @Test
-  @DisplayName("S-06 all of the log is kept, in a cluster of one with ids of its own")
-  void S_06_allOfTheLogIsKept() throws Exception {
+  void S_06_allOfTheLogIsKeptInAClusterOfOneWithIdsOfItsOwn() throws Exception {
     Contents old = open(storage);
     NewCluster.Source source = NewCluster.ofLostMajority(storage, NODE);
     assertThat(source.identity()).isEqualTo(old.identity());
@@ -131,8 +129,8 @@ final class NewClusterTest {
 
   @ParameterizedTest
   @EnumSource(Survival.class)
-  @DisplayName("S-04 power loss at every operation leaves the old file or the new one")
-  void S_04_powerLossWhileForced(Survival survival) throws Exception {
+  void S_04_powerLossAtEveryOperationLeavesTheOldFileOrTheNewOne(Survival survival)
+      throws Exception {
     Contents old = open(storage);
     int isNew = 0;
     boolean lost = true;
@@ -153,8 +151,7 @@ final class NewClusterTest {
   }
 
   @Test
-  @DisplayName("S-03 a failure at every operation leaves the old file or the new one")
-  void S_03_failureWhileForced() throws Exception {
+  void S_03_aFailureAtEveryOperationLeavesTheOldFileOrTheNewOne() throws Exception {
     Contents old = open(storage);
     int failures = 0;
     boolean failed = true;
@@ -205,8 +202,8 @@ final class NewClusterTest {
 
   @ParameterizedTest
   @EnumSource(Survival.class)
-  @DisplayName("S-04 power loss at every operation leaves no file or the restored one")
-  void S_04_powerLossWhileRestored(Survival survival) throws Exception {
+  void S_04_powerLossAtEveryOperationLeavesNoFileOrTheRestoredOne(Survival survival)
+      throws Exception {
     Path backup = backup("b");
     int whole = 0;
     boolean lost = true;

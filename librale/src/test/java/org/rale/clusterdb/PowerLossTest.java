@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -119,8 +118,7 @@ final class PowerLossTest {
 
   @ParameterizedTest
   @EnumSource(Survival.class)
-  @DisplayName("S-04 S-05 power loss at every operation")
-  void powerLossAtEveryOperation(Survival survival) throws Exception {
+  void S_04_S_05_theFileSurvivesPowerLossAtEveryOperation(Survival survival) throws Exception {
     int losses = 0;
     for (int round = 0; round < (survival == Survival.SOME ? 2 : 1); round++) {
       boolean lost = true;
@@ -138,8 +136,7 @@ final class PowerLossTest {
   }
 
   @Test
-  @DisplayName("S-02 killed at every operation: what a start finds is durable before it is used")
-  void S_02_whatAStartFindsStays() throws Exception {
+  void S_02_afterAKillAtAnyOperationWhatAStartFindsIsDurableBeforeItIsUsed() throws Exception {
     boolean lost = true;
     for (int n = 1; lost; n++) {
       Run run = new Run(n);
@@ -149,8 +146,8 @@ final class PowerLossTest {
     }
   }
 
+  /** A failed sync at every operation, and only the process is started again. */
   @Test
-  @DisplayName("S-03 a failed sync at every operation, and only the process is started again")
   void S_03_aFailedSyncIsNotBelievedAfterwards() throws Exception {
     boolean failed = true;
     for (int n = 1; failed; n++) {
@@ -162,8 +159,7 @@ final class PowerLossTest {
   }
 
   @Test
-  @DisplayName("S-03 EIO at every operation ends the file, and the next start finds all reported")
-  void S_03_errorAtEveryOperation() throws Exception {
+  void S_03_eioAtEveryOperationEndsTheFileAndTheNextStartFindsAllReported() throws Exception {
     for (Survival survival : Survival.values()) {
       boolean failed = true;
       for (int n = 1; failed; n++) {
@@ -176,8 +172,7 @@ final class PowerLossTest {
   }
 
   @Test
-  @DisplayName("S-05 power loss during recovery, ten times")
-  void S_05_powerLossDuringRecovery() throws Exception {
+  void S_05_theFileSurvivesTenPowerLossesDuringRecovery() throws Exception {
     int cuts = 0;
     int interrupted = 0;
     for (int seed = 0; seed < 150; seed++) {
@@ -208,9 +203,9 @@ final class PowerLossTest {
     assertThat(cuts).isGreaterThan(20);
   }
 
+  /** Power losses one after the other, with batches in between, each on a cut file. */
   @Test
-  @DisplayName("power losses one after the other, with batches in between, each on a cut file")
-  void powerLossAfterPowerLoss() throws Exception {
+  void theFileSurvivesOnePowerLossAfterTheOther() throws Exception {
     int cuts = 0;
     for (int seed = 0; seed < 60; seed++) {
       Random random = new Random(seed);

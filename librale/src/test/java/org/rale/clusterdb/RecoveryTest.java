@@ -9,7 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -101,8 +100,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("S-05 row: good header, no bad frame: open")
-  void S_05_open() throws Exception {
+  void S_05_aFileWithAGoodHeaderAndNoBadFrameIsOpened() throws Exception {
     Image image = imageOf(LOG);
     Recovered recovered = open(image.bytes);
     assertThat(Contents.of(recovered)).isEqualTo(image.after);
@@ -110,8 +108,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("S-05 row: bad header: refuse, whichever byte of it is bad")
-  void S_05_badHeader() throws Exception {
+  void S_05_aBadHeaderIsRefusedWhicheverByteOfItIsBad() throws Exception {
     Image image = imageOf(LOG);
     for (int at = 0; at < Layout.HEADER_BYTES; at++) {
       ClusterDbException refusal = refusal(image.with(at, 1 << at % 8));
@@ -119,9 +116,9 @@ final class RecoveryTest {
     }
   }
 
+  /** Bad frame, nothing later behind it: every byte of the last batch flipped. */
   @Test
-  @DisplayName("S-05 row: bad frame, nothing later behind it: every byte of the last batch flipped")
-  void S_05_everyByteOfTheLastBatchFlipped() throws Exception {
+  void S_05_aLastBatchWithAnyByteFlippedIsATornTail() throws Exception {
     Image image = imageOf(LOG);
     for (int at = image.lastBatch; at < image.end; at++) {
       Recovered recovered = open(image.with(at, 1 << at % 8));
@@ -130,9 +127,9 @@ final class RecoveryTest {
     }
   }
 
+  /** Bad frame, nothing later behind it: the last batch lost from any byte on. */
   @Test
-  @DisplayName("S-05 row: bad frame, nothing later behind it: the last batch lost from any byte on")
-  void S_05_theLastBatchLostFromAnyByteOn() throws Exception {
+  void S_05_aLastBatchThatIsLostFromAnyByteOnIsATornTail() throws Exception {
     Image image = imageOf(LOG);
     for (int at = image.lastBatch; at < image.end; at++) {
       byte[] zeroed = Arrays.copyOf(Arrays.copyOf(image.bytes, at), image.bytes.length);
@@ -147,9 +144,9 @@ final class RecoveryTest {
     }
   }
 
+  /** Bad frame, a later batch behind it: every byte before the last batch. */
   @Test
-  @DisplayName("S-05 row: bad frame, a later batch behind it: every byte before the last batch")
-  void S_05_everyByteOfAnEarlierBatchFlipped() throws Exception {
+  void S_05_anyBadByteBeforeTheLastBatchIsRefused() throws Exception {
     Image image = imageOf(LOG);
     for (int at = Layout.HEADER_BYTES; at < image.lastBatch; at++) {
       ClusterDbException refusal = refusal(image.with(at, 1 << at % 8));
@@ -158,9 +155,9 @@ final class RecoveryTest {
     }
   }
 
+  /** Bad frame in the sealed part: no batch at all, though none is sealed. */
   @Test
-  @DisplayName("S-05 row: bad frame in the sealed part: no batch at all, though none is sealed")
-  void S_05_noBatchAtAll() throws Exception {
+  void S_05_aFileWithNoBatchAtAllIsRefusedThoughNoneIsSealed() throws Exception {
     byte[] image = Arrays.copyOf(imageOf().bytes, Layout.HEADER_BYTES);
     ByteBuffer.wrap(image).putLong(40, 0);
     CRC32C crc = new CRC32C();
@@ -172,8 +169,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("S-05 row: bad frame in the sealed part: refuse, though nothing is behind it")
-  void S_05_sealedPartDamaged() throws Exception {
+  void S_05_aBadFrameInTheSealedPartIsRefusedThoughNothingIsBehindIt() throws Exception {
     Image image = imageOf(plus(Samples.compact(9, 1, 5, 100)));
     int end = image.end;
     for (int at = Layout.HEADER_BYTES; at < end; at++) {
@@ -207,8 +203,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("a later batch is found wherever the reading buffer happens to end")
-  void aLaterBatchIsFoundAcrossBuffers() throws Exception {
+  void aLaterBatchIsFoundWhereverTheReadingBufferHappensToEnd() throws Exception {
     for (int more = -40; more <= 40; more += 8) {
       Image image =
           imageOf(plus(Samples.large(17, 1, 2, (1 << 20) - 3000 + more), Samples.vote(9, 1)));
@@ -222,8 +217,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("S-17 a value that looks like a frame of a later batch is none")
-  void S_17_aValueThatLooksLikeFrames() throws Exception {
+  void S_17_aValueThatLooksLikeAFrameOfALaterBatchIsNone() throws Exception {
     Image image = imageOf(LOG);
     byte[] frames = Arrays.copyOfRange(image.bytes, Layout.HEADER_BYTES, image.end);
     for (int pad = 0; pad < 8; pad++) {
@@ -237,8 +231,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("S-16 the search behind a bad frame reads the file once")
-  void S_16_theSearchIsBounded() throws Exception {
+  void S_16_theSearchBehindABadFrameReadsTheFileOnce() throws Exception {
     Image image = imageOf(plus(Samples.large(17, 16, 2, 1 << 20)));
     VirtualStorage storage = new VirtualStorage(new Random(1));
     storage.put(Layout.FILE, image.with(image.lastBatch, 1));
@@ -248,8 +241,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("a good frame of another batch, and an end mark of another one, are told as such")
-  void whatStandsThereInPlaceOfTheNextBatch() throws Exception {
+  void aGoodFrameOfAnotherBatchAndAnEndMarkOfAnotherOneAreToldAsSuch() throws Exception {
     byte[] image = imageOf(LOG).bytes;
     byte[] script = FileScript.of(image);
     ByteWriter gap = new ByteWriter().raw(script, 0, 48);
@@ -263,9 +255,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName(
-      "S-05 an end mark that is not that of its batch is a torn tail, in whatever it differs")
-  void S_05_anEndMarkOfAnotherBatch() throws Exception {
+  void S_05_anEndMarkThatIsNotThatOfItsBatchIsATornTailInWhateverItDiffers() throws Exception {
     Image image = imageOf(LOG);
     byte[] script = FileScript.of(Arrays.copyOf(image.bytes, image.end));
     for (int count : new int[] {0, 5}) {
@@ -306,8 +296,7 @@ final class RecoveryTest {
   }
 
   @Test
-  @DisplayName("frames of an older file of this node never count, even where they fit")
-  void framesOfAnOlderFileNeverCount() throws Exception {
+  void framesOfAnOlderFileOfThisNodeNeverCountEvenWhereTheyFit() throws Exception {
     Image old = imageOf(Samples.join(), Samples.write(2, 9, 1), Samples.write(10, 30, 1));
     VirtualStorage storage = new VirtualStorage(new Random(1));
     ClusterDb.Opened opened = ClusterDb.open(storage, NODE, new Random(77));

@@ -3,15 +3,13 @@ package org.rale.clusterdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 final class RewriteLimitsTest {
   private final RewriteLimits limits = new RewriteLimits(1_000, 50, 3_000);
 
   @Test
-  @DisplayName("a log of a constant and a share of the live data, and no more than the bound")
-  void log() {
+  void theLogMayTakeAConstantAndAShareOfTheLiveDataUpToTheBound() {
     assertThat(limits.isReached(0, 0, 999)).isFalse();
     assertThat(limits.isReached(0, 0, 1_000)).isTrue();
     assertThat(limits.isReached(2_000, 0, 1_999)).isFalse();
@@ -21,8 +19,7 @@ final class RewriteLimitsTest {
   }
 
   @Test
-  @DisplayName("a file of what went: half as much again of the share, and no more than the bound")
-  void file() {
+  void whatWentFromTheFileMayTakeOneAndAHalfSharesUpToTheBound() {
     assertThat(limits.isReached(0, 999, 0)).isFalse();
     assertThat(limits.isReached(0, 1_000, 0)).isTrue();
     assertThat(limits.isReached(2_000, 4_499, 0)).isFalse();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.HardState;
 import org.rale.raft.Membership;
@@ -52,8 +51,7 @@ class TrailingTest {
   }
 
   @Test
-  @DisplayName("what is not committed is kept whatever it takes, with the entry before it as base")
-  void openEntriesOnly() throws Exception {
+  void whatIsNotCommittedIsKeptWhateverItTakesWithTheEntryBeforeItAsBase() throws Exception {
     write(committed(18));
     Recovered found = open(0);
     assertThat(found.base()).isEqualTo(new SnapshotMeta(18, 2, Samples.MEMBERS));
@@ -61,7 +59,7 @@ class TrailingTest {
   }
 
   @Test
-  void aFewBytes() throws Exception {
+  void aFewTrailingBytesKeepOnlyTheLastEntries() throws Exception {
     write(committed(20));
     Recovered all = open(Long.MAX_VALUE);
     for (int bytes = 0; bytes < 2_000; bytes += 40) {
@@ -77,8 +75,7 @@ class TrailingTest {
   }
 
   @Test
-  @DisplayName("behind a snapshot the base is never before it")
-  void behindASnapshot() throws Exception {
+  void behindASnapshotTheBaseIsNeverBeforeIt() throws Exception {
     write(committed(20), Samples.compact(16, 1, 3, 10));
     Recovered found = open(Long.MAX_VALUE);
     assertThat(found.base().index()).isEqualTo(16);

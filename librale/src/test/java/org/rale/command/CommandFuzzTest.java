@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.command.ParsedLine.Parsed;
@@ -31,8 +30,7 @@ class CommandFuzzTest {
   private final ObjectMapper mapper = new ObjectMapper();
 
   @Test
-  @DisplayName("S-17 any line gets one line of reply")
-  void anyLineGetsOneLine() throws Exception {
+  void S_17_anyLineGetsOneLineOfReply() throws Exception {
     Random random = new Random(17);
     for (int i = 0; i < 60_000; i++) {
       byte[] line = i % 4 == 0 ? noise(random) : mutated(random);

@@ -118,7 +118,7 @@ class JsonProtocolTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void readsRequest(String line, Request request) {
+  void aLineIsReadAsItsRequest(String line, Request request) {
     assertThat(request(json(line))).isEqualTo(request);
   }
 
@@ -234,7 +234,7 @@ class JsonProtocolTest {
 
   @ParameterizedTest
   @MethodSource("replies")
-  void wordsReply(String line, Response response, String reply) {
+  void aResponseIsWordedAsItsReply(String line, Response response, String reply) {
     assertThat(reply(json(line), response)).isEqualTo(json(reply));
   }
 

@@ -130,7 +130,7 @@ class RoundTripTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void request(Request request) {
+  void aWrittenRequestIsReadBackTheSame(Request request) {
     byte[] line = RequestWriter.toJson(request, OptionalInt.of(250));
     assertThat(Utf8.firstNotOneLine(line, 0, line.length)).isNegative();
     Parsed parsed = (Parsed) Lines.PARSER.parse(line);
@@ -267,7 +267,7 @@ class RoundTripTest {
 
   @ParameterizedTest
   @MethodSource("pairs")
-  void response(Map.Entry<Response, Request> pair) throws Exception {
+  void aRenderedResponseIsReadBackTheSame(Map.Entry<Response, Request> pair) throws Exception {
     byte[] line = ReplyRenderer.render(new Form.Json(pair.getValue(), null), pair.getKey());
     assertThat(replies.parse(pair.getValue(), line)).isEqualTo(pair.getKey());
   }

@@ -107,7 +107,7 @@ class TextProtocolTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void readsRequest(String line, Request request) {
+  void aLineIsReadAsItsRequest(String line, Request request) {
     assertThat(request(line)).isEqualTo(request);
   }
 
@@ -223,7 +223,7 @@ class TextProtocolTest {
 
   @ParameterizedTest
   @MethodSource("replies")
-  void wordsReply(String line, Response response, String reply) {
+  void aResponseIsWordedAsItsReply(String line, Response response, String reply) {
     assertThat(reply(line, response)).isEqualTo(reply);
   }
 

@@ -171,7 +171,7 @@ final class TransactionProtocolTest {
   }
 
   @Test
-  void leasesInText() {
+  void leaseCommandsAreReadAndAnsweredInText() {
     assertThat(request("LEASE KEEPALIVE 17")).isEqualTo(new Request.LeaseKeepAlive(17));
     assertThat(request(" Lease Revoke 17 "))
         .isEqualTo(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, 17)));
@@ -192,7 +192,7 @@ final class TransactionProtocolTest {
   }
 
   @Test
-  void leasesInJson() {
+  void leaseCommandsAreReadAndAnsweredInJson() {
     String grant = json("{'command':'lease grant','ttl_ms':2500}");
     assertThat(request(grant))
         .isEqualTo(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 2_500)));

@@ -9,7 +9,6 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.Bytes;
@@ -19,19 +18,17 @@ final class DStoreModelTest {
   private static final int SEEDS = 25;
   private static final int STEPS = 4_000;
 
-  @DisplayName("S-15 S-20 a store does what the model does")
   @ParameterizedTest(name = "{0} keys")
   @ValueSource(ints = {20, 700, 20_000})
-  void followsTheModel(int keys) throws Exception {
+  void S_15_S_20_aStoreDoesWhatTheModelDoes(int keys) throws Exception {
     for (int seed = 0; seed < SEEDS; seed++) {
       run(new Random(seed), keys, /* all= */ false);
     }
   }
 
-  @DisplayName("S-15 S-20 so it does with transactions and leases")
   @ParameterizedTest(name = "{0} keys")
   @ValueSource(ints = {20, 700})
-  void followsTheModelInAll(int keys) throws Exception {
+  void S_15_S_20_aStoreDoesWhatTheModelDoesWithTransactionsAndLeases(int keys) throws Exception {
     for (int seed = 0; seed < SEEDS; seed++) {
       run(new Random(seed), keys, /* all= */ true);
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
@@ -38,8 +37,7 @@ final class DStoreTest {
   }
 
   @Test
-  @DisplayName("S-19 an index is applied once, and in order")
-  void anIndexIsAppliedOnceAndInOrder() throws Exception {
+  void S_19_anIndexIsAppliedOnceAndInOrder() throws Exception {
     put(5);
     assertThatIllegalStateException().isThrownBy(() -> put(5));
     assertThatIllegalStateException().isThrownBy(() -> put(4));
@@ -50,8 +48,7 @@ final class DStoreTest {
   }
 
   @Test
-  @DisplayName("S-14 a command that can't be read changes nothing")
-  void aMalformedCommandChangesNothing() throws Exception {
+  void S_14_aCommandThatCannotBeReadChangesNothing() throws Exception {
     put(1);
     long hash = store.stateHash();
     assertThatThrownBy(() -> store.apply(2, Bytes.utf8("?")))

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 
@@ -93,8 +92,7 @@ final class HistoryTest {
   }
 
   @Test
-  @DisplayName("S-16 what it remembers is bounded, and a revision is forgotten as a whole")
-  void S_16_forgetsWholeRevisions() {
+  void S_16_whatItRemembersIsBoundedAndARevisionIsForgottenAsAWhole() {
     History history = new History(ROOM);
     for (long revision = 1; revision <= 50; revision++) {
       history.put(row("a" + revision % 10, revision), null);

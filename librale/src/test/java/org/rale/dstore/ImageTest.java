@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -65,8 +64,7 @@ final class ImageTest {
   }
 
   @Test
-  @DisplayName("S-20 equal state gives equal pieces and an equal hash, whatever the history")
-  void piecesDependOnTheStateAlone() throws Exception {
+  void S_20_equalStateGivesEqualPiecesAndAnEqualHashWhateverTheHistory() throws Exception {
     int keys = 3_000;
     DStore straight = new DStore();
     DStore roundabout = new DStore();
@@ -150,8 +148,7 @@ final class ImageTest {
   }
 
   @Test
-  @DisplayName("S-17 a missing, doubled, swapped or foreign piece is refused")
-  void theOrderOfPiecesIsHeld() throws Exception {
+  void S_17_aMissingDoubledSwappedOrForeignPieceIsRefused() throws Exception {
     for (int i = 0; i < pieces.size(); i++) {
       List<Bytes> missing = new ArrayList<>(pieces);
       missing.remove(i);
@@ -176,8 +173,7 @@ final class ImageTest {
 
   /** Numbers put right, so that only the content can show what is wrong. */
   @Test
-  @DisplayName("S-17 pieces that were renumbered after a loss or a swap are refused")
-  void renumberedPiecesAreRefused() {
+  void S_17_piecesThatWereRenumberedAfterALossOrASwapAreRefused() {
     for (int i = 0; i < pieces.size(); i++) {
       List<Bytes> missing = new ArrayList<>(pieces);
       missing.remove(i);
@@ -194,8 +190,7 @@ final class ImageTest {
   }
 
   @Test
-  @DisplayName("S-17 an image with any byte changed, cut or added is refused")
-  void everyDamagedByteIsFound() {
+  void S_17_anImageWithAnyByteChangedCutOrAddedIsRefused() {
     Random random = new Random(6);
     for (int i = 0; i < pieces.size(); i++) {
       Bytes piece = pieces.get(i);
@@ -210,8 +205,7 @@ final class ImageTest {
   }
 
   @Test
-  @DisplayName("S-17 garbage after a true head is refused")
-  void garbageIsRefused() throws Exception {
+  void S_17_garbageAfterATrueHeadIsRefused() throws Exception {
     Random random = new Random(7);
     for (int i = 0; i < 50_000; i++) {
       ByteWriter garbage = new ByteWriter().u8(1).u8(2 + random.nextInt(3)).i32(1);
@@ -229,8 +223,7 @@ final class ImageTest {
   }
 
   @Test
-  @DisplayName("S-17 counts that lie take no memory")
-  void countsAreNotBelieved() {
+  void S_17_countsThatLieTakeNoMemory() {
     ByteWriter head = new ByteWriter().u8(1).u8(1).i32(0).i64(9).i64(0);
     Bytes many = head.i32(Integer.MAX_VALUE).i32(5).i64(0).toBytes();
     ByteWriter client = new ByteWriter().u8(1).u8(3).i32(1).i64(1).i64(1).i64(0).i64(1).i64(0);

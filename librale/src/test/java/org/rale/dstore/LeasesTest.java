@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -79,8 +78,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-16 a lease takes so many keys, in one transaction or in many")
-  void aLeaseIsFull() throws Exception {
+  void S_16_theKeysOfALeaseAreBoundedInOneTransactionOrInMany() throws Exception {
     grant(1);
     for (int i = 0; i < StoreLimits.MAX_LEASE_KEYS - 1; i++) {
       put(2 + i, Bytes.utf8("k" + i), 1);
@@ -98,8 +96,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-16 there are so many leases")
-  void thereAreManyLeases() throws Exception {
+  void S_16_theNumberOfLeasesIsBounded() throws Exception {
     for (int i = 1; i <= StoreLimits.MAX_LEASES; i++) {
       grant(i);
     }
@@ -109,8 +106,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-15 a GRANT that is sent again gives the same lease, also after its end")
-  void aGrantIsDoneOnce() throws Exception {
+  void S_15_aGrantThatIsSentAgainGivesTheSameLeaseAlsoAfterItsEnd() throws Exception {
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand grant = new StoreCommand.LeaseGrant(origin, 5_000);
     assertThat(apply(1, grant)).isEqualTo(new Outcome.LeaseGranted(1, 5_000));
@@ -121,8 +117,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-14 a frozen table keeps its leases, whatever comes after")
-  void aFrozenTableKeepsItsLeases() throws Exception {
+  void S_14_aFrozenTableKeepsItsLeasesWhateverComesAfter() throws Exception {
     grant(1);
     put(2, A, 1);
     FrozenStore frozen = store.freeze();
@@ -138,8 +133,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-19 leases, their times and their keys are in the state hash")
-  void leasesAreHashed() throws Exception {
+  void S_19_leasesTheirTimesAndTheirKeysAreInTheStateHash() throws Exception {
     List<Long> hashes = new ArrayList<>();
     for (int kind = 0; kind < 4; kind++) {
       DStore other = new DStore();
@@ -153,8 +147,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-17 an image with a lease changed, cut or misplaced at any byte is refused")
-  void damagedImagesAreRefused() throws Exception {
+  void S_17_anImageWithALeaseChangedCutOrMisplacedAtAnyByteIsRefused() throws Exception {
     grant(1);
     put(2, A, 1);
     put(3, B, 1);
@@ -171,8 +164,7 @@ final class LeasesTest {
   }
 
   @Test
-  @DisplayName("S-17 keys of leases must be in the table, and hang on one lease")
-  void keysOfLeasesAreNotBelieved() throws Exception {
+  void S_17_keysOfLeasesMustBeInTheTableAndHangOnOneLease() throws Exception {
     put(1, A, 0);
     grant(2);
     grant(3);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -46,8 +45,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  @DisplayName("S-16 a transaction that looks at too many rows in all changes nothing")
-  void looksAtABoundedNumberOfRows() throws Exception {
+  void S_16_aTransactionThatLooksAtTooManyRowsInAllChangesNothing() throws Exception {
     fill(1_000);
     Step read = new Step.Read(ALL, StoreLimits.MAX_READ_ROWS, 0);
     assertThat(apply(withPut(Collections.nCopies(100, read))))
@@ -61,8 +59,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  @DisplayName("S-16 it deletes a bounded number of keys")
-  void deletesABoundedNumberOfKeys() throws Exception {
+  void S_16_aTransactionDeletesABoundedNumberOfKeys() throws Exception {
     fill(StoreLimits.MAX_TXN_DELETES + 1);
     Step half = new Step.Delete(KeyRange.startingWith(Bytes.utf8("k1")), /* previous= */ false);
     Step all = new Step.Delete(ALL, /* previous= */ false);
@@ -74,8 +71,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  @DisplayName("S-16 the longest result fits into a message between nodes")
-  void resultsFitIntoAFrame() throws Exception {
+  void S_16_theLongestResultFitsIntoAMessageBetweenNodes() throws Exception {
     fill(StoreLimits.MAX_READ_ROWS);
     Bytes value = Bytes.wrap(new byte[StoreLimits.MAX_VALUE_BYTES]);
     for (int i = 0; i < 3; i++) {
@@ -90,8 +86,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  @DisplayName("S-15 a retry is told what the first attempt returned, while that is known")
-  void aRetryIsToldTheSame() throws Exception {
+  void S_15_aRetryIsToldWhatTheFirstAttemptReturnedWhileThatIsKnown() throws Exception {
     fill(10);
     Origin origin = new Origin(1, 1, 1, 0, /* retry= */ false, 0);
     Step.Branch steps =

@@ -77,7 +77,7 @@ final class PrefetchTest {
 
   /** A store throws at what is no command when it is applied; before that, it may be anything. */
   @Test
-  void takesGarbage() {
+  void garbageInPlaceOfCommandsDoesNoHarm() {
     insert(Bytes.utf8("k"));
     Random random = new Random(1);
     for (int round = 0; round < 20_000; round++) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
@@ -180,8 +179,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  @DisplayName("S-17 a command cut anywhere, or with a byte too many, is refused")
-  void everyTruncationIsRefused() {
+  void S_17_aCommandCutAnywhereOrWithAByteTooManyIsRefused() {
     for (StoreCommand command : COMMANDS.subList(0, SHORT_COMMANDS)) {
       Bytes encoded = StoreCodec.encode(command);
       for (int length = 0; length < encoded.length(); length++) {
@@ -203,8 +201,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  @DisplayName("S-17 flipped bytes are refused, or are another command that encodes to them")
-  void flippedBytesAreRefusedOrMeanSomethingElse() {
+  void S_17_flippedBytesAreRefusedOrAreAnotherCommandThatEncodesToThem() {
     for (StoreCommand command : COMMANDS.subList(0, SHORT_COMMANDS)) {
       byte[] encoded = StoreCodec.encode(command).toByteArray();
       for (int i = 0; i < encoded.length; i++) {
@@ -218,8 +215,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  @DisplayName("S-17 garbage is refused")
-  void garbageIsRefused() {
+  void S_17_garbageIsRefused() {
     Random random = new Random(1);
     for (int i = 0; i < 100_000; i++) {
       byte[] garbage = new byte[random.nextInt(80)];

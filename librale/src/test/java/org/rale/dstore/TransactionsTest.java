@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare.Relation;
@@ -101,8 +100,7 @@ final class TransactionsTest {
   }
 
   @Test
-  @DisplayName("S-15 a retry gets the first outcome, with the values that still stand")
-  void aRetryIsNotDoneAgain() throws Exception {
+  void S_15_aRetryGetsTheFirstOutcomeWithTheValuesThatStillStand() throws Exception {
     apply(1, put(A, ONE));
     apply(2, put(B, ONE));
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
@@ -130,8 +128,7 @@ final class TransactionsTest {
   }
 
   @Test
-  @DisplayName("S-15 that the conditions failed is remembered, too: a late copy changes nothing")
-  void aFailedTransactionIsRemembered() throws Exception {
+  void S_15_failedConditionsAreRememberedSoALateCopyChangesNothing() throws Exception {
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand.Txn txn =
         new StoreCommand.Txn(
@@ -146,8 +143,7 @@ final class TransactionsTest {
   }
 
   @Test
-  @DisplayName("S-16 values beyond the bound are left out")
-  void longReadsAreCut() throws Exception {
+  void S_16_valuesBeyondTheBoundAreLeftOut() throws Exception {
     Bytes half = Bytes.wrap(new byte[StoreLimits.MAX_TXN_READ_BYTES / 2]);
     apply(1, put(A, half));
     apply(2, put(B, half));
@@ -172,8 +168,7 @@ final class TransactionsTest {
   }
 
   @Test
-  @DisplayName("S-16 what is too much, or says two things of a key, is no transaction")
-  void faults() {
+  void S_16_whatIsTooMuchOrSaysTwoThingsOfAKeyIsNoTransaction() {
     List<TxnOp> many = new ArrayList<>();
     for (int i = 0; i <= StoreLimits.MAX_TXN_PARTS; i++) {
       many.add(new TxnOp.Get(A));
@@ -192,8 +187,7 @@ final class TransactionsTest {
   }
 
   @Test
-  @DisplayName("S-16 the longest transaction fits into a command")
-  void theLongestFits() {
+  void S_16_theLongestTransactionFitsIntoACommand() {
     List<Compare> compares = new ArrayList<>();
     List<TxnOp> then = new ArrayList<>();
     List<TxnOp> otherwise = new ArrayList<>();
@@ -214,8 +208,7 @@ final class TransactionsTest {
   }
 
   @Test
-  @DisplayName("S-20 a store is of format 1 until it meets a command of format 2")
-  void theFormatRises() throws Exception {
+  void S_20_aStoreIsOfFormat1UntilItMeetsACommandOfFormat2() throws Exception {
     apply(1, put(A, ONE));
     assertThat(store.format()).isEqualTo(1);
     assertThat(Images.pieces(store.freeze(), 100)).allMatch(piece -> piece.at(0) == 1);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.Batch;
@@ -27,8 +26,7 @@ final class DiskWorkTest {
   }
 
   @Test
-  @DisplayName("writes go together until they are long enough, and one that is longer goes alone")
-  void boundedInBytes() {
+  void writesGoTogetherUntilTheyAreLongEnoughAndOneThatIsLongerGoesAlone() {
     Queue<DiskTask> tasks = new ArrayDeque<>();
     int third = (int) DiskWork.MERGED_BYTES / 3;
     for (long sequence = 1; sequence <= 4; sequence++) {

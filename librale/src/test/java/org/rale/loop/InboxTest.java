@@ -3,7 +3,6 @@ package org.rale.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -51,9 +50,7 @@ final class InboxTest {
   }
 
   @Test
-  @DisplayName(
-      "S-16 requests of clients are bounded in bytes, and short ones have room of their own")
-  void theBytesOfRequestsAreBounded() {
+  void S_16_requestsOfClientsAreBoundedInBytesAndShortOnesHaveRoomOfTheirOwn() {
     long longOnes = fill(put(LONG));
     assertThat(longOnes << 20).isBetween(MAX_REQUEST_BYTES / 2, MAX_REQUEST_BYTES * 7 / 8);
 
@@ -63,22 +60,19 @@ final class InboxTest {
   }
 
   @Test
-  @DisplayName("S-16 requests of clients are bounded in number")
-  void theNumberOfRequestsIsBounded() {
+  void S_16_requestsOfClientsAreBoundedInNumber() {
     assertThat(fill(ping(1))).isEqualTo(Inbox.MAX_REQUESTS);
   }
 
   @Test
-  @DisplayName("S-16 requests that were taken make room for others")
-  void whatATurnTookMakesRoom() {
+  void S_16_requestsThatWereTakenMakeRoomForOthers() {
     int most = fill(put(LONG));
     inbox.drain();
     assertThat(fill(put(LONG))).isEqualTo(most);
   }
 
   @Test
-  @DisplayName("S-16 however many requests wait, messages of nodes and own news find room")
-  void aFloodOfRequestsLeavesRoomForMessages() {
+  void S_16_howeverManyRequestsWaitMessagesOfNodesAndOwnNewsFindRoom() {
     fill(put(LONG));
     fill(ping(1));
 
@@ -92,8 +86,7 @@ final class InboxTest {
   }
 
   @Test
-  @DisplayName("S-16 messages of nodes are bounded in bytes, and heartbeats have room of their own")
-  void theBytesOfMessagesAreBounded() {
+  void S_16_messagesOfNodesAreBoundedInBytesAndHeartbeatsHaveRoomOfTheirOwn() {
     long pieces = 0;
     while (inbox.offer(piece())) {
       pieces++;
@@ -107,8 +100,7 @@ final class InboxTest {
   }
 
   @Test
-  @DisplayName("S-16 messages of nodes are bounded in number")
-  void theNumberOfMessagesIsBounded() {
+  void S_16_messagesOfNodesAreBoundedInNumber() {
     for (int i = 0; i < Inbox.MAX_MESSAGES; i++) {
       assertThat(inbox.offer(heartbeat())).isTrue();
     }

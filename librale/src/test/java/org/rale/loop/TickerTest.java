@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.replica.ReplicaInput;
 
@@ -30,8 +29,7 @@ final class TickerTest {
   }
 
   @Test
-  @DisplayName("S-13 a gap is told as one, and time goes on behind it")
-  void gap() {
+  void S_13_aGapIsToldAsOneAndTimeGoesOnBehindIt() {
     // A process that is starved without end sees nothing but gaps. If they brought no tick, it
     // would send no heartbeat and let no request run out of time ever again.
     assertThat(after(4 * TICK)).containsExactly(new ReplicaInput.Woke(3), new ReplicaInput.Tick());
@@ -63,8 +61,7 @@ final class TickerTest {
   }
 
   @Test
-  @DisplayName("S-13 a pause after idle ticks is told as a gap")
-  void gapAfterIdleTicks() {
+  void S_13_aPauseAfterIdleTicksIsToldAsAGap() {
     ticker.rest(3);
     nanos.addAndGet(7 * TICK);
     assertThat(ticker.passed())
@@ -75,8 +72,7 @@ final class TickerTest {
   }
 
   @Test
-  @DisplayName("S-13 a pause can't hide behind a long rest")
-  void longestRest() {
+  void S_13_aPauseCannotHideBehindALongRest() {
     ticker.rest(Long.MAX_VALUE);
     assertThat(ticker.nanosToNext()).isEqualTo(5 * TICK);
   }

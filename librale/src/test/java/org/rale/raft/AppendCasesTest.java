@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,8 +42,8 @@ class AppendCasesTest {
         .collect(Collectors.joining(" "));
   }
 
+  /** Raft paper, figure 2, AppendEntries: what becomes of the log 1 2. */
   @ParameterizedTest(name = "behind {0} of term {1}, commit {2}, entries {3}")
-  @DisplayName("S-07 figure 2, AppendEntries: what becomes of the log 1 2")
   @CsvSource(
       textBlock =
           """
@@ -61,7 +60,7 @@ class AppendCasesTest {
           2, 2, 3, '',    true,  1 2,     2
           2, 2, 4, '',    true,  1 2,     2
           """)
-  void eachCase(
+  void S_07_anAppendIsTakenOrRefusedByWhatTheLogHolds(
       long prev,
       long prevTerm,
       long commit,
@@ -76,8 +75,7 @@ class AppendCasesTest {
   }
 
   @Test
-  @DisplayName("S-07 appends that overlap, repeat and conflict, one after the other")
-  void inARow() {
+  void S_07_appendsThatOverlapRepeatAndConflictCutTheLogOnlyAtAConflict() {
     Node node = follower().following(LEADER);
     assertThat(takes(node, 0, 0, 1, "")).isTrue();
     assertThat(takes(node, 0, 0, 1, "1")).isTrue();
@@ -95,8 +93,7 @@ class AppendCasesTest {
   }
 
   @Test
-  @DisplayName("a heartbeat raises the commit index, and a late one does not lower it")
-  void commitNeverFalls() {
+  void aHeartbeatRaisesTheCommitIndexAndALateOneDoesNotLowerIt() {
     Node node = follower().log(1, 2, 3).following(LEADER);
     takes(node, 3, 3, 2, "");
     assertThat(node.status().commitIndex()).isEqualTo(2);

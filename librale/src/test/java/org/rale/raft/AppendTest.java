@@ -10,34 +10,31 @@ import static org.rale.raft.Node.refused;
 import static org.rale.raft.Node.send;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What a follower does with entries and heartbeats. */
 class AppendTest {
 
+  /** Raft paper, figure 2, AppendEntries receiver 1. */
   @Test
-  @DisplayName("figure 2, AppendEntries receiver 1: reply false if term < currentTerm")
-  void oldLeaderIsRefused() {
+  void anAppendOfAnOlderTermIsRefused() {
     Node node = node(1, 1, 2, 3).log(1, 3).start();
     assertThat(node.receive(2, append(2, 5, 1, 1, 0, entry(2, 2))))
         .containsExactly(send(2, refused(3, NO_REQUEST, 1, 0, 0, 0)));
     assertThat(node.raft().termAt(2)).isEqualTo(3);
   }
 
+  /** Raft paper, figure 2, AppendEntries receiver 2. */
   @Test
-  @DisplayName(
-      "figure 2, AppendEntries receiver 2: reply false if the log lacks the previous entry")
-  void gapIsRefused() {
+  void anAppendIsRefusedIfTheLogLacksThePreviousEntry() {
     Node node = node(1, 1, 2, 3).log(1, 1).following(2);
     assertThat(node.receive(2, append(1, 5, 7, 1, 0)))
         .containsExactly(send(2, refused(1, 5, 7, 2, 1, 2)));
   }
 
+  /** Raft paper, figure 2, AppendEntries receiver 2. */
   @Test
-  @DisplayName(
-      "figure 2, AppendEntries receiver 2: reply false if the previous entry's term differs")
-  void conflictIsRefused() {
+  void anAppendIsRefusedIfThePreviousEntryHasAnotherTerm() {
     Node node = node(1, 1, 2, 3).log(1, 1, 2, 2, 2).term(4).following(2);
     assertThat(node.receive(2, append(4, 5, 5, 3, 0)))
         .containsExactly(send(2, refused(4, 5, 5, 5, 2, 5)));
@@ -45,9 +42,9 @@ class AppendTest {
         .containsExactly(send(2, refused(4, 6, 4, 2, 1, 5)));
   }
 
+  /** Raft paper, figure 2, AppendEntries receiver 3. */
   @Test
-  @DisplayName("figure 2, AppendEntries receiver 3: a conflicting entry and all behind it go")
-  void conflictIsCut() {
+  void aConflictingEntryAndAllBehindItGo() {
     Node node = node(1, 1, 2, 3).log(1, 2, 2, 2).term(3).following(2);
     Entry fresh = entry(2, 3);
     assertThat(node.receive(2, append(3, 5, 1, 1, 0, fresh)))
@@ -56,19 +53,18 @@ class AppendTest {
                 1, null, List.of(fresh), 0, List.of(new Effect.Send(2, accepted(3, 5, 2, 2)))));
   }
 
+  /** Raft paper, figure 2, AppendEntries receiver 4. */
   @Test
-  @DisplayName("S-07 figure 2, AppendEntries receiver 4: a late, short request cuts nothing")
-  void lateRequestCutsNothing() {
+  void S_07_aLateShortRequestCutsNothing() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1).following(2);
     assertThat(node.receive(2, append(1, 5, 1, 1, 0, entry(2, 1))))
         .containsExactly(send(2, accepted(1, 5, 2, 3)));
     assertThat(node.status().lastIndex()).isEqualTo(3);
   }
 
+  /** Raft paper, figure 2, AppendEntries receiver 5. */
   @Test
-  @DisplayName(
-      "S-07 figure 2, AppendEntries receiver 5: commit = min(leaderCommit, last new entry)")
-  void commitGoesNoFurtherThanProven() {
+  void S_07_aFollowerCommitsWhatTheLeaderHasCommittedUpToTheLastNewEntry() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1).term(2).following(2);
     node.receive(2, append(2, 5, 1, 1, 3));
     assertThat(node.status().commitIndex()).isEqualTo(1);
@@ -77,8 +73,7 @@ class AppendTest {
   }
 
   @Test
-  @DisplayName("S-07 a heartbeat commits nothing that is not proven in its term")
-  void heartbeatCommitsWhatIsProven() {
+  void S_07_aHeartbeatCommitsNothingThatIsNotProvenInItsTerm() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1).term(2).following(2);
     node.receive(2, new Message.Heartbeat(2, 3, 0, 1));
     assertThat(node.status().commitIndex()).isZero();
@@ -90,8 +85,7 @@ class AppendTest {
   }
 
   @Test
-  @DisplayName("S-07 what a leader of an older term has proven, the next one has not")
-  void provenIsOfOneTerm() {
+  void S_07_whatALeaderOfAnOlderTermHasProvenTheNextOneHasNot() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     node.receive(2, append(1, 5, 0, 0, 0, entry(1, 1), entry(2, 1), entry(3, 1)));
     node.receive(3, append(2, 6, 1, 1, 0));
@@ -100,24 +94,21 @@ class AppendTest {
   }
 
   @Test
-  @DisplayName("a heartbeat is answered at once, with its round")
-  void heartbeatIsAnswered() {
+  void aHeartbeatIsAnsweredAtOnceWithItsRound() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(2, new Message.Heartbeat(1, 0, 6, 1)))
         .containsExactly(send(2, new Message.HeartbeatResponse(1, 6, -1)));
   }
 
   @Test
-  @DisplayName("an old leader's heartbeat is answered with the term, so that it steps down")
-  void oldHeartbeat() {
+  void anOldLeadersHeartbeatIsAnsweredWithTheTermSoThatItStepsDown() {
     Node node = node(1, 1, 2, 3).term(4).start();
     assertThat(node.receive(2, new Message.Heartbeat(3, 0, 6, 1)))
         .containsExactly(send(2, new Message.HeartbeatResponse(4, 0, -1)));
   }
 
   @Test
-  @DisplayName("what lies below the commit index is taken as it is, and only the rest is compared")
-  void requestAcrossTheCommitIndex() {
+  void whatLiesBelowTheCommitIndexIsTakenAsItIsAndOnlyTheRestIsCompared() {
     Node node = node(1, 1, 2, 3).snapshot(3, 1).log(1).following(2);
     assertThat(node.receive(2, append(1, 5, 0, 0, 3, entry(1, 1), entry(2, 1))))
         .containsExactly(send(2, accepted(1, 5, 2, 4)));
@@ -126,8 +117,7 @@ class AppendTest {
   }
 
   @Test
-  @DisplayName("S-07 a doubled request is answered twice and changes nothing the second time")
-  void doubledRequest() {
+  void S_07_aDoubledRequestIsAnsweredTwiceAndChangesNothingTheSecondTime() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Message.AppendRequest request = append(1, 5, 0, 0, 0, entry(1, 1));
     node.receive(2, request);

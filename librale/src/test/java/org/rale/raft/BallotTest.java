@@ -3,7 +3,6 @@ package org.rale.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class BallotTest {
@@ -18,8 +17,7 @@ class BallotTest {
   private final Ballot ballot = new Ballot(1);
 
   @Test
-  @DisplayName("S-09: what a learner, or a node that is no member, answers elects nobody")
-  void onlyVotersCount() {
+  void S_09_whatALearnerOrANodeThatIsNoMemberAnswersElectsNobody() {
     ballot.answered(1, Denial.NONE);
     ballot.answered(4, Denial.NONE);
     ballot.answered(9, Denial.NONE);
@@ -29,8 +27,7 @@ class BallotTest {
   }
 
   @Test
-  @DisplayName("S-01: the own vote counts when it was given, and not before")
-  void theOwnVoteIsOneAnswer() {
+  void S_01_theOwnVoteCountsWhenItWasGivenAndNotBefore() {
     ballot.answered(2, Denial.NONE);
     assertThat(ballot.isWon(THREE_AND_A_LEARNER)).isFalse();
     ballot.answered(1, Denial.NONE);
@@ -48,8 +45,7 @@ class BallotTest {
   }
 
   @Test
-  @DisplayName("S-07: a late refusal takes no vote away, whichever comes first")
-  void aVoteIsNeverTakenBack() {
+  void S_07_aLateRefusalTakesNoVoteAwayWhicheverComesFirst() {
     ballot.answered(1, Denial.NONE);
     ballot.answered(2, Denial.LEADER_HEARD);
     assertThat(ballot.answered(2, Denial.NONE)).isTrue();

@@ -11,7 +11,6 @@ import static org.rale.raft.Node.voters;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,8 +29,8 @@ class CatchUpTest {
     return Arrays.stream(text.split(" ")).mapToLong(Long::parseLong).toArray();
   }
 
+  /** Raft paper, section 5.3, the faster back-up. */
   @ParameterizedTest(name = "leader {0}, follower {1}")
-  @DisplayName("section 5.3, the faster back-up: one refusal finds where two logs agree")
   @CsvSource(
       textBlock =
           """
@@ -45,7 +44,7 @@ class CatchUpTest {
           2 5 5 5 5 5 5 5 5, 2 4 4 4 4 4,           1
           2 2 2 2 2,         2 4 4 4 4 4 4 4,       1
           """)
-  void oneRefusalIsEnough(String mine, String theirs, long agreed) {
+  void oneRefusalFindsWhereTwoLogsAgree(String mine, String theirs, long agreed) {
     Node leader = node(1, 1, 2, 3).log(terms(mine)).term(8).candidate();
     Node follower = node(2, 1, 2, 3).log(terms(theirs)).term(8).start();
     List<Effect> effects = leader.receive(3, new Message.VoteResponse(9, Denial.NONE, 0));
@@ -58,8 +57,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("S-07 a refusal of something else than what was asked moves nothing")
-  void refusalOfSomethingElse() {
+  void S_07_aRefusalOfSomethingElseThanWhatWasAskedMovesNothing() {
     Node leader = node(1, 1, 2, 3).log(1, 1).leading();
     assertThat(leader.receive(2, refused(2, 1, 3, 0, 0, 0))).isEmpty();
     assertThat(appends(leader.receive(2, refused(2, 1, 2, 1, 1, 1)), 2))
@@ -68,8 +66,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("who has not answered the first append gets a second one behind the answer")
-  void firstAnswerComesLate() {
+  void whoHasNotAnsweredTheFirstAppendGetsASecondOneBehindTheAnswer() {
     Node leader = node(1, 1, 2, 3).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
     List<Effect> effects = leader.propose("x");
@@ -82,8 +79,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("S-16 each answer makes room in a full window, and makes it once")
-  void answersMakeRoom() {
+  void S_16_eachAnswerMakesRoomInAFullWindowAndMakesItOnce() {
     Node leader = ReplicationTest.replicating();
     long first = appends(leader.propose("x"), 2).get(0).sequence();
     for (int i = 1; i < Node.settings(1).maxInFlight(); i++) {
@@ -95,8 +91,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("S-16 a follower that gets nothing is sent no more than a window, and catches up")
-  void everyAppendIsLost() {
+  void S_16_aFollowerThatGetsNothingIsSentNoMoreThanAWindowAndCatchesUp() {
     ManualCluster cluster = ManualCluster.led();
     AtomicInteger lost = new AtomicInteger();
     cluster.lose(
@@ -113,8 +108,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("a follower in step whose link broke is not probed for ever")
-  void brokenLink() {
+  void aFollowerInStepWhoseLinkBrokeIsNotProbedForEver() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.AppendRequest.class));
     cluster.step(1, new Input.LinkBroken(2));
@@ -126,8 +120,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("a follower whose answers got lost learns of the commit within two heartbeats")
-  void lostAnswers() {
+  void aFollowerWhoseAnswersGotLostLearnsOfTheCommitWithinTwoHeartbeats() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.from() == 3);
     cluster.write(1, 2);
@@ -138,8 +131,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName("a hundred entries that conflict are replaced")
-  void longConflict() {
+  void aHundredEntriesThatConflictAreReplaced() {
     long[] two = new long[100];
     long[] three = new long[100];
     Arrays.fill(two, 2);
@@ -153,9 +145,9 @@ class CatchUpTest {
     assertThat(cluster.commit(1)).isEqualTo(101);
   }
 
+  /** Raft dissertation, section 4.2.1. */
   @Test
-  @DisplayName("4.2.1: a learner that is away holds up no commit, and catches up")
-  void learnerThatWasAway() {
+  void aLearnerThatIsAwayHoldsUpNoCommitAndCatchesUp() {
     Membership membership = voters(1).with(Node.member(2, false));
     ManualCluster cluster = new ManualCluster().founders(membership);
     cluster.elect(1);
@@ -169,9 +161,7 @@ class CatchUpTest {
   }
 
   @Test
-  @DisplayName(
-      "S-06 a follower that comes back without its log counts for nothing, and the rest work")
-  void followerWithoutItsLog() {
+  void S_06_aFollowerThatComesBackWithoutItsLogCountsForNothingAndTheRestWork() {
     ManualCluster cluster = ManualCluster.led();
     cluster.write(1, 5);
     cluster.run(HEARTBEAT);

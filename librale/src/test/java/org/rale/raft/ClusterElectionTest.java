@@ -8,7 +8,6 @@ import static org.rale.raft.Node.node;
 
 import java.util.List;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,9 +16,9 @@ import org.rale.raft.ManualCluster.Packet;
 /** Several nodes with different logs and terms, and ways that are cut: who leads in the end. */
 class ClusterElectionTest {
 
+  /** Raft paper, section 5.4.1. */
   @Test
-  @DisplayName("5.4.1: a majority's leader replaces a newer entry that was never on a majority")
-  void newerEntryOfAMinority() {
+  void aMajoritysLeaderReplacesANewerEntryThatWasNeverOnAMajority() {
     int[] voters = {1, 2, 3, 4, 5};
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, voters).log(1));
@@ -39,9 +38,9 @@ class ClusterElectionTest {
     }
   }
 
+  /** Raft paper, section 5.4.1. */
   @Test
-  @DisplayName("5.4.1: of two nodes the one with the newer last term leads, its log being shorter")
-  void newerTermBeatsLongerLog() {
+  void theNodeWithTheNewerLastTermLeadsThoughItsLogIsShorter() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, 1, 2).log(2));
     cluster.start(node(2, 1, 2).log(1, 1));
@@ -50,9 +49,9 @@ class ClusterElectionTest {
     assertThat(cluster.terms(2)).isEqualTo(cluster.terms(1)).startsWith(2L);
   }
 
+  /** Raft paper, section 5.4.1. */
   @Test
-  @DisplayName("5.4.1: of equal last terms the longer log leads, whatever term its node is in")
-  void longerLogInAnOldTerm() {
+  void ofEqualLastTermsTheLongerLogLeadsWhateverTermItsNodeIsIn() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(2, 1, 2, 3).log(2, 2));
     cluster.start(node(3, 1, 2, 3).log(2).term(4).votedFor(3));
@@ -63,8 +62,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("S-10 who could not reach the leader does not disturb it when the way is open again")
-  void aWayThatComesBack() {
+  void S_10_whoCouldNotReachTheLeaderDoesNotDisturbItWhenTheWayIsOpenAgain() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.cutWay(1, 3);
     cluster.cutWay(3, 1);
@@ -83,8 +81,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("S-10 a node that hears the others and is not heard keeps still")
-  void unheardNode() {
+  void S_10_aNodeThatHearsTheOthersAndIsNotHeardKeepsStill() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutWay(2, 1);
     cluster.cutWay(2, 3);
@@ -94,8 +91,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("S-10 a node that is heard and hears nobody asks in vain")
-  void deafNode() {
+  void S_10_aNodeThatIsHeardAndHearsNobodyAsksInVain() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutWay(1, 2);
     cluster.cutWay(3, 2);
@@ -106,8 +102,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("S-10 a voter says no while it hears the leader, and yes when it no longer does")
-  void voterThatHearsTheLeader() {
+  void S_10_aVoterSaysNoWhileItHearsTheLeaderAndYesWhenItNoLongerDoes() {
     ManualCluster cluster = ManualCluster.led();
     cluster.tick(3, TIMEOUT_MAX);
     cluster.settle();
@@ -118,8 +113,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("a candidate that hears the leader of its own term takes its log")
-  void candidateGivesIn() {
+  void aCandidateThatHearsTheLeaderOfItsOwnTermTakesItsLog() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.lose(packet -> packet.from() == 1 && packet.is(Message.VoteRequest.class));
     cluster.campaign(1);
@@ -140,8 +134,7 @@ class ClusterElectionTest {
 
   @ParameterizedTest(name = "by a heartbeat: {0}")
   @ValueSource(booleans = {true, false})
-  @DisplayName("who asks for power in an old term follows the first leader that it hears")
-  void firstWordOfTheLeader(boolean heartbeat) {
+  void whoAsksForPowerInAnOldTermFollowsTheFirstLeaderThatItHears(boolean heartbeat) {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.elect(2);
@@ -156,8 +149,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("S-11 answers to appends keep an idle leader in power, those to heartbeats do not")
-  void idleLeader() {
+  void S_11_answersToAppendsKeepAnIdleLeaderInPowerThoseToHeartbeatsDoNot() {
     ManualCluster cluster = ManualCluster.led();
     runLeader(cluster, 3 * Node.LEASE);
     assertThat(cluster.leader()).isEqualTo(1);
@@ -175,8 +167,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("a node whose term is above its leader's is not left behind for ever")
-  void nodeInAHigherTerm() {
+  void aNodeWhoseTermIsAboveItsLeadersIsNotLeftBehindForEver() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, 1, 2, 3));
     cluster.start(node(2, 1, 2, 3));
@@ -191,8 +182,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("a node of an old term and one of the newest elect a leader when the old one dies")
-  void nodesOfDifferentTerms() {
+  void aNodeOfAnOldTermAndOneOfTheNewestElectALeaderWhenTheOldOneDies() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.cutOff(3);
     cluster.elect(1);
@@ -205,8 +195,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("after votes that were split a later campaign elects somebody")
-  void splitVotes() {
+  void afterVotesThatWereSplitALaterCampaignElectsSomebody() {
     ManualCluster cluster = ManualCluster.led();
     cluster.stop(1);
     cluster.hold(packet -> packet.is(Message.VoteRequest.class));
@@ -223,9 +212,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName(
-      "two of five that always vote late: no election waits for them, if three others live")
-  void lateVoters() {
+  void noElectionWaitsForTwoOfFiveThatVoteLateIfThreeOthersLive() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3, 4, 5);
     Predicate<Packet> late =
         packet ->
@@ -255,8 +242,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  @DisplayName("S-01 an own vote that gets durable after another node won counts for nothing")
-  void ownVoteAfterTheElection() {
+  void S_01_anOwnVoteThatGetsDurableAfterAnotherNodeWonCountsForNothing() {
     Node node = node(1, 1, 2, 3).start();
     node.ticks(TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.NONE));

@@ -9,7 +9,6 @@ import static org.rale.raft.Node.node;
 import static org.rale.raft.Node.voters;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Members that come and go while nodes are away, and leaders that change in the middle of it. */
@@ -20,8 +19,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  @DisplayName("S-08 S-09 a new leader first commits the change that it found in its log")
-  void changeOfTheFormerLeader() {
+  void S_08_S_09_aNewLeaderFirstCommitsTheChangeThatItFoundInItsLog() {
     ManualCluster cluster = ManualCluster.led();
     cluster.start(node(4));
     cluster.cutOff(3);
@@ -41,8 +39,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  @DisplayName("S-09 what waited for a node that is removed is committed without it")
-  void removalOfTheSilentOne() {
+  void S_09_whatWaitedForANodeThatIsRemovedIsCommittedWithoutIt() {
     ManualCluster cluster = ManualCluster.of(1, 2);
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -54,8 +51,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  @DisplayName("S-11 a silent voter that was just added ends its leader after a lease, not at once")
-  void silentNewVoter() {
+  void S_11_aSilentVoterThatWasJustAddedEndsItsLeaderAfterALeaseNotAtOnce() {
     ManualCluster cluster = ManualCluster.of(1);
     cluster.elect(1);
     cluster.tick(1, 3 * LEASE);
@@ -66,9 +62,9 @@ class ClusterMembershipTest {
     assertThat(cluster.leader()).isZero();
   }
 
+  /** Raft dissertation, section 4.2.1. */
   @Test
-  @DisplayName("4.2.1: a learner that is made a voter is elected when the leader dies")
-  void learnerBecomesALeader() {
+  void aLearnerThatIsMadeAVoterIsElectedWhenTheLeaderDies() {
     ManualCluster cluster = new ManualCluster().founders(voters(1, 3).with(member(2, false)));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -79,10 +75,9 @@ class ClusterMembershipTest {
     assertThat(cluster.leader()).isEqualTo(2);
   }
 
-  /** (etcd campaign_learner_must_vote) */
+  /** Raft dissertation, section 4.2.1. (etcd campaign_learner_must_vote) */
   @Test
-  @DisplayName("4.2.1: a node that does not know yet that it is a voter votes, and somebody leads")
-  void voterThatDoesNotKnowIt() {
+  void aNodeThatDoesNotKnowYetThatItIsAVoterVotesAndSomebodyLeads() {
     ManualCluster cluster = new ManualCluster().founders(voters(1, 2).with(member(3, false)));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -98,9 +93,9 @@ class ClusterMembershipTest {
     assertThat(cluster.raft(3).membership().isVoter(3)).isTrue();
   }
 
+  /** Raft dissertation, section 4.2.2. */
   @Test
-  @DisplayName("4.2.2: what a leader took while it removed itself survives it")
-  void lastWritesOfARemovedLeader() {
+  void whatALeaderTookWhileItRemovedItselfSurvivesIt() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.change(1, voters(2, 3));
@@ -116,8 +111,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  @DisplayName("from one node to five, step by step: another one leads when the leader is cut off")
-  void fromOneToFive() {
+  void asOneNodeGrowsToFiveAnotherLeadsWheneverTheLeaderIsCutOff() {
     ManualCluster cluster = ManualCluster.of(1);
     cluster.elect(1);
     for (int id = 2; id <= 5; id++) {
@@ -140,8 +134,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  @DisplayName("S-10 a node removed while it was away gets nothing, disturbs nobody and learns it")
-  void removedWhileAway() {
+  void S_10_aNodeRemovedWhileItWasAwayGetsNothingDisturbsNobodyAndLearnsIt() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3, 4);
     cluster.elect(1);
     cluster.run(HEARTBEAT);

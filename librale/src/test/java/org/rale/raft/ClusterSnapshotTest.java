@@ -10,7 +10,6 @@ import static org.rale.raft.Node.members;
 import static org.rale.raft.Node.node;
 import static org.rale.raft.Node.voters;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,9 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Followers that need entries which their leader has no more, and what they make of a snapshot. */
 class ClusterSnapshotTest {
 
+  /** Raft paper, section 7. */
   @Test
-  @DisplayName("section 7: appends fill the window and are lost, then their entries are gone")
-  void entriesGoAwayBehindAFullWindow() {
+  void aFollowerCatchesUpWhenAWindowOfAppendsIsLostAndTheirEntriesAreGone() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -33,10 +32,9 @@ class ClusterSnapshotTest {
     assertThat(cluster.peer(1, 3).mode()).isEqualTo("replicate");
   }
 
+  /** Raft paper, section 7. */
   @Test
-  @DisplayName(
-      "section 7: behind a snapshot of the whole log a follower is in step, without a write")
-  void snapshotOfTheWholeLog() {
+  void behindASnapshotOfTheWholeLogAFollowerIsInStepWithoutAWrite() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.cutOff(3);
     cluster.elect(1);
@@ -48,9 +46,9 @@ class ClusterSnapshotTest {
     assertThat(cluster.peer(1, 3).mode()).isEqualTo("replicate");
   }
 
+  /** Raft paper, section 7. */
   @Test
-  @DisplayName("section 7: a snapshot that writes overtook is enough, the rest comes as entries")
-  void writesOvertakeTheSnapshot() {
+  void aSnapshotThatWritesOvertookIsEnoughTheRestComesAsEntries() {
     // Two entries stay in memory, and four times as many while somebody gets a snapshot.
     ManualCluster cluster = new ManualCluster().memory(130).founders(voters(1, 2, 3));
     cluster.cutOff(3);
@@ -69,8 +67,7 @@ class ClusterSnapshotTest {
   }
 
   @Test
-  @DisplayName("a snapshot to a node that is away holds up neither writes nor its removal")
-  void snapshotToNobody() {
+  void aSnapshotToANodeThatIsAwayHoldsUpNeitherWritesNorItsRemoval() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -89,8 +86,7 @@ class ClusterSnapshotTest {
   }
 
   @Test
-  @DisplayName("S-09 a snapshot over a longer log leaves nothing of it, nor of its memberships")
-  void longerLogOfAnotherTerm() {
+  void S_09_aSnapshotOverALongerLogLeavesNothingOfItNorOfItsMemberships() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, 1, 2, 3).log(1, 1, 1, 1, 1, 1, 1, 1, 1, 1));
     cluster.receive(1, 2, append(1, 1, 10, 1, 1, members(11, 1, voters(1, 2))));
@@ -103,8 +99,7 @@ class ClusterSnapshotTest {
 
   @ParameterizedTest(name = "voter: {0}")
   @ValueSource(booleans = {true, false})
-  @DisplayName("S-09 a snapshot makes a learner a voter, or a voter a learner")
-  void snapshotChangesTheVote(boolean voter) {
+  void S_09_aSnapshotMakesALearnerAVoterOrAVoterALearner(boolean voter) {
     Membership then = voters(2, 3).with(member(1, voter));
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1).membership(voters(2, 3).with(member(1, !voter))));

@@ -6,7 +6,6 @@ import static org.rale.raft.Node.LEASE;
 import static org.rale.raft.Node.voters;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Handing leadership over to nodes that lag, are dead or are on their way out. */
@@ -20,9 +19,9 @@ class ClusterTransferTest {
     return Node.only(effects, Effect.Accepted.class).size() == 1;
   }
 
+  /** Raft dissertation, section 3.10. */
   @Test
-  @DisplayName("3.10: leadership goes there and back without a timeout")
-  void thereAndBack() {
+  void leadershipGoesThereAndBackWithoutATimeout() {
     ManualCluster cluster = ManualCluster.led();
     cluster.transfer(1, 2);
     cluster.settle();
@@ -35,9 +34,9 @@ class ClusterTransferTest {
     assertThat(cluster.raft(2).role()).isEqualTo(Role.FOLLOWER);
   }
 
+  /** Raft dissertation, section 3.10 step 2. */
   @Test
-  @DisplayName("3.10 step 2: a target that was away gets the entries, and then leads")
-  void targetThatLags() {
+  void aTargetThatWasAwayGetsTheEntriesAndThenLeads() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.write(1, 10);
@@ -49,9 +48,9 @@ class ClusterTransferTest {
     assertThat(cluster.status(3).lastIndex()).isEqualTo(12);
   }
 
+  /** Raft dissertation, section 3.10 step 2. */
   @Test
-  @DisplayName("3.10 step 2: a target that needs a snapshot leads when it has it, and not before")
-  void targetThatNeedsASnapshot() {
+  void aTargetThatNeedsASnapshotLeadsWhenItHasItAndNotBefore() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -71,8 +70,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  @DisplayName("a dead target holds writes up for one lease, and a second wish does not extend it")
-  void deadTarget() {
+  void aDeadTargetHoldsWritesUpForOneLeaseAndASecondWishDoesNotExtendIt() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.write(1, 1);
@@ -92,8 +90,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  @DisplayName("reads are answered while leadership is handed to a dead node")
-  void readsMeanwhile() {
+  void readsAreAnsweredWhileLeadershipIsHandedToADeadNode() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(2);
     cluster.write(1, 1);
@@ -107,8 +104,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  @DisplayName("a leader that is replaced while it hands over takes writes when it leads again")
-  void replacedMeanwhile() {
+  void aLeaderThatIsReplacedWhileItHandsOverTakesWritesWhenItLeadsAgain() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.TimeoutNow.class));
     cluster.transfer(1, 3);
@@ -120,8 +116,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  @DisplayName("while leadership is handed over no second target is taken")
-  void secondTarget() {
+  void whileLeadershipIsHandedOverNoSecondTargetIsTaken() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.TimeoutNow.class));
     cluster.transfer(1, 3);
@@ -129,8 +124,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  @DisplayName("while leadership is handed over no membership changes, nor is a leaver a target")
-  void targetThatIsRemoved() {
+  void whileLeadershipIsHandedOverNoMembershipChangesNorIsALeaverATarget() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.TimeoutNow.class));
     cluster.transfer(1, 3);

@@ -9,7 +9,6 @@ import static org.rale.raft.Node.node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,9 +16,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** When an entry is committed (5.3, 5.4.2). */
 class CommitTest {
 
+  /** Raft paper, figure 2, Leaders 4. */
   @Test
-  @DisplayName("figure 2, Leaders 4: a majority of matchIndex commits")
-  void majorityCommits() {
+  void aMajorityOfMatchIndexCommits() {
     Node leader = node(1, 1, 2, 3, 4, 5).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
     assertThat(leader.status().commitIndex()).isZero();
@@ -27,8 +26,8 @@ class CommitTest {
         .contains(new Effect.Apply(List.of(empty(1, 1))));
   }
 
+  /** Raft paper, section 5.3. */
   @ParameterizedTest(name = "{1} answers in a cluster of {0}")
-  @DisplayName("5.3: an entry is committed when a majority has it, the leader among them")
   @CsvSource({
     "1, 0, true",
     "3, 0, false",
@@ -40,7 +39,8 @@ class CommitTest {
     "5, 3, true",
     "5, 4, true"
   })
-  void majorities(int size, int answers, boolean committed) {
+  void anEntryIsCommittedWhenAMajorityHasItTheLeaderAmongThem(
+      int size, int answers, boolean committed) {
     Node leader = node(1, IntStream.rangeClosed(1, size).toArray()).leading();
     for (int peer = 2; peer < 2 + answers; peer++) {
       leader.receive(peer, accepted(1, peer - 1, 1, 1));
@@ -48,9 +48,9 @@ class CommitTest {
     assertThat(leader.status().commitIndex()).isEqualTo(committed ? 1 : 0);
   }
 
+  /** Raft paper, figure 8. */
   @Test
-  @DisplayName("S-08 figure 8: entries of older terms are not committed by counting")
-  void oldTermsAreNotCounted() {
+  void S_08_entriesOfOlderTermsAreNotCommittedByCounting() {
     Node leader = node(1, 1, 2, 3).log(1, 2).leading();
     leader.receive(2, accepted(3, 1, 2, 2));
     leader.receive(3, accepted(3, 2, 2, 2));
@@ -60,8 +60,7 @@ class CommitTest {
   }
 
   @Test
-  @DisplayName("S-02 a leader counts itself only when the entry is durable here")
-  void leaderCountsItsDisk() {
+  void S_02_aLeaderCountsItselfOnlyWhenTheEntryIsDurableHere() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -71,8 +70,7 @@ class CommitTest {
   }
 
   @Test
-  @DisplayName("the followers' majority commits without the leader's disk, which applies later")
-  void followersCommitWithoutTheLeader() {
+  void theFollowersMajorityCommitsWithoutTheLeadersDiskWhichAppliesLater() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -82,9 +80,7 @@ class CommitTest {
   }
 
   @Test
-  @DisplayName(
-      "S-16 beyond the bound of uncommitted bytes proposals are refused, until some commit")
-  void uncommittedBytesAreBounded() {
+  void S_16_beyondTheBoundOfUncommittedBytesProposalsAreRefusedUntilSomeCommit() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x".repeat(5000));
     assertThat(leader.propose("y")).containsExactly(new Effect.Refused(1, Refusal.OVERLOADED));
@@ -95,8 +91,7 @@ class CommitTest {
   }
 
   @Test
-  @DisplayName("S-16 many small proposals reach the bound as one long one does")
-  void smallProposalsAddUp() {
+  void S_16_manySmallProposalsReachTheBoundAsOneLongOneDoes() {
     Node leader = ReplicationTest.replicating();
     int taken = 0;
     while (leader.raft().refusal() == null && taken < 10_000) {
@@ -108,8 +103,7 @@ class CommitTest {
   }
 
   @Test
-  @DisplayName("committed entries that are handed out in small pages come in order, without a gap")
-  void smallPages() {
+  void committedEntriesThatAreHandedOutInSmallPagesComeInOrderWithoutAGap() {
     Node follower = node(1, 1, 2, 3).log(1, 1, 1, 1, 1, 1, 1, 1, 1, 1).following(2);
     follower.raft().step(new Input.Received(2, append(1, 1, 10, 1, 10)));
     List<Long> applied = new ArrayList<>();
@@ -125,8 +119,7 @@ class CommitTest {
   }
 
   @Test
-  @DisplayName("a proposal to a node that does not lead is refused")
-  void onlyLeadersAccept() {
+  void aProposalToANodeThatDoesNotLeadIsRefused() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.propose("x")).containsExactly(new Effect.Refused(1, Refusal.NOT_LEADER));
   }

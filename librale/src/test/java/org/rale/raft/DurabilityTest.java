@@ -9,16 +9,14 @@ import static org.rale.raft.Node.node;
 import static org.rale.raft.Node.send;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What waits for the disk, and what a finished write may claim ({@link RaftOutput}). */
 class DurabilityTest {
 
+  /** Raft paper, figure 2, persistent state. */
   @Test
-  @DisplayName(
-      "S-01 figure 2, persistent state: term and vote are on disk before the vote goes out")
-  void voteWaitsForTheDisk() {
+  void S_01_termAndVoteAreOnDiskBeforeTheVoteGoesOut() {
     Node node = node(1, 1, 2, 3).start();
     assertThat(node.receive(2, new Message.VoteRequest(1, 0, 0, false, 0)))
         .containsExactly(
@@ -31,8 +29,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-01 a vote said again while the first is on its way to the disk waits for it too")
-  void repeatedVoteWaitsToo() {
+  void S_01_aVoteSaidAgainWhileTheFirstIsOnItsWayToTheDiskWaitsForItToo() {
     Node node = node(1, 1, 2, 3).start();
     Message.VoteRequest request = new Message.VoteRequest(1, 0, 0, false, 0);
     node.receive(2, request);
@@ -43,8 +40,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-02 entries are acknowledged only behind their own write")
-  void acknowledgementWaitsForTheDisk() {
+  void S_02_entriesAreAcknowledgedOnlyBehindTheirOwnWrite() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Entry entry = entry(1, 1);
     assertThat(node.receive(2, append(1, 7, 0, 0, 0, entry)))
@@ -54,8 +50,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-02 an entry that is cut before it gets to the disk is not acknowledged")
-  void whatIsCutAtOnceIsNotAcknowledged() {
+  void S_02_anEntryThatIsCutBeforeItGetsToTheDiskIsNotAcknowledged() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     List<Effect> effects =
         node.step(
@@ -72,8 +67,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-02 all that was decided between two drains goes to the disk as one batch")
-  void oneBatchForAll() {
+  void S_02_allThatWasDecidedBetweenTwoDrainsGoesToTheDiskAsOneBatch() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     List<Effect> effects =
         node.step(
@@ -92,8 +86,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-07 a write that ends after a cut claims nothing, even if the entries came back")
-  void lateWriteAfterACutClaimsNothing() {
+  void S_07_aWriteThatEndsAfterACutClaimsNothingEvenIfTheEntriesCameBack() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Effect.Persist first = persist(node.receive(2, append(1, 1, 0, 0, 0, entry(1, 1))));
     // The leader of term 2 never saw entry 1; the one of term 3 has it.
@@ -109,8 +102,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-02 committed entries are applied only when they are durable here")
-  void appliesWhatIsDurable() {
+  void S_02_committedEntriesAreAppliedOnlyWhenTheyAreDurableHere() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Entry entry = entry(1, 1);
     assertThat(Node.only(node.receive(2, append(1, 1, 0, 0, 1, entry)), Effect.Apply.class))
@@ -121,8 +113,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("S-11 a leader whose disk hangs leads no longer than the lease")
-  void hangingDiskEndsLeadership() {
+  void S_11_aLeaderWhoseDiskHangsLeadsNoLongerThanTheLease() {
     Node node = node(1, 1).leading();
     node.propose("x");
     node.ticks(Node.LEASE);
@@ -132,8 +123,7 @@ class DurabilityTest {
   }
 
   @Test
-  @DisplayName("a candidate waits for its vote to be durable, however slow the disk is")
-  void candidateWaitsForItsDisk() {
+  void aCandidateWaitsForItsVoteToBeDurableHoweverSlowTheDiskIs() {
     Node node = node(1, 1, 2, 3).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.NONE));

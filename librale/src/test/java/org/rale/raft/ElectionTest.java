@@ -6,7 +6,6 @@ import static org.rale.raft.Node.send;
 
 import java.util.Arrays;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,18 +13,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Votes (section 5.2, 5.4.1). */
 class ElectionTest {
 
+  /** Raft paper, figure 2, RequestVote receiver 1. */
   @Test
-  @DisplayName("figure 2, RequestVote receiver 1: reply false if term < currentTerm")
-  void oldTermIsDenied() {
+  void aCandidateOfAnOlderTermGetsNoVote() {
     Node node = node(1, 1, 2, 3).term(5).start();
     assertThat(node.receive(2, new Message.VoteRequest(4, 9, 4, false, 0)))
         .containsExactly(send(2, new Message.VoteResponse(5, Denial.OLD_TERM, 0)));
   }
 
+  /** Raft paper, figure 2, RequestVote receiver 2. */
   @Test
-  @DisplayName(
-      "figure 2, RequestVote receiver 2: a vote already given in the term is not given again")
-  void oneVoteATerm() {
+  void aVoteAlreadyGivenInTheTermIsNotGivenAgain() {
     Node node = node(1, 1, 2, 3).term(5).votedFor(3).start();
     assertThat(node.receive(2, new Message.VoteRequest(5, 9, 4, false, 0)))
         .containsExactly(send(2, new Message.VoteResponse(5, Denial.VOTED_OTHER, 0)));
@@ -33,8 +31,8 @@ class ElectionTest {
         .containsExactly(send(3, new Message.VoteResponse(5, Denial.NONE, 0)));
   }
 
+  /** Raft paper, figure 2, RequestVote receiver 2, and section 5.4.1. */
   @ParameterizedTest(name = "a log to {1} of term {2} asks one to {3} of term {4}")
-  @DisplayName("figure 2, RequestVote receiver 2: a log that lacks something gets no vote (5.4.1)")
   @CsvSource(
       textBlock =
           """
@@ -50,7 +48,7 @@ class ElectionTest {
           false, 2, 1, 1, 2
           false, 1, 1, 2, 2
           """)
-  void longerLogGetsTheVote(
+  void aLogThatLacksSomethingGetsNoVote(
       boolean vote, long lastIndex, long lastTerm, int voterIndex, long voterTerm) {
     long[] log = new long[voterIndex];
     Arrays.fill(log, voterTerm);
@@ -59,9 +57,9 @@ class ElectionTest {
         .containsExactly(new Message.VoteResponse(3, vote ? Denial.NONE : Denial.LOG_BEHIND, 0));
   }
 
+  /** Raft paper, figure 2, All servers 2. */
   @Test
-  @DisplayName("figure 2, All servers 2: a higher term makes a follower")
-  void higherTermMakesAFollower() {
+  void aHigherTermMakesAFollower() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, new Message.HeartbeatResponse(7, 0, -1));
     assertThat(leader.raft().role()).isEqualTo(Role.FOLLOWER);
@@ -69,9 +67,9 @@ class ElectionTest {
     assertThat(leader.status().votedFor()).isZero();
   }
 
+  /** Raft paper, figure 2, All servers 2. */
   @Test
-  @DisplayName("figure 2, All servers 2: whoever does not lead votes in a higher term")
-  void everyRoleVotes() {
+  void whoeverDoesNotLeadVotesInAHigherTerm() {
     Node.Disk disk = node(1, 1, 2, 3).term(1);
     Node asking = disk.start();
     asking.ticks(Node.TIMEOUT);
@@ -86,10 +84,9 @@ class ElectionTest {
     }
   }
 
+  /** Raft paper, figure 2, Candidates 1. */
   @Test
-  @DisplayName(
-      "S-01 figure 2, Candidates 1: term and own vote are on disk before votes are asked for")
-  void candidateVotesForItself() {
+  void S_01_termAndOwnVoteAreOnDiskBeforeVotesAreAskedFor() {
     Node node = node(1, 1, 2, 3).log(1).start();
     node.ticks(Node.TIMEOUT);
     Message.VoteRequest request = new Message.VoteRequest(2, 1, 1, false, 0);
@@ -103,9 +100,9 @@ class ElectionTest {
                 List.of(new Effect.Send(2, request), new Effect.Send(3, request))));
   }
 
+  /** Raft paper, figure 2, Candidates 2. */
   @Test
-  @DisplayName("figure 2, Candidates 2: votes of a majority make a leader, and not fewer")
-  void majorityMakesALeader() {
+  void votesOfAMajorityMakeALeaderAndNotFewer() {
     Node node = node(1, 1, 2, 3, 4, 5).candidate();
     node.receive(2, new Message.VoteResponse(1, Denial.NONE, 0));
     node.receive(2, new Message.VoteResponse(1, Denial.NONE, 0));
@@ -118,8 +115,7 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("S-01 the own vote counts only when it is durable")
-  void ownVoteCountsWhenDurable() {
+  void S_01_theOwnVoteCountsOnlyWhenItIsDurable() {
     Node node = node(1, 1, 2, 3).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.NONE));
@@ -129,9 +125,9 @@ class ElectionTest {
     assertThat(node.raft().role()).isEqualTo(Role.LEADER);
   }
 
+  /** Raft paper, figure 2, Candidates 3. */
   @Test
-  @DisplayName("figure 2, Candidates 3: an append of this term's leader makes a follower")
-  void leaderOfTheTermIsFollowed() {
+  void anAppendOfThisTermsLeaderMakesAFollower() {
     Node node = node(1, 1, 2, 3).candidate();
     node.receive(2, Node.append(1, 1, 0, 0, 0));
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);
@@ -139,9 +135,9 @@ class ElectionTest {
     assertThat(node.status().votedFor()).isEqualTo(1);
   }
 
+  /** Raft paper, figure 2, Candidates 4. */
   @Test
-  @DisplayName("figure 2, Candidates 4: after another timeout a new election begins")
-  void silenceBeginsAnew() {
+  void afterAnotherTimeoutANewElectionBegins() {
     Node node = node(1, 1, 2, 3).candidate();
     List<Effect> effects = node.ticks(Node.TIMEOUT);
     assertThat(node.raft().role()).isEqualTo(Role.PRE_CANDIDATE);
@@ -150,17 +146,16 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("votes that were lost on the way are asked for again, from the silent alone")
-  void silentVotersAreAskedAgain() {
+  void votesThatWereLostOnTheWayAreAskedForAgainFromTheSilentAlone() {
     Node node = node(1, 1, 2, 3, 4, 5).candidate();
     node.receive(2, new Message.VoteResponse(1, Denial.LOG_BEHIND, 0));
     List<Effect> effects = node.ticks(Node.HEARTBEAT + 1);
     assertThat(Node.sends(effects).map(Effect.Send::to)).containsOnly(3, 4, 5);
   }
 
+  /** Raft dissertation, section 4.2.3. */
   @Test
-  @DisplayName("S-10, 4.2.3: while a leader is heard, a candidate with a higher term moves nothing")
-  void heardLeaderKeepsItsFollowers() {
+  void S_10_whileALeaderIsHeardACandidateWithAHigherTermMovesNothing() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(3, new Message.VoteRequest(9, 9, 9, false, 0)))
         .containsExactly(send(3, new Message.VoteResponse(1, Denial.LEADER_HEARD, 0)));
@@ -172,18 +167,16 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("S-10 a leader itself is moved by no candidate")
-  void leaderIsMovedByNoCandidate() {
+  void S_10_aLeaderItselfIsMovedByNoCandidate() {
     Node leader = ReplicationTest.replicating();
     leader.receive(3, new Message.VoteRequest(9, 9, 9, false, 0));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
     assertThat(leader.raft().term()).isEqualTo(1);
   }
 
+  /** Check-quorum: a leader that no majority acknowledges leads no longer than the lease. */
   @Test
-  @DisplayName(
-      "S-10 check-quorum: a leader that no majority acknowledges leads no longer than the lease")
-  void cutOffLeaderEnds() {
+  void S_10_aLeaderThatNoMajorityAcknowledgesLeadsNoLongerThanTheLease() {
     Node leader = ReplicationTest.replicating();
     leader.ticks(Node.LEASE);
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -192,8 +185,7 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("S-11 answers to heartbeats do not keep a leader in power")
-  void heartbeatsProveNothing() {
+  void S_11_answersToHeartbeatsDoNotKeepALeaderInPower() {
     Node leader = ReplicationTest.replicating();
     for (int tick = 0; tick <= Node.LEASE; tick++) {
       leader.receive(2, new Message.HeartbeatResponse(1, 0, -1));
@@ -203,8 +195,7 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("S-13 a leader that stood still for an election timeout leads no more")
-  void wakingLeaderEnds() {
+  void S_13_aLeaderThatStoodStillForAnElectionTimeoutLeadsNoMore() {
     Node leader = ReplicationTest.replicating();
     leader.step(new Input.Woke(Node.TIMEOUT_MAX - 1));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -213,8 +204,7 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("a pre-candidate that gives its vote away ends its own campaign")
-  void voterEndsItsOwnCampaign() {
+  void aPreCandidateThatGivesItsVoteAwayEndsItsOwnCampaign() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.VoteRequest(1, 0, 0, false, 0));
@@ -224,8 +214,7 @@ class ElectionTest {
   }
 
   @Test
-  @DisplayName("S-19 another leader of the own term is shouted about, and not followed")
-  void secondLeaderOfTheTerm() {
+  void S_19_anotherLeaderOfTheOwnTermIsShoutedAboutAndNotFollowed() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, Node.append(1, 1, 0, 0, 0));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);

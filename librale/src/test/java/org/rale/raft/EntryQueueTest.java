@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class EntryQueueTest {
 
   @Test
-  @DisplayName("it does what a list does, through many turns of its ring")
-  void asAList() {
+  void itDoesWhatAListDoesThroughManyTurnsOfItsRing() {
     Random random = new Random(1);
     EntryQueue queue = new EntryQueue();
     List<Entry> model = new ArrayList<>();

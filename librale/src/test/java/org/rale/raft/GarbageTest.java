@@ -11,7 +11,6 @@ import static org.rale.raft.Node.node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 
@@ -19,8 +18,7 @@ import org.rale.bytes.Bytes;
 class GarbageTest {
 
   @Test
-  @DisplayName("S-17 entries that no leader can have sent are ignored")
-  void unsoundEntries() {
+  void S_17_entriesThatNoLeaderCanHaveSentAreIgnored() {
     Node node = node(1, 1, 2, 3).log(1, 1).following(2);
     List<Message.AppendRequest> unsound =
         List.of(
@@ -38,8 +36,7 @@ class GarbageTest {
   }
 
   @Test
-  @DisplayName("S-19 a leader that contradicts what is committed is not followed into it")
-  void contradictionOfWhatIsCommitted() {
+  void S_19_aLeaderThatContradictsWhatIsCommittedIsNotFollowedIntoIt() {
     Node node = node(1, 1, 2, 3).term(2).following(2);
     node.receive(2, append(2, 1, 0, 0, 2, entry(1, 1), entry(2, 2)));
     node.sync();
@@ -49,9 +46,9 @@ class GarbageTest {
     assertThat(node.status().commitIndex()).isEqualTo(2);
   }
 
+  /** An absurd term moves no term: the next one could not be counted any more. */
   @Test
-  @DisplayName("S-17 an absurd term moves no term: the next one could not be counted any more")
-  void absurdTerms() {
+  void S_17_anAbsurdTermMovesNoTerm() {
     long absurd = Long.MAX_VALUE;
     List<Message> messages =
         List.of(
@@ -69,8 +66,7 @@ class GarbageTest {
   }
 
   @Test
-  @DisplayName("S-17 random messages break no node, whatever it is doing")
-  void randomMessages() {
+  void S_17_randomMessagesBreakNoNodeWhateverItIsDoing() {
     for (long seed = 0; seed < 300; seed++) {
       run(seed);
     }

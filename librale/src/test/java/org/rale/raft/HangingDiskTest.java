@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.raft.Node.node;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Node 1 of three, whose disk finishes nothing: it is stuck, or full. */
@@ -16,8 +15,7 @@ class HangingDiskTest {
   }
 
   @Test
-  @DisplayName("S-11 a leader whose own disk hangs gives up, though all others acknowledge")
-  void aLeaderGivesUp() {
+  void S_11_aLeaderWhoseOwnDiskHangsGivesUpThoughAllOthersAcknowledge() {
     Node node = node(1, 1, 2, 3).leading();
     node.propose("x");
     for (int tick = 0; tick < Node.LEASE; tick++) {
@@ -32,8 +30,7 @@ class HangingDiskTest {
   }
 
   @Test
-  @DisplayName("S-16 what is committed by others and not durable here counts against the bound")
-  void proposalsAreRefusedAtTheBound() {
+  void S_16_whatIsCommittedByOthersAndNotDurableHereCountsAgainstTheBound() {
     Node node = node(1, 1, 2, 3).leading();
     int refused = 0;
     for (int i = 0; i < 1_000; i++) {
@@ -45,8 +42,7 @@ class HangingDiskTest {
   }
 
   @Test
-  @DisplayName("S-16 a follower orders nothing more of its disk for each probe, and keeps little")
-  void probesCostNothing() {
+  void S_16_aFollowerOrdersNothingMoreOfItsDiskForEachProbeAndKeepsLittle() {
     Node node = node(2, 1, 2, 3).log(1).following(1);
     int persists = 0;
     for (int i = 0; i < 1_000; i++) {

@@ -6,7 +6,6 @@ import static org.rale.raft.Node.TIMEOUT;
 import static org.rale.raft.Node.node;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** How often a leader says that it lives, with losses and without. */
@@ -75,8 +74,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  @DisplayName("S-12: a heartbeat in between asks for no read that came after the last question")
-  void noRoundBeginsInBetween() {
+  void S_12_aHeartbeatInBetweenAsksForNoReadThatCameAfterTheLastQuestion() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, new Message.HeartbeatResponse(1, 0, 300));
     List<Effect> effects = leader.step(new Input.Read(7), new Input.Tick());

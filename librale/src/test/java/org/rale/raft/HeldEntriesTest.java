@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What a leader keeps for a peer that is getting a snapshot. */
 class HeldEntriesTest {
   @Test
-  @DisplayName("a peer whose snapshot is installed catches up from the entries held for it")
-  void noSecondSnapshot() {
+  void aPeerWhoseSnapshotIsInstalledCatchesUpFromTheEntriesHeldForIt() {
     ScriptCluster cluster = new ScriptCluster();
     List<String> log = new ArrayList<>();
     for (String line :

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** A membership speaks of disks, not only of ids (S-06). */
@@ -33,8 +32,7 @@ final class IncarnationTest {
   }
 
   @Test
-  @DisplayName("S-06 a node with an emptied disk is not the voter that an old membership names")
-  void anotherDiskIsNoVoter() {
+  void S_06_aNodeWithAnEmptiedDiskIsNotTheVoterThatAnOldMembershipNames() {
     assertThat(afterSilence(node(NEW_DISK))).isEqualTo(Role.FOLLOWER);
   }
 
@@ -75,8 +73,7 @@ final class IncarnationTest {
   }
 
   @Test
-  @DisplayName("S-06 a vote for one disk elects no other one under the same id")
-  void aVoteIsForOneDisk() {
+  void S_06_aVoteForOneDiskElectsNoOtherOneUnderTheSameId() {
     Raft raft = third(OLD_DISK);
     while (raft.role() != Role.PRE_CANDIDATE) {
       step(raft, new Input.Tick());
@@ -102,8 +99,7 @@ final class IncarnationTest {
   }
 
   @Test
-  @DisplayName("S-06 who has seen its place given to another disk asks for nothing")
-  void theReplacedDiskIsQuiet() {
+  void S_06_whoHasSeenItsPlaceGivenToAnotherDiskAsksForNothing() {
     Membership removed = Node.voters(1, 2);
     assertThat(afterSilence(third(OLD_DISK, removed)))
         .as("its removal may not be committed")

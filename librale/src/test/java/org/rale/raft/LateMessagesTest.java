@@ -10,7 +10,6 @@ import static org.rale.raft.Node.refused;
 
 import java.util.List;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.ManualCluster.Packet;
 
@@ -49,8 +48,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("S-07 a refusal of an append of the leader's former term moves nothing")
-  void refusalOfAFormerTerm() {
+  void S_07_aRefusalOfAnAppendOfTheLeadersFormerTermMovesNothing() {
     Node leader = leadingAgain();
     List<Effect> effects = leader.receive(2, new Message.VoteResponse(2, Denial.NONE, 0));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -69,8 +67,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("S-07 a late request for votes takes away no vote of the present term")
-  void lateVoteRequest() {
+  void S_07_aLateRequestForVotesTakesAwayNoVoteOfThePresentTerm() {
     Node voter = node(2, 1, 2, 3).start();
     voter.receive(1, new Message.VoteRequest(2, 0, 0, false, DISK));
     voter.sync();
@@ -83,8 +80,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("S-07 who was refused for an older term asks for this one's vote again")
-  void refusalOfAnOlderTermIsNoAnswer() {
+  void S_07_whoWasRefusedForAnOlderTermAsksForThisOnesVoteAgain() {
     Node candidate = node(1, 1, 2, 3).candidate();
     candidate.receive(2, new Message.VoteResponse(1, Denial.OLD_TERM, 0));
     assertThat(Node.messages(candidate.ticks(2), Message.VoteRequest.class)).isNotEmpty();
@@ -93,8 +89,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("a late answer about an earlier snapshot does not end the one under way")
-  void answerToAnEarlierSnapshot() {
+  void aLateAnswerAboutAnEarlierSnapshotDoesNotEndTheOneUnderWay() {
     Node leader = node(1, 1, 2, 3).snapshot(9, 2).leading();
     leader.receive(2, refused(3, 1, 9, 1, 1, 1));
     assertThat(second(leader).mode()).isEqualTo("snapshot");
@@ -104,8 +99,7 @@ class LateMessagesTest {
 
   /** (etcd TestOldMessages) */
   @Test
-  @DisplayName("S-07 an append of a leader of two terms ago changes no log")
-  void appendOfAFormerLeader() {
+  void S_07_anAppendOfALeaderOfTwoTermsAgoChangesNoLog() {
     ManualCluster cluster = ManualCluster.led();
     cluster.elect(2);
     cluster.elect(1);
@@ -120,8 +114,7 @@ class LateMessagesTest {
 
   /** The follower refuses it, and what is refused was acknowledged long ago. */
   @Test
-  @DisplayName("S-06 S-07 a leader's append of its former term costs it no follower")
-  void ownAppendOfAFormerTerm() {
+  void S_06_S_07_aLeadersAppendOfItsFormerTermCostsItNoFollower() {
     ManualCluster cluster = ManualCluster.led();
     cluster.write(1, 5);
     cluster.hold(to(3, Message.AppendRequest.class));
@@ -143,9 +136,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName(
-      "S-07 a follower that has everything gets no snapshot because votes overtook appends")
-  void votesOvertakeAppends() {
+  void S_07_aFollowerThatHasEverythingGetsNoSnapshotBecauseVotesOvertookAppends() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(Node.voters(1, 2, 3));
     cluster.elect(1);
     cluster.write(1, 5);
@@ -164,8 +155,7 @@ class LateMessagesTest {
 
   /** Node 3 is down, and the answer to the late request arrives before the vote. */
   @Test
-  @DisplayName("S-07 a candidate's late request of its former term costs it no vote")
-  void voteRequestOfAFormerTerm() {
+  void S_07_aCandidatesLateRequestOfItsFormerTermCostsItNoVote() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.stop(3);
     cluster.hold(to(2, Message.VoteRequest.class));
@@ -184,8 +174,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("S-07 a refusal from before the agreement sends no leader behind what is proven")
-  void refusalAfterABrokenLink() {
+  void S_07_aRefusalFromBeforeTheAgreementSendsNoLeaderBehindWhatIsProven() {
     ManualCluster cluster = ManualCluster.of(1, 2);
     cluster.elect(1);
     cluster.hold(to(2, Message.AppendRequest.class));
@@ -216,8 +205,7 @@ class LateMessagesTest {
 
   /** (openraft issue 1500) */
   @Test
-  @DisplayName("S-06 refusals that come when the follower has caught up are no sign of a lost disk")
-  void refusalsAfterCatchingUp() {
+  void S_06_refusalsThatComeWhenTheFollowerHasCaughtUpAreNoSignOfALostDisk() {
     ManualCluster cluster = ManualCluster.led();
     cluster.hold(
         packet ->
@@ -248,8 +236,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("a late yes to a pre-vote starts nothing at a leader")
-  void preVoteAfterTheElection() {
+  void aLateYesToAPreVoteStartsNothingAtALeader() {
     Node leader = ReplicationTest.replicating();
     for (int voter : List.of(2, 3)) {
       assertThat(leader.receive(voter, new Message.PreVoteResponse(1, 2, Denial.NONE))).isEmpty();
@@ -259,8 +246,7 @@ class LateMessagesTest {
   }
 
   @Test
-  @DisplayName("S-02 a write that ends when its leader leads no more commits nothing")
-  void writeAfterTheTerm() {
+  void S_02_aWriteThatEndsWhenItsLeaderLeadsNoMoreCommitsNothing() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     leader.receive(2, new Message.Heartbeat(2, 0, 0, 1));
@@ -272,8 +258,7 @@ class LateMessagesTest {
 
   /** Node 1 does not know yet that node 2 leads the next term. */
   @Test
-  @DisplayName("S-12 late answers to an old read confirm no new one at a leader that was replaced")
-  void answersToAnOlderRead() {
+  void S_12_lateAnswersToAnOldReadConfirmNoNewOneAtALeaderThatWasReplaced() {
     ManualCluster cluster = ManualCluster.led();
     cluster.hold(packet -> packet.is(Message.HeartbeatResponse.class));
     cluster.read(1);

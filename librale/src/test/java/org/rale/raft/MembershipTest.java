@@ -10,15 +10,14 @@ import static org.rale.raft.Node.node;
 import static org.rale.raft.Node.voters;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Who belongs to the cluster, and from when on (dissertation chapter 4). */
 class MembershipTest {
 
+  /** Raft dissertation, section 4.1. */
   @Test
-  @DisplayName("S-09, 4.1: a membership counts from the moment it is appended")
-  void countsWhenAppended() {
+  void S_09_aMembershipCountsFromTheMomentItIsAppended() {
     Node leader = ReplicationTest.replicating();
     List<Effect> effects = change(leader, voters(1, 2));
     assertThat(effects)
@@ -28,8 +27,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("S-09 a truncated membership goes back to the one before it")
-  void goesBackWhenCut() {
+  void S_09_aTruncatedMembershipGoesBackToTheOneBeforeIt() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     follower.receive(2, append(1, 1, 0, 0, 0, members(1, 1, voters(1, 2))));
     assertThat(follower.raft().membership()).isEqualTo(voters(1, 2));
@@ -38,26 +36,25 @@ class MembershipTest {
     assertThat(follower.raft().membership()).isEqualTo(voters(1, 2, 3));
   }
 
+  /** The 2015 erratum. */
   @Test
-  @DisplayName("S-08 the 2015 erratum: no change before an entry of the leader's term is committed")
-  void noChangeBeforeTheOpeningEntry() {
+  void S_08_noChangeIsMadeBeforeAnEntryOfTheLeadersTermIsCommitted() {
     Node leader = node(1, 1, 2, 3).leading();
     assertThat(change(leader, voters(1, 2)))
         .containsExactly(new Effect.Refused(5, Refusal.NOT_READY));
   }
 
   @Test
-  @DisplayName("S-09 one change at a time")
-  void oneChangeAtATime() {
+  void S_09_theMembershipTakesOneChangeAtATime() {
     Node leader = ReplicationTest.replicating();
     change(leader, voters(1, 2));
     assertThat(change(leader, voters(1, 2, 4)))
         .containsExactly(new Effect.Refused(5, Refusal.CHANGE_PENDING));
   }
 
+  /** Raft dissertation, section 4.1. */
   @Test
-  @DisplayName("4.1: a change moves one voter, so that majorities meet")
-  void oneVoterAtATime() {
+  void aChangeMovesOneVoterSoThatMajoritiesMeet() {
     Node leader = ReplicationTest.replicating();
     assertThat(change(leader, voters(1, 2, 3, 4, 5)))
         .containsExactly(new Effect.Refused(5, Refusal.NOT_ONE_STEP));
@@ -68,17 +65,16 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("S-06 a voter with another incarnation is another voter")
-  void anotherDiskIsAnotherVoter() {
+  void S_06_aVoterWithAnotherIncarnationIsAnotherVoter() {
     Node leader = ReplicationTest.replicating();
     Member fresh = new Member(3, "node3", "10.0.0.3", 7400, 7401, 999, true);
     assertThat(change(leader, voters(1, 2).with(fresh)))
         .containsExactly(new Effect.Refused(5, Refusal.NOT_ONE_STEP));
   }
 
+  /** Raft dissertation, section 4.2.1. */
   @Test
-  @DisplayName("4.2.1: a learner gets the log and counts for nothing")
-  void learnerCountsForNothing() {
+  void aLearnerGetsTheLogAndCountsForNothing() {
     Node leader = ReplicationTest.replicating();
     List<Effect> effects = change(leader, voters(1, 2, 3).with(member(4, false)));
     assertThat(Node.sends(effects).map(Effect.Send::to)).contains(4);
@@ -89,9 +85,9 @@ class MembershipTest {
     assertThat(leader.status().commitIndex()).isEqualTo(2);
   }
 
+  /** Raft dissertation, section 4.2.2. */
   @Test
-  @DisplayName("4.2.2: a leader outside the membership does not count itself")
-  void removedLeaderDoesNotCountItself() {
+  void aLeaderOutsideTheMembershipDoesNotCountItself() {
     Node leader = ReplicationTest.replicating();
     change(leader, voters(2, 3));
     leader.sync();
@@ -102,9 +98,9 @@ class MembershipTest {
     assertThat(leader.status().commitIndex()).isEqualTo(2);
   }
 
+  /** Raft dissertation, section 4.2.2. */
   @Test
-  @DisplayName("4.2.2: it steps down when its removal is committed")
-  void removedLeaderStepsDown() {
+  void aLeaderStepsDownWhenItsRemovalIsCommitted() {
     Node leader = ReplicationTest.replicating();
     change(leader, voters(2, 3));
     leader.receive(2, accepted(1, 99, 2, 2));
@@ -115,8 +111,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a leader that is made a learner steps down when that is committed")
-  void demotedLeaderStepsDown() {
+  void aLeaderThatIsMadeALearnerStepsDownWhenThatIsCommitted() {
     Node leader = ReplicationTest.replicating();
     change(leader, voters(2, 3).with(member(1, false)));
     leader.receive(2, accepted(1, 99, 2, 2));
@@ -125,12 +120,12 @@ class MembershipTest {
   }
 
   /**
-   * Found by random clusters: of two voters the leader takes its own vote away, crashes, and is the
-   * only one whose log can win. If it asked for nothing, nobody could lead any more.
+   * Raft dissertation, section 4.2.2. Found by random clusters: of two voters the leader takes its
+   * own vote away, crashes, and is the only one whose log can win. If it asked for nothing, nobody
+   * could lead any more.
    */
   @Test
-  @DisplayName("4.2.2: outside its own latest membership a server still starts elections")
-  void formerVoterStillAsks() {
+  void outsideItsOwnLatestMembershipAServerStillStartsElections() {
     Node node = node(1, 1, 2).term(1).following(2);
     node.receive(2, append(1, 1, 0, 0, 0, members(1, 1, voters(2))));
     node.sync();
@@ -142,9 +137,9 @@ class MembershipTest {
     assertThat(node.raft().role()).isEqualTo(Role.LEADER);
   }
 
+  /** Raft dissertation, section 4.2.2. */
   @Test
-  @DisplayName("4.2.2: once it knows that its removal is committed it asks for nothing")
-  void removedNodeIsQuiet() {
+  void aNodeThatKnowsItsRemovalIsCommittedAsksForNothing() {
     Node node = node(1, 1, 2).term(1).following(2);
     node.receive(2, append(1, 1, 0, 0, 1, members(1, 1, voters(2))));
     node.sync();
@@ -153,8 +148,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a removed member gets the entries until it knows, so that it ends by knowledge")
-  void departingMemberIsTold() {
+  void aRemovedMemberGetsTheEntriesUntilItKnowsSoThatItEndsByKnowledge() {
     Node leader = ReplicationTest.replicating();
     List<Effect> effects = change(leader, voters(1, 2));
     assertThat(Node.sends(effects).map(Effect.Send::to)).contains(3);
@@ -168,8 +162,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a removed member that does not answer is let go after a while")
-  void silentDepartingMemberIsLetGo() {
+  void aRemovedMemberThatDoesNotAnswerIsLetGoAfterAWhile() {
     Node leader = node(1, 1, 2).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
     change(leader, voters(1));
@@ -180,8 +173,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a node in no cluster votes for nobody")
-  void strangerVotesForNobody() {
+  void aNodeInNoClusterVotesForNobody() {
     Node node = node(1).start();
     assertThat(node.receive(2, new Message.VoteRequest(5, 9, 5, false, 0))).isEmpty();
     assertThat(node.receive(2, new Message.PreVoteRequest(5, 6, 9, 5))).isEmpty();
@@ -192,9 +184,7 @@ class MembershipTest {
 
   /** (openraft issue 920) */
   @Test
-  @DisplayName(
-      "S-09 a node outside the membership follows, and leads nothing, whoever votes for it")
-  void outsiderOnlyFollows() {
+  void S_09_aNodeOutsideTheMembershipFollowsAndLeadsNothingWhoeverVotesForIt() {
     Node node = node(1, 2, 3, 4).log(1, 2, 3).votedFor(1).start();
     assertThat(node.ticks(5 * Node.TIMEOUT_MAX)).isEmpty();
     node.receive(2, append(3, 1, 3, 3, 0));
@@ -208,9 +198,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName(
-      "a node learns from its voters that it was removed, and from a leader that it was not")
-  void removedNodeLearnsIt() {
+  void aNodeLearnsFromItsVotersThatItWasRemovedAndFromALeaderThatItWasNot() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));
@@ -226,8 +214,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("the removed one of two learns it from the other one")
-  void removedOneOfTwoIsTold() {
+  void theRemovedOneOfTwoLearnsItFromTheOtherOne() {
     Node node = node(1, 1, 2).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));
@@ -235,8 +222,7 @@ class MembershipTest {
   }
 
   @Test
-  @DisplayName("a learner that was removed while it was away is told")
-  void removedLearnerIsTold() {
+  void aLearnerThatWasRemovedWhileItWasAwayIsTold() {
     Membership membership = Node.voters(2, 3).with(Node.member(1, false));
     Node node = node(1).membership(membership).term(1).start();
     node.ticks(Node.TIMEOUT);

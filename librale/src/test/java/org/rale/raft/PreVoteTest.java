@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.rale.raft.Node.node;
 import static org.rale.raft.Node.send;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Asking before campaigning (dissertation 9.6). */
 class PreVoteTest {
 
+  /** Raft dissertation, section 9.6. */
   @Test
-  @DisplayName("9.6: silence makes a node ask, with its term as it was and nothing on disk")
-  void silenceAsks() {
+  void silenceMakesANodeAskWithItsTermAsItWasAndNothingOnDisk() {
     Node node = node(1, 1, 2, 3).log(1).following(2);
     node.ticks(Node.TIMEOUT - 1);
     Message.PreVoteRequest request = new Message.PreVoteRequest(1, 2, 1, 1);
@@ -21,9 +20,9 @@ class PreVoteTest {
     assertThat(node.raft().role()).isEqualTo(Role.PRE_CANDIDATE);
   }
 
+  /** Raft dissertation, section 9.6. */
   @Test
-  @DisplayName("9.6: a yes changes nothing on the voter and is no vote")
-  void yesIsNoVote() {
+  void aYesChangesNothingOnTheVoterAndIsNoVote() {
     Node node = node(1, 1, 2, 3).term(1).start();
     assertThat(node.receive(2, new Message.PreVoteRequest(1, 2, 0, 0)))
         .containsExactly(send(2, new Message.PreVoteResponse(1, 2, Denial.NONE)));
@@ -33,25 +32,24 @@ class PreVoteTest {
     assertThat(node.status().votedFor()).isZero();
   }
 
+  /** Raft dissertation, section 9.6. */
   @Test
-  @DisplayName("9.6: no, while a leader is heard")
-  void noWhileALeaderIsHeard() {
+  void aPreVoteIsRefusedWhileALeaderIsHeard() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(3, new Message.PreVoteRequest(1, 2, 9, 9)))
         .containsExactly(send(3, new Message.PreVoteResponse(1, 2, Denial.LEADER_HEARD)));
   }
 
+  /** Raft dissertation, section 9.6. */
   @Test
-  @DisplayName("9.6: no, to a log that lacks something")
-  void noToALogBehind() {
+  void aPreVoteIsRefusedToALogThatLacksSomething() {
     Node node = node(1, 1, 2, 3).log(1, 2).start();
     assertThat(node.receive(2, new Message.PreVoteRequest(2, 3, 5, 1)))
         .containsExactly(send(2, new Message.PreVoteResponse(2, 3, Denial.LOG_BEHIND)));
   }
 
   @Test
-  @DisplayName("a campaign in a term that is over is denied, and the asker learns the term")
-  void oldTermIsTold() {
+  void aCampaignInATermThatIsOverIsDeniedAndTheAskerLearnsTheTerm() {
     Node voter = node(1, 1, 2, 3).term(7).start();
     Message.PreVoteResponse denial = new Message.PreVoteResponse(7, 2, Denial.OLD_TERM);
     assertThat(voter.receive(2, new Message.PreVoteRequest(1, 2, 0, 0)))
@@ -67,8 +65,7 @@ class PreVoteTest {
   }
 
   @Test
-  @DisplayName("a yes to another campaign does not count")
-  void yesToAnotherCampaign() {
+  void aYesToAnotherCampaignDoesNotCount() {
     Node node = node(1, 1, 2, 3).term(3).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(2, 3, Denial.NONE));
@@ -78,8 +75,7 @@ class PreVoteTest {
   }
 
   @Test
-  @DisplayName("S-10 a node long cut off returns, and nothing changes")
-  void cutOffNodeReturns() {
+  void S_10_aNodeLongCutOffReturnsAndNothingChanges() {
     Node node = node(1, 1, 2, 3).term(4).start();
     node.ticks(20 * Node.TIMEOUT_MAX);
     assertThat(node.raft().term()).isEqualTo(4);
@@ -89,8 +85,7 @@ class PreVoteTest {
   }
 
   @Test
-  @DisplayName("a learner asks, and is elected by nobody")
-  void learnerIsNotElected() {
+  void aLearnerAsksAndIsElectedByNobody() {
     Membership membership = Node.voters(2, 3).with(Node.member(1, false));
     Node node = node(1).membership(membership).term(1).start();
     assertThat(node.ticks(Node.TIMEOUT))
@@ -104,8 +99,7 @@ class PreVoteTest {
   }
 
   @Test
-  @DisplayName("questions that were lost on the way are asked again")
-  void askedAgain() {
+  void questionsThatWereLostOnTheWayAreAskedAgain() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(1, 2, Denial.LOG_BEHIND));

@@ -6,15 +6,13 @@ import static org.rale.raft.Node.entry;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The log in memory. */
 class RaftLogTest {
 
   @Test
-  @DisplayName("an empty log ends with the snapshot before the first entry")
-  void emptyLog() {
+  void anEmptyLogEndsWithTheSnapshotBeforeTheFirstEntry() {
     RaftLog log = log(0, 0);
     assertThat(log.lastIndex()).isZero();
     assertThat(log.lastTerm()).isZero();
@@ -22,8 +20,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("terms are known from the base to the last entry")
-  void terms() {
+  void termsAreKnownFromTheBaseToTheLastEntry() {
     RaftLog log = log(10, 3, 3, 4);
     assertThat(log.termAt(9)).isEqualTo(RaftLog.UNKNOWN_TERM);
     assertThat(log.termAt(10)).isEqualTo(3);
@@ -31,9 +28,9 @@ class RaftLogTest {
     assertThat(log.termAt(13)).isEqualTo(RaftLog.UNKNOWN_TERM);
   }
 
+  /** Raft paper, section 5.4.1. */
   @Test
-  @DisplayName("5.4.1: the later last term wins, with equal terms the longer log")
-  void upToDate() {
+  void theLaterLastTermWinsAndWithEqualTermsTheLongerLog() {
     RaftLog log = log(0, 0, 1, 2, 2);
     assertThat(log.isUpToDate(1, 3)).isTrue();
     assertThat(log.isUpToDate(9, 1)).isFalse();
@@ -42,9 +39,9 @@ class RaftLogTest {
     assertThat(log.isUpToDate(2, 2)).isFalse();
   }
 
+  /** Raft paper, section 5.3. */
   @Test
-  @DisplayName("5.3: the last index at which a log that ends so may agree")
-  void agreement() {
+  void theLogFindsTheLastIndexAtWhichAnotherLogMayAgree() {
     RaftLog log = log(0, 0, 1, 1, 1, 4, 4, 5);
     assertThat(log.lastAgreement(9, 3)).isEqualTo(3);
     assertThat(log.lastAgreement(2, 4)).isEqualTo(2);
@@ -53,16 +50,14 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("where not even the base can agree, the answer lies below it")
-  void noAgreement() {
+  void whereNotEvenTheBaseCanAgreeTheAnswerLiesBelowIt() {
     RaftLog log = log(5, 2, 2, 2);
     assertThat(log.lastAgreement(7, 1)).isEqualTo(4);
     assertThat(log.lastAgreement(3, 1)).isEqualTo(3);
   }
 
   @Test
-  @DisplayName("what the disk was given is not given again; what was cut, is")
-  void handing() {
+  void whatTheDiskWasGivenIsNotGivenAgainUnlessItWasCut() {
     RaftLog log = log(0, 0);
     log.append(List.of(entry(1, 1), entry(2, 1)));
     assertThat(log.takeUnwritten()).containsExactly(entry(1, 1), entry(2, 1));
@@ -73,8 +68,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("cutting pulls the durable mark down")
-  void cutting() {
+  void cuttingPullsTheDurableMarkDown() {
     RaftLog log = log(0, 0, 1, 1, 1);
     assertThat(log.durable()).isEqualTo(3);
     log.truncateFrom(2);
@@ -83,8 +77,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("what is forgotten goes up to the index, and the trailing bytes stay")
-  void forgetting() {
+  void whatIsForgottenGoesUpToTheIndexAndTheTrailingBytesStay() {
     RaftLog log = log(0, 0, 1, 1, 2, 2, 2);
     log.forget(3, Long.MAX_VALUE);
     assertThat(log.baseIndex()).isZero();
@@ -97,8 +90,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("entries stay where they are while those before them go")
-  void forgettingOften() {
+  void entriesStayWhereTheyAreWhileThoseBeforeThemGo() {
     RaftLog log = log(0, 0);
     for (long index = 1; index <= 1000; index++) {
       log.append(entry(index, 1 + index / 100));
@@ -113,8 +105,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("a slice holds at least one entry")
-  void slices() {
+  void aSliceHoldsAtLeastOneEntry() {
     RaftLog log = log(0, 0, 1, 1, 1);
     assertThat(log.slice(1, 1)).containsExactly(entry(1, 1));
     assertThat(log.slice(2, 1 << 20)).containsExactly(entry(2, 1), entry(3, 1));
@@ -122,8 +113,7 @@ class RaftLogTest {
   }
 
   @Test
-  @DisplayName("S-19 a gap or a falling term is a broken invariant")
-  void invariants() {
+  void S_19_aGapOrAFallingTermIsABrokenInvariant() {
     RaftLog log = log(0, 0, 2);
     assertThatThrownBy(() -> log.append(entry(3, 2))).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> log.append(entry(2, 1))).isInstanceOf(IllegalStateException.class);

@@ -2,7 +2,6 @@ package org.rale.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -13,8 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RandomClusterTest {
   @ParameterizedTest(name = "{0} founders")
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7})
-  @DisplayName("S-01 S-02 S-07 S-08 S-09 S-12 S-15 random faults break none of Raft's properties")
-  void randomFaults(int founders) {
+  void S_01_S_02_S_07_S_08_S_09_S_12_S_15_randomFaultsBreakNoneOfRaftsProperties(int founders) {
     Long one = Long.getLong("rale.raft.seed");
     long first = one == null ? 1 : one;
     long last = one == null ? Long.getLong("rale.raft.seeds", founders < 3 ? 100 : 250) : one;

@@ -7,16 +7,14 @@ import static org.rale.raft.Node.send;
 
 import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Linearizable reads (dissertation 6.4). */
 class ReadIndexTest {
 
+  /** Raft dissertation, section 6.4 steps 2 and 3. */
   @Test
-  @DisplayName(
-      "6.4 steps 2 and 3: the commit index is noted, and a majority must confirm the leader")
-  void readWaitsForAMajority() {
+  void theCommitIndexIsNotedAndAMajorityMustConfirmTheLeader() {
     Node leader = ready();
     assertThat(leader.step(new Input.Read(9)))
         .containsExactly(
@@ -25,9 +23,9 @@ class ReadIndexTest {
         .containsExactly(new Effect.ReadReady(9, 1, 1));
   }
 
+  /** Raft dissertation, section 6.4 step 1. */
   @Test
-  @DisplayName("6.4 step 1, S-08: before the opening entry is committed no read is answered")
-  void readWaitsForTheOpeningEntry() {
+  void S_08_beforeTheOpeningEntryIsCommittedNoReadIsAnswered() {
     Node leader = node(1, 1, 2, 3).leading();
     leader.step(new Input.Read(9));
     leader.ticks(Node.HEARTBEAT);
@@ -37,8 +35,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("S-12 an answer to a heartbeat sent before the read proves nothing about it")
-  void olderAnswerProvesNothing() {
+  void S_12_anAnswerToAHeartbeatSentBeforeTheReadProvesNothingAboutIt() {
     Node leader = ready();
     leader.step(new Input.Read(8));
     leader.step(new Input.Read(9));
@@ -49,8 +46,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("S-12 a read that came after a heartbeat of an unready leader needs a later answer")
-  void roundOfAnUnreadyLeaderEndsWithItsHeartbeat() {
+  void S_12_aReadThatCameAfterAHeartbeatOfAnUnreadyLeaderNeedsALaterAnswer() {
     Node leader = node(1, 1, 2, 3).leading();
     leader.step(new Input.Read(8));
     leader.ticks(Node.HEARTBEAT);
@@ -61,8 +57,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("S-12 a committed entry confirms the reads before it, and none behind it")
-  void laterEntryConfirms() {
+  void S_12_aCommittedEntryConfirmsTheReadsBeforeItAndNoneBehindIt() {
     Node leader = ready();
     leader.propose("before both");
     leader.step(new Input.Read(8));
@@ -76,8 +71,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("reads that come together share one round")
-  void readsShareARound() {
+  void readsThatComeTogetherShareOneRound() {
     Node leader = ready();
     List<Effect> effects = leader.step(new Input.Read(8), new Input.Read(9));
     assertThat(Node.messages(effects, Message.Heartbeat.class)).hasSize(2);
@@ -86,15 +80,13 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("a single voter confirms itself")
-  void singleVoter() {
+  void aSingleVoterConfirmsItself() {
     Node leader = node(1, 1).leading();
     assertThat(leader.step(new Input.Read(9))).containsExactly(new Effect.ReadReady(9, 1, 1));
   }
 
   @Test
-  @DisplayName("a learner's answer confirms nothing")
-  void learnerConfirmsNothing() {
+  void aLearnersAnswerConfirmsNothing() {
     Membership membership = Node.voters(1, 2).with(Node.member(3, false));
     Node leader = node(1, 1, 2).membership(membership).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
@@ -102,9 +94,9 @@ class ReadIndexTest {
     assertThat(leader.receive(3, new Message.HeartbeatResponse(1, 1, -1))).isEmpty();
   }
 
+  /** Raft dissertation, section 6.4. */
   @Test
-  @DisplayName("6.4 a follower asks the leader, and reads at the index it gets")
-  void followerAsksTheLeader() {
+  void aFollowerAsksTheLeaderAndReadsAtTheIndexItGets() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     Message.ReadIndexRequest request = asked(follower.step(new Input.Read(9)));
     assertThat(follower.receive(2, new Message.ReadIndexResponse(1, request.id(), 4)))
@@ -113,8 +105,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("a leader answers a follower's question when a majority has confirmed it")
-  void leaderAnswersAFollower() {
+  void aLeaderAnswersAFollowersQuestionWhenAMajorityHasConfirmedIt() {
     Node leader = ready();
     leader.receive(3, new Message.ReadIndexRequest(1, 77));
     assertThat(leader.receive(2, new Message.HeartbeatResponse(1, 1, -1)))
@@ -122,8 +113,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("a follower's question that stays unanswered is lost after the election timeout")
-  void unansweredQuestionIsLost() {
+  void aFollowersQuestionThatStaysUnansweredIsLostAfterTheElectionTimeout() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     follower.step(new Input.Read(9));
     for (int tick = 1; tick < Node.TIMEOUT_MAX; tick++) {
@@ -134,8 +124,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("a node that knows no leader refuses, one that loses its leader gives up")
-  void noLeader() {
+  void aNodeThatKnowsNoLeaderRefusesOneThatLosesItsLeaderGivesUp() {
     Node follower = node(1, 1, 2, 3).term(1).start();
     assertThat(follower.step(new Input.Read(9)))
         .containsExactly(new Effect.Refused(9, Refusal.NOT_LEADER));
@@ -146,8 +135,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("S-12 a leader that steps down gives up all reads, its own and those of others")
-  void steppingDownGivesUpReads() {
+  void S_12_aLeaderThatStepsDownGivesUpAllReadsItsOwnAndThoseOfOthers() {
     Node leader = ready();
     leader.step(new Input.Read(9), new Input.Received(3, new Message.ReadIndexRequest(1, 77)));
     assertThat(leader.receive(3, new Message.Heartbeat(2, 0, 0, 1)))
@@ -156,8 +144,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("an answer to a question of an earlier term is ignored")
-  void answerOfAnEarlierTerm() {
+  void anAnswerToAQuestionOfAnEarlierTermIsIgnored() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     Message.ReadIndexRequest request = asked(follower.step(new Input.Read(9)));
     follower.receive(3, new Message.Heartbeat(2, 0, 0, 1));
@@ -166,8 +153,7 @@ class ReadIndexTest {
 
   /** Node 1, whose opening entry node 2 has. */
   @Test
-  @DisplayName("S-16 reads that wait for a majority are bounded, whoever wished them")
-  void waitingReadsAreBounded() {
+  void S_16_readsThatWaitForAMajorityAreBoundedWhoeverWishedThem() {
     Node leader = ready();
     for (int id = 0; id < Reads.MAX_WAITING; id++) {
       leader.receive(2, new Message.ReadIndexRequest(1, id));
@@ -186,8 +172,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("S-16 reads that wait for the leader are bounded")
-  void askedReadsAreBounded() {
+  void S_16_readsThatWaitForTheLeaderAreBounded() {
     Node follower = node(1, 1, 2, 3).log(1).following(2);
     for (int token = 0; token < Reads.MAX_WAITING; token++) {
       assertThat(
@@ -199,8 +184,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("S-12 a read sees all writes before it, whichever node is asked")
-  void readsAnywhere() {
+  void S_12_aReadSeesAllWritesBeforeItWhicheverNodeIsAsked() {
     ManualCluster cluster = ManualCluster.led();
     for (int round = 1; round <= 2; round++) {
       for (int id : cluster.ids()) {
@@ -216,8 +200,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName("a learner reads what its leader has committed")
-  void learnerReads() {
+  void aLearnerReadsWhatItsLeaderHasCommitted() {
     Membership membership = Node.voters(1).with(Node.member(2, false));
     ManualCluster cluster = new ManualCluster().founders(membership);
     cluster.elect(1);
@@ -253,9 +236,7 @@ class ReadIndexTest {
   }
 
   @Test
-  @DisplayName(
-      "S-12: a process asks under other ids than the one before it, whose answers may come")
-  void idsAreNotUsedAgain() {
+  void S_12_aProcessAsksUnderOtherIdsThanTheOneBeforeItWhoseAnswersMayCome() {
     assertThat(firstId(1)).isNotEqualTo(firstId(2));
   }
 }

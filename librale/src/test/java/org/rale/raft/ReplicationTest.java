@@ -12,15 +12,14 @@ import static org.rale.raft.Node.voters;
 
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What a leader sends, and what it believes of the answers. */
 class ReplicationTest {
 
+  /** Raft paper, figure 2, Leaders 1. */
   @Test
-  @DisplayName("figure 2, Leaders 1: upon election a heartbeat and an append go to each server")
-  void electionIsAnnounced() {
+  void uponElectionAHeartbeatAndAnAppendGoToEachServer() {
     Node node = node(1, 1, 2, 3).log(1).candidate();
     List<Effect> effects = node.receive(2, new Message.VoteResponse(2, Denial.NONE, 0));
     assertThat(effects)
@@ -32,9 +31,9 @@ class ReplicationTest {
             send(3, append(2, 2, 1, 1, 0, empty(2, 2))));
   }
 
+  /** Raft paper, figure 2, Leaders 1. */
   @Test
-  @DisplayName("figure 2, Leaders 1: repeated during idle periods to prevent election timeouts")
-  void idleLeaderIsHeard() {
+  void anIdleLeaderRepeatsItsHeartbeatsToPreventElectionTimeouts() {
     Node leader = replicating();
     assertThat(leader.ticks(Node.HEARTBEAT - 1)).isEmpty();
     List<Effect> effects = leader.ticks(1);
@@ -42,10 +41,9 @@ class ReplicationTest {
     assertThat(Node.messages(effects, Message.AppendRequest.class)).hasSize(2);
   }
 
+  /** Raft paper, figure 2, Leaders 3. */
   @Test
-  @DisplayName(
-      "figure 2, Leaders 3: if last log index >= nextIndex, entries from nextIndex are sent")
-  void newEntriesAreSent() {
+  void entriesAreSentFromNextIndexWhenTheLogReachesIt() {
     Node leader = replicating();
     List<Effect> effects = leader.propose("x");
     List<Message.AppendRequest> requests = Node.messages(effects, Message.AppendRequest.class);
@@ -54,9 +52,9 @@ class ReplicationTest {
     assertThat(requests.get(0).entries()).extracting(Entry::index).containsExactly(2L);
   }
 
+  /** Raft paper, figure 2, Leaders 3.1. */
   @Test
-  @DisplayName("figure 2, Leaders 3.1: if successful, nextIndex and matchIndex are updated")
-  void successRaisesMatch() {
+  void anAcceptedAppendMovesNextIndexAndMatchIndex() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -64,10 +62,9 @@ class ReplicationTest {
     assertThat(match(leader, 3)).isEqualTo(1);
   }
 
+  /** Raft paper, figure 2, Leaders 3.2. */
   @Test
-  @DisplayName(
-      "figure 2, Leaders 3.2: if it fails because of log inconsistency, an earlier one is tried")
-  void refusalIsFollowedBack() {
+  void anAppendThatDoesNotFitTheLogIsFollowedByAnEarlierOne() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 4, 4).leading();
     List<Effect> effects = leader.receive(2, refused(5, 1, 4, 2, 1, 2));
     Message.AppendRequest again = Node.messages(effects, Message.AppendRequest.class).get(0);
@@ -76,9 +73,9 @@ class ReplicationTest {
     assertThat(again.entries()).extracting(Entry::index).containsExactly(3L, 4L, 5L);
   }
 
+  /** Raft paper, section 5.3, the faster back-up. */
   @Test
-  @DisplayName("section 5.3, the faster back-up: one question for each conflicting term")
-  void conflictingTermIsSkipped() {
+  void aLeaderAsksOnceForEachConflictingTerm() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 1, 5, 5, 6, 6, 6).leading();
     // The follower holds 1 1 1 2 2 3 3 3 3: at 8 it has term 3, and says so.
     List<Effect> effects = leader.receive(2, refused(7, 1, 8, 8, 3, 9));
@@ -86,8 +83,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("a probe is one request at a time, said again with the heartbeat")
-  void oneProbeAtATime() {
+  void aProbeIsOneRequestAtATimeSaidAgainWithTheHeartbeat() {
     Node leader = node(1, 1, 2, 3).leading();
     assertThat(Node.messages(leader.propose("x"), Message.AppendRequest.class)).isEmpty();
     assertThat(Node.messages(leader.ticks(Node.HEARTBEAT), Message.AppendRequest.class))
@@ -96,8 +92,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-16 a peer has no more unanswered requests than the window allows")
-  void windowIsBounded() {
+  void S_16_aPeerHasNoMoreUnansweredRequestsThanTheWindowAllows() {
     Node leader = replicating();
     List<Effect> effects =
         leader.step(
@@ -113,8 +108,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-16 a peer has no more unanswered bytes than half the window of full requests")
-  void windowIsBoundedInBytes() {
+  void S_16_aPeerHasNoMoreUnansweredBytesThanHalfTheWindowOfFullRequests() {
     Node leader = replicating();
     // Longer than an append may usually be, as the longest values are: each goes alone.
     String value = "x".repeat(1100);
@@ -131,8 +125,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("a window full of lost requests is given up after the election timeout")
-  void fullWindowDrains() {
+  void aWindowFullOfLostRequestsIsGivenUpAfterTheElectionTimeout() {
     Node leader = replicating();
     for (int i = 0; i < 10; i++) {
       leader.propose("x");
@@ -145,8 +138,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("a request lost on the way is noticed by the next empty one")
-  void lostRequestIsNoticed() {
+  void aRequestLostOnTheWayIsNoticedByTheNextEmptyOne() {
     Node leader = replicating();
     leader.propose("x");
     leader.ticks(Node.HEARTBEAT);
@@ -157,8 +149,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-07 a late refusal from before the agreement changes nothing")
-  void lateRefusalIsIgnored() {
+  void S_07_aLateRefusalFromBeforeTheAgreementChangesNothing() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 4, 4).leading();
     leader.receive(2, accepted(5, 1, 5, 5));
     assertThat(leader.receive(2, refused(5, 1, 4, 2, 1, 2))).isEmpty();
@@ -166,16 +157,14 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-07 an acceptance beyond the leader's own log is ignored")
-  void acceptanceBeyondTheLog() {
+  void S_07_anAcceptanceBeyondTheLeadersOwnLogIsIgnored() {
     Node leader = replicating();
     leader.receive(2, accepted(1, 9, 99, 99));
     assertThat(match(leader, 2)).isEqualTo(1);
   }
 
   @Test
-  @DisplayName("S-06 a peer whose match falls is lost: nothing is sent to it or counted for it")
-  void fallingMatchIsRefused() {
+  void S_06_nothingIsSentToOrCountedForAPeerWhoseMatchFalls() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -187,8 +176,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-06 S-12 a peer whose disk has forgotten entries confirms no read")
-  void lostPeerConfirmsNoRead() {
+  void S_06_S_12_aPeerWhoseDiskHasForgottenEntriesConfirmsNoRead() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -203,8 +191,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-06 a refusal that was true before the entries came is no falling match")
-  void reorderedRefusalIsNoLoss() {
+  void S_06_aRefusalThatWasTrueBeforeTheEntriesCameIsNoFallingMatch() {
     Node leader = replicating();
     leader.propose("x");
     // Request 5, sent before request 3 was answered, arrives first and is refused; its answer comes
@@ -216,8 +203,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("a broken link leaves the first guess of a new leader as it was")
-  void brokenLinkKeepsTheGuess() {
+  void aBrokenLinkLeavesTheFirstGuessOfANewLeaderAsItWas() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 1, 1).leading();
     List<Effect> effects = leader.step(new Input.LinkBroken(2));
     assertThat(Node.messages(effects, Message.AppendRequest.class))
@@ -226,8 +212,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("a broken link makes a leader go back to what is proven")
-  void brokenLinkGoesBackToTheMatch() {
+  void aBrokenLinkMakesALeaderGoBackToWhatIsProven() {
     Node leader = replicating();
     leader.propose("x");
     List<Effect> effects = leader.step(new Input.LinkBroken(2));
@@ -237,8 +222,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("S-06 a member that comes back under its old id starts from nothing")
-  void memberThatComesBackStartsFromNothing() {
+  void S_06_aMemberThatComesBackUnderItsOldIdStartsFromNothing() {
     Node leader = replicating();
     leader.step(new Input.ChangeMembership(1, voters(1, 2)));
     leader.sync();
@@ -257,8 +241,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("answers of nodes that are no peers are ignored")
-  void strangersAreIgnored() {
+  void answersOfNodesThatAreNoPeersAreIgnored() {
     Node leader = replicating();
     assertThat(leader.receive(9, accepted(1, 1, 2, 2))).isEmpty();
     assertThat(leader.receive(9, new Message.HeartbeatResponse(1, 0, -1))).isEmpty();
@@ -266,8 +249,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("a batch of entries is bounded, and one entry larger than the bound still goes")
-  void batchesAreBounded() {
+  void aBatchOfEntriesIsBoundedAndOneEntryLargerThanTheBoundStillGoes() {
     Node leader = replicating();
     leader.propose("x".repeat(2000));
     leader.receive(3, refused(1, 4, 1, 1, 1, 1));
@@ -300,8 +282,7 @@ class ReplicationTest {
   }
 
   @Test
-  @DisplayName("an entry that a follower has confirmed is not sent to it again")
-  void entriesAreSentOnce() {
+  void anEntryThatAFollowerHasConfirmedIsNotSentToItAgain() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -311,8 +292,7 @@ class ReplicationTest {
 
   /** Found by random clusters: leader and follower repeated the same question for ever. */
   @Test
-  @DisplayName("a peer that contradicts even the last entry that is gone gets a snapshot")
-  void contradictionAtTheBase() {
+  void aPeerThatContradictsEvenTheLastEntryThatIsGoneGetsASnapshot() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).log(2).leading();
     List<Effect> effects = leader.receive(2, refused(3, 1, 6, 6, 1, 19));
     assertThat(effects).containsExactly(new Effect.SendSnapshot(2));

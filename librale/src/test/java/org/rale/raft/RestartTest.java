@@ -5,24 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.rale.raft.Node.node;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What a node knows when it starts, and how long it waits ({@link Timer}). */
 class RestartTest {
 
+  /** Raft paper, figure 2, persistent state. */
   @Test
-  @DisplayName("S-01 figure 2, persistent state: term and vote are what they were")
-  void termAndVote() {
+  void S_01_termAndVoteAreWhatTheyWere() {
     Node node = node(1, 1, 2, 3).term(4).votedFor(3).start();
     node.receive(2, new Message.VoteRequest(4, 9, 9, false, 0));
     assertThat(node.status().votedFor()).isEqualTo(3);
     assertThat(node.raft().term()).isEqualTo(4);
   }
 
+  /** Raft paper, figure 2, volatile state. */
   @Test
-  @DisplayName("figure 2, volatile state: only what the snapshot holds is known to be committed")
-  void commitIsTheSnapshot() {
+  void onlyWhatTheSnapshotHoldsIsKnownToBeCommitted() {
     RaftStatus status = node(1, 1, 2, 3).snapshot(5, 1).log(1, 2).start().status();
     assertThat(status.commitIndex()).isEqualTo(5);
     assertThat(status.appliedIndex()).isEqualTo(5);
@@ -32,8 +31,7 @@ class RestartTest {
   }
 
   @Test
-  @DisplayName("S-09 an uncommitted membership in the log is in force")
-  void uncommittedMembership() {
+  void S_09_anUncommittedMembershipInTheLogIsInForce() {
     Restored restored =
         new Restored(
             new HardState(1, 0),
@@ -46,8 +44,7 @@ class RestartTest {
   }
 
   @Test
-  @DisplayName("S-19 a term below the log's is a broken invariant")
-  void termBelowTheLog() {
+  void S_19_aTermBelowTheLogsIsABrokenInvariant() {
     Restored restored =
         new Restored(new HardState(1, 0), SnapshotMeta.NONE, List.of(Node.entry(1, 2)), 0);
     assertThatThrownBy(() -> new Raft(Node.settings(1), restored, () -> 0L))
@@ -55,17 +52,14 @@ class RestartTest {
   }
 
   @Test
-  @DisplayName("a founder of one elects itself and commits its opening entry")
-  void founderOfOne() {
+  void aFounderOfOneElectsItselfAndCommitsItsOpeningEntry() {
     Node node = node(1, 1).leading();
     assertThat(node.status().ready()).isTrue();
     assertThat(node.status().commitIndex()).isEqualTo(1);
   }
 
   @Test
-  @DisplayName(
-      "priority: a node gives way to linked voters of higher priority, half a timeout each")
-  void givesWay() {
+  void aNodeGivesWayToLinkedVotersOfHigherPriorityForHalfATimeoutEach() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.step(new Input.PeerPriority(2, 50), new Input.PeerPriority(3, 5));
     assertThat(node.status().timeoutTicks()).isEqualTo(Node.TIMEOUT + Node.TIMEOUT_MAX / 2);
@@ -80,8 +74,7 @@ class RestartTest {
   }
 
   @Test
-  @DisplayName("priority: nobody gives way to the leader that is silent")
-  void silentLeaderDoesNotCount() {
+  void nobodyGivesWayToThePriorityOfASilentLeader() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.step(new Input.PeerPriority(2, 50));
     node.receive(2, new Message.Heartbeat(1, 0, 0, 1));
@@ -89,8 +82,7 @@ class RestartTest {
   }
 
   @Test
-  @DisplayName("priority never weighs more than the log")
-  void priorityIsNoLog() {
+  void priorityNeverWeighsMoreThanTheLog() {
     Node node = node(1, 1, 2, 3).log(1, 1).start();
     node.step(new Input.PeerPriority(2, 100));
     assertThat(

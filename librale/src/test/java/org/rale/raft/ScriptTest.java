@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -28,8 +27,7 @@ class ScriptTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("scripts")
-  @DisplayName("a script prints what its file says")
-  void script(String name) throws IOException {
+  void aScriptPrintsWhatItsFileSays(String name) throws IOException {
     Path file = SCRIPTS.resolve(name);
     List<String> expected = Files.readAllLines(file);
     List<String> printed = play(expected);

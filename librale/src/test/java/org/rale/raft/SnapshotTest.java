@@ -10,7 +10,6 @@ import static org.rale.raft.Node.send;
 import static org.rale.raft.Node.voters;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 
@@ -18,9 +17,9 @@ import org.rale.bytes.Bytes;
 class SnapshotTest {
   private static final SnapshotMeta AT_5 = new SnapshotMeta(5, 2, voters(1, 2, 3));
 
+  /** Raft paper, section 7. */
   @Test
-  @DisplayName("section 7: a snapshot takes the place of a log that lacks its last entry")
-  void snapshotReplacesTheLog() {
+  void aSnapshotTakesThePlaceOfALogThatLacksItsLastEntry() {
     Node node = node(1, 1, 2, 3).log(1, 1).term(2).following(2);
     assertThat(node.step(new Input.SnapshotArrived(2, AT_5)))
         .containsExactly(new Effect.Install(AT_5, new HardState(2, 0)));
@@ -39,9 +38,9 @@ class SnapshotTest {
                 List.of(new Effect.Send(2, accepted(2, 9, 6, 6)))));
   }
 
+  /** Raft paper, section 7. */
   @Test
-  @DisplayName("section 7: a log that has the snapshot's last entry keeps what follows it")
-  void matchingLogIsKept() {
+  void aLogThatHasTheSnapshotsLastEntryKeepsWhatFollowsIt() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1, 1, 2, 2).following(2);
     assertThat(node.step(new Input.SnapshotArrived(2, AT_5)))
         .contains(send(2, new Message.SnapshotResponse(2, 5, 0, true)));
@@ -50,8 +49,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("an older snapshot than what is committed changes nothing")
-  void olderSnapshot() {
+  void anOlderSnapshotThanWhatIsCommittedChangesNothing() {
     Node node = node(1, 1, 2, 3).snapshot(9, 2).following(2);
     assertThat(node.step(new Input.SnapshotArrived(2, AT_5)))
         .containsExactly(send(2, new Message.SnapshotResponse(2, 5, 0, true)));
@@ -59,8 +57,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("S-09 a snapshot over an uncommitted membership entry brings its own")
-  void snapshotReplacesTheMembership() {
+  void S_09_aSnapshotOverAnUncommittedMembershipEntryBringsItsOwn() {
     Node node = node(1, 1, 2, 3).term(2).following(2);
     node.receive(2, append(2, 1, 0, 0, 0, Node.members(1, 1, voters(1, 2))));
     node.step(new Input.SnapshotArrived(2, AT_5));
@@ -69,9 +66,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName(
-      "S-01 a vote said again while a snapshot goes to the disk waits for the vote's write")
-  void voteBesideAnInstall() {
+  void S_01_aVoteSaidAgainWhileASnapshotGoesToTheDiskWaitsForTheVotesWrite() {
     Node node = node(1, 1, 2, 3).term(1).start();
     List<Effect> effects =
         node.step(
@@ -89,8 +84,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("while a snapshot goes to the disk, appends and pieces are not answered")
-  void installingNodeTakesNothing() {
+  void whileASnapshotGoesToTheDiskAppendsAndPiecesAreNotAnswered() {
     Node node = node(1, 1, 2, 3).term(2).following(2);
     node.step(new Input.SnapshotArrived(2, AT_5));
     assertThat(node.receive(2, append(2, 1, 0, 0, 0, entry(1, 1)))).isEmpty();
@@ -99,10 +93,9 @@ class SnapshotTest {
     assertThat(node.ticks(5 * Node.TIMEOUT_MAX)).isEmpty();
   }
 
+  /** Raft paper, section 7. */
   @Test
-  @DisplayName(
-      "section 7: a leader sends a snapshot where the entries are gone, and goes on behind it")
-  void leaderSendsASnapshot() {
+  void aLeaderSendsASnapshotWhereTheEntriesAreGoneAndGoesOnBehindIt() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     assertThat(leader.receive(2, refused(3, 1, 5, 1, 1, 1)))
         .containsExactly(new Effect.SendSnapshot(2));
@@ -116,8 +109,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("during a snapshot nothing is appended; an append that is taken after all ends it")
-  void noAppendsDuringASnapshot() {
+  void nothingIsAppendedDuringASnapshotAndAnAppendTakenAfterAllEndsIt() {
     Node leader = node(1, 1, 2).snapshot(5, 2).leading();
     leader.receive(2, refused(3, 1, 5, 0, 0, 0));
     assertThat(Node.messages(leader.propose("x"), Message.AppendRequest.class)).isEmpty();
@@ -130,16 +122,14 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("a leader whose term is over learns it from the answer to its snapshot")
-  void snapshotOfAFormerLeader() {
+  void aLeaderWhoseTermIsOverLearnsItFromTheAnswerToItsSnapshot() {
     Node node = node(1, 1, 2, 3).log(1).term(2).start();
     assertThat(node.receive(2, new Message.SnapshotPiece(1, AT_5, 0, true, 0, Bytes.EMPTY)))
         .containsExactly(send(2, new Message.HeartbeatResponse(2, 0, -1)));
   }
 
   @Test
-  @DisplayName("a snapshot whose pieces get no answer is begun again")
-  void lostPieces() {
+  void aSnapshotWhosePiecesGetNoAnswerIsBegunAgain() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     leader.receive(3, accepted(3, 2, 6, 6));
     leader.receive(2, refused(3, 1, 5, 1, 1, 1));
@@ -157,8 +147,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("a snapshot goes on where it was when the link to the peer is cut and comes back")
-  void aCutStopsNoSnapshot() {
+  void aSnapshotGoesOnWhereItWasWhenTheLinkToThePeerIsCutAndComesBack() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     leader.receive(2, refused(3, 1, 5, 1, 1, 1));
     assertThat(leader.step(new Input.LinkBroken(2), new Input.Unlinked(2)))
@@ -168,8 +157,7 @@ class SnapshotTest {
   }
 
   @Test
-  @DisplayName("S-17 S-19 a snapshot that no sound leader can have is not installed")
-  void impossibleSnapshots() {
+  void S_17_S_19_aSnapshotThatNoSoundLeaderCanHaveIsNotInstalled() {
     Membership members = Node.voters(1, 2, 3);
     List<SnapshotMeta> impossible =
         List.of(

@@ -3,7 +3,6 @@ package org.rale.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** How long a follower waits, with timeouts from 15 to 30 ticks and a heartbeat every 5. */
@@ -82,16 +81,14 @@ class TimerTest {
   }
 
   @Test
-  @DisplayName("a ceiling holds whatever is heard, and leaves room to be random in")
-  void theCeilingHolds() {
+  void aCeilingHoldsWhateverIsHeardAndLeavesRoomToBeRandomIn() {
     hear(50, 5);
     hear(1, 500);
     assertThat(range()).containsExactly(23, MAX);
   }
 
   @Test
-  @DisplayName("each linked voter of higher priority adds half the longest timeout, four at most")
-  void priorityIsAddedToTheRange() {
+  void eachLinkedVoterOfHigherPriorityAddsHalfTheLongestTimeoutFourAtMost() {
     Membership seven = Node.voters(1, 2, 3, 4, 5, 6, 7);
     hear(50, 5);
     hear(1, 500);
@@ -124,8 +121,7 @@ class TimerTest {
   }
 
   @Test
-  @DisplayName("nothing that is known of one leader, or of one term, is believed of another")
-  void anotherLeaderIsAnother() {
+  void nothingThatIsKnownOfOneLeaderOrOfOneTermIsBelievedOfAnother() {
     hear(100, 5);
     assertThat(range(timer, 3, 1)).containsExactly(MIN, MAX);
     assertThat(range(timer, LEADER, 2)).containsExactly(MIN, MAX);
@@ -136,8 +132,7 @@ class TimerTest {
   }
 
   @Test
-  @DisplayName("S-13 a silence during which this process slept is not the leader's")
-  void ownPausesAreNotBlamedOnTheLeader() {
+  void S_13_aSilenceDuringWhichThisProcessSleptIsNotTheLeaders() {
     hear(100, 5);
     now += 1_000;
     timer.slept(now);

@@ -5,7 +5,6 @@ import static org.rale.raft.Node.node;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes of three ask for pre-votes at the same time; the third one is dead. */
@@ -24,8 +23,7 @@ class TogetherTest {
   }
 
   @Test
-  @DisplayName("one gives way at once, and the votes are not split")
-  void oneGivesWay() {
+  void oneGivesWayAtOnceAndTheVotesAreNotSplit() {
     bothAsk();
     run("settle");
     assertThat(said)
@@ -37,8 +35,7 @@ class TogetherTest {
   }
 
   @Test
-  @DisplayName("the one that gives way does it whoever's question comes first")
-  void inEitherOrder() {
+  void theOneThatGivesWayDoesItWhoeversQuestionComesFirst() {
     bothAsk();
     run("deliver 1 2", "settle");
     assertThat(cluster.run("status").get(0)).startsWith("1: leader term 1");
@@ -66,18 +63,18 @@ class TogetherTest {
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);
   }
 
+  /** Nobody gives way to one that is no voter: it may ask for ever. */
   @Test
-  @DisplayName("S-10 nobody gives way to one that is no voter: it may ask for ever")
-  void notToAStranger() {
+  void S_10_nobodyGivesWayToOneThatIsNoVoter() {
     Node node = node(5, 5, 6, 7).start();
     node.ticks(Node.TIMEOUT);
     answerTo(node, 1);
     assertThat(node.raft().role()).isEqualTo(Role.PRE_CANDIDATE);
   }
 
+  /** The other is turned down once only: it may be the one that reaches a majority. */
   @Test
-  @DisplayName("the other is turned down once only: it may be the one that reaches a majority")
-  void onceOnly() {
+  void theOtherIsTurnedDownOnlyOnce() {
     Node node = asking(1);
     assertThat(answerTo(node, 2)).isEqualTo(Denial.VOTED_OTHER);
     node.ticks(Node.TIMEOUT);
@@ -86,8 +83,7 @@ class TogetherTest {
   }
 
   @Test
-  @DisplayName("one that has said no to this node is not asked again, and so is not turned down")
-  void notWhereItSaidNo() {
+  void oneThatHasSaidNoToThisNodeIsNotAskedAgainAndSoIsNotTurnedDown() {
     Node node = asking(1);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.LEADER_HEARD));
     assertThat(answerTo(node, 2)).isEqualTo(Denial.NONE);

@@ -6,23 +6,22 @@ import static org.rale.raft.Node.node;
 import static org.rale.raft.Node.send;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Handing leadership over (dissertation 3.10). */
 class TransferTest {
 
+  /** Raft dissertation, section 3.10. */
   @Test
-  @DisplayName("3.10: an up-to-date target is asked at once")
-  void targetIsAsked() {
+  void anUpToDateTargetIsAskedAtOnce() {
     Node leader = ReplicationTest.replicating();
     assertThat(leader.step(new Input.Transfer(7, 2)))
         .containsExactly(send(2, new Message.TimeoutNow(1)));
   }
 
+  /** Raft dissertation, section 3.10 steps 1 and 2. */
   @Test
-  @DisplayName("3.10 steps 1 and 2: proposals stop, and the target first gets everything")
-  void targetCatchesUpFirst() {
+  void proposalsStopAndTheTargetFirstGetsEverything() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     assertThat(leader.step(new Input.Transfer(7, 2))).isEmpty();
@@ -31,10 +30,9 @@ class TransferTest {
         .contains(send(2, new Message.TimeoutNow(1)));
   }
 
+  /** Raft dissertation, section 3.10 step 3. */
   @Test
-  @DisplayName(
-      "3.10 step 3, S-10: the target campaigns at once, and its voters do not mind the leader")
-  void targetCampaigns() {
+  void S_10_theTargetCampaignsAtOnceAndItsVotersDoNotMindTheLeader() {
     Node target = node(2, 1, 2, 3).term(1).following(1);
     target.receive(1, new Message.TimeoutNow(1));
     List<Message.VoteRequest> requests = Node.messages(target.sync(), Message.VoteRequest.class);
@@ -45,9 +43,9 @@ class TransferTest {
         .containsExactly(new Message.VoteResponse(2, Denial.NONE, 0));
   }
 
+  /** Raft dissertation, section 3.10. */
   @Test
-  @DisplayName("3.10: a transfer that does not happen ends, and proposals go on")
-  void transferEnds() {
+  void aTransferThatDoesNotHappenEndsAndProposalsGoOn() {
     Node leader = ReplicationTest.replicating();
     leader.step(new Input.Transfer(7, 2));
     boolean refused = false;
@@ -67,8 +65,7 @@ class TransferTest {
   }
 
   @Test
-  @DisplayName("a node that is no voter, is unknown or is the leader itself is a bad target")
-  void badTargets() {
+  void aNodeThatIsNoVoterIsUnknownOrIsTheLeaderItselfIsABadTarget() {
     Node leader = ReplicationTest.replicating();
     for (int target : new int[] {1, 9}) {
       assertThat(leader.step(new Input.Transfer(7, target)))
@@ -78,8 +75,7 @@ class TransferTest {
   }
 
   @Test
-  @DisplayName("without a wish the most up-to-date follower is chosen, then the higher priority")
-  void bestSuccessor() {
+  void withoutAWishTheMostUpToDateFollowerIsChosenThenTheHigherPriority() {
     Node leader = ReplicationTest.replicating();
     leader.step(new Input.PeerPriority(3, 50));
     assertThat(leader.step(new Input.Transfer(7, 0)))
@@ -93,8 +89,7 @@ class TransferTest {
   }
 
   @Test
-  @DisplayName("a learner that is told to take over does not")
-  void learnerDoesNotTakeOver() {
+  void aLearnerThatIsToldToTakeOverDoesNot() {
     Membership membership = Node.voters(2, 3).with(Node.member(1, false));
     Node learner = node(1).membership(membership).term(1).following(2);
     assertThat(learner.receive(2, new Message.TimeoutNow(1))).isEmpty();
@@ -103,8 +98,7 @@ class TransferTest {
   }
 
   @Test
-  @DisplayName("only the leader that is followed can ask a node to take over")
-  void onlyTheLeaderAsks() {
+  void onlyTheLeaderThatIsFollowedCanAskANodeToTakeOver() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(3, new Message.TimeoutNow(1))).isEmpty();
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
@@ -18,8 +17,7 @@ import org.rale.wire.PeerMessage;
 
 final class AddVoterTest {
   @Test
-  @DisplayName("S-15 an ADD that gives up leaves a learner that was there before it, and says so")
-  void anAddThatGivesUpLeavesAnEarlierLearner() {
+  void S_15_anAddThatGivesUpLeavesALearnerThatWasThereBeforeItAndSaysSo() {
     Member third = HandDriven.member(3);
     Member learner =
         new Member(
@@ -68,8 +66,7 @@ final class AddVoterTest {
   }
 
   @Test
-  @DisplayName("what this node refused before the ADD, when it knew the old disk, does not end it")
-  void aRefusalFromBeforeTheAddDoesNotEndIt() {
+  void whatThisNodeRefusedBeforeTheAddWhenItKnewTheOldDiskDoesNotEndIt() {
     HandDriven node = addingThree();
 
     node.turn(refusal(node.replica().identity(), Handshake.Refusal.OTHER_INCARNATION));
@@ -80,10 +77,9 @@ final class AddVoterTest {
     assertThat(node.replica().raftStatus().membership().contains(3)).isTrue();
   }
 
+  /** A link that outlived its machine names a disk that is no more: the next counts. */
   @Test
-  @DisplayName(
-      "S-06 a link that outlived its machine names a disk that is no more: the next counts")
-  void aDiskThatIsGoneIsWithdrawn() {
+  void S_06_theNextDiskCountsWhenALinkHasOutlivedItsMachine() {
     HandDriven node = addingThree();
     node.link(3);
     commit(node);
@@ -168,8 +164,7 @@ final class AddVoterTest {
 
   /** What an earlier REMOVE, lost sight of, meant is gone; the ADD is of the disk after it. */
   @Test
-  @DisplayName("S-15 a REMOVE that is tried again and means another disk ends no ADD")
-  void aRemoveOfAnotherDiskEndsNoAdd() {
+  void S_15_aRemoveThatIsTriedAgainAndMeansAnotherDiskEndsNoAdd() {
     HandDriven node = addingThree();
     node.link(3, 0);
     commit(node);
@@ -182,8 +177,7 @@ final class AddVoterTest {
   }
 
   @Test
-  @DisplayName("S-15 such a REMOVE ends no ADD of a node that is still to be reached either")
-  void aRemoveOfAnotherDiskEndsNoAddThatBegins() {
+  void S_15_aRetriedRemoveOfAnotherDiskEndsNoAddOfANodeStillToBeReached() {
     HandDriven node = addingThree();
     node.turn(
         new ReplicaInput.FromPeer(

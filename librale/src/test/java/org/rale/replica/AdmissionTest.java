@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Denial;
 import org.rale.raft.Member;
@@ -55,23 +54,20 @@ final class AdmissionTest {
   }
 
   @Test
-  @DisplayName("S-06 a member's id with an emptied disk is refused")
-  void anEmptiedDiskIsRefused() {
+  void S_06_aMembersIdWithAnEmptiedDiskIsRefused() {
     assertThat(judged(view(), new Identity(0, 2, 99))).contains(Refusal.OTHER_INCARNATION);
     assertThat(judged(following(), new Identity(0, 2, 99))).contains(Refusal.OTHER_INCARNATION);
   }
 
   @Test
-  @DisplayName("S-06 every disk but the one that the membership names is refused")
-  void anotherDiskOfTheClusterIsRefused() {
+  void S_06_everyDiskButTheOneThatTheMembershipNamesIsRefused() {
     assertThat(judged(view(), new Identity(CLUSTER, 2, 99))).contains(Refusal.OTHER_INCARNATION);
     assertThat(judged(following(), new Identity(CLUSTER, 2, 99)))
         .contains(Refusal.OTHER_INCARNATION);
   }
 
   @Test
-  @DisplayName("S-06 what another disk answers counts for no majority, what it asks is heard")
-  void anotherDiskAnswersForNobody() {
+  void S_06_whatAnotherDiskAnswersCountsForNoMajorityWhatItAsksIsHeard() {
     Identity known = new Identity(CLUSTER, 2, 22);
     Identity other = new Identity(CLUSTER, 2, 99);
     for (Message answer :
@@ -101,8 +97,7 @@ final class AdmissionTest {
   }
 
   @Test
-  @DisplayName("S-06 an empty disk does not hear what a removed node has still to be told")
-  void anotherDiskOfARemovedNodeIsRefused() {
+  void S_06_anEmptyDiskDoesNotHearWhatARemovedNodeHasStillToBeTold() {
     assertThat(judged(view(member(3, 33)), new Identity(CLUSTER, 3, 33))).isEmpty();
     assertThat(judged(view(member(3, 33)), new Identity(0, 3, 99)))
         .contains(Refusal.OTHER_INCARNATION);

@@ -5,7 +5,6 @@ import static org.assertj.core.data.Percentage.withPercentage;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteReader;
 import org.rale.dstore.DStore;
@@ -135,8 +134,7 @@ final class BackupsTest {
   }
 
   @Test
-  @DisplayName("S-16 a few at once, and those that were fetched make room")
-  void S_16_fewAtOnce() {
+  void S_16_onlyAFewBackupsAreOpenAtOnceAndThoseThatWereFetchedMakeRoom() {
     HandDriven node = leader();
     List<BackupBegun> backups = new ArrayList<>();
     for (int i = 0; i < Backups.MAX; i++) {
@@ -153,8 +151,7 @@ final class BackupsTest {
   }
 
   @Test
-  @DisplayName("S-16 what nobody fetches is dropped, and each piece asked for keeps it")
-  void S_16_idleOnesAreDropped() {
+  void S_16_whatNobodyFetchesIsDroppedAndEachPieceAskedForKeepsIt() {
     HandDriven node = leader();
     BackupBegun kept = begin(node);
     BackupBegun idle = begin(node);
@@ -166,9 +163,9 @@ final class BackupsTest {
     assertThat(piece(node, kept, 0)).isInstanceOf(BackupPart.class);
   }
 
+  /** One that is fetched too slowly is dropped: it keeps a table alive. */
   @Test
-  @DisplayName("S-16 one that is fetched too slowly is dropped: it keeps a table alive")
-  void S_16_slowOnesAreDropped() {
+  void S_16_aBackupThatIsFetchedTooSlowlyIsDropped() {
     HandDriven node = leader();
     BackupBegun slow = begin(node);
     int between = IDLE_TICKS / 2;
@@ -181,8 +178,7 @@ final class BackupsTest {
   }
 
   @Test
-  @DisplayName("S-16 a turn gives as many pieces as it has time for")
-  void S_16_aTurnIsShort() {
+  void S_16_aTurnGivesAsManyPiecesAsItHasTimeFor() {
     HandDriven node = leader();
     fill(node, 4);
     List<ReplicaInput> inputs = new ArrayList<>();
@@ -200,8 +196,7 @@ final class BackupsTest {
   }
 
   @Test
-  @DisplayName("S-12 without LOCAL it waits for a majority, as a read does")
-  void S_12_itIsLinearizable() {
+  void S_12_withoutLocalABackupWaitsForAMajorityAsAReadDoes() {
     HandDriven node = leader();
     long token = node.submit(new Request.Backup(false));
     node.ticks(2);

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -61,8 +60,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName("a request that comes before the cluster is there waits for it")
-  void requestsWaitForTheCluster() {
+  void aRequestThatComesBeforeTheClusterIsThereWaitsForIt() {
     HandDriven node = HandDriven.founder();
     node.link(2, 0);
     long change = node.put("k", "v", Origin.NONE);
@@ -83,8 +81,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName("a founder that waits in vain says who is missing, and why")
-  void missing() {
+  void aFounderThatWaitsInVainSaysWhoIsMissingAndWhy() {
     HandDriven node = HandDriven.founder();
     node.link(2, 0);
     node.turn(new ReplicaInput.LinkFailed(3, "connection refused (10.0.0.3:7401)"));
@@ -115,8 +112,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName("S-06 an emptied node that its cluster does not take back says why")
-  void emptied() {
+  void S_06_anEmptiedNodeThatItsClusterDoesNotTakeBackSaysWhy() {
     HandDriven node = HandDriven.listed();
     node.link(1);
     node.turn(
@@ -134,8 +130,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName("S-06 an emptied founder says at once that there is a cluster without it")
-  void emptiedFounder() {
+  void S_06_anEmptiedFounderSaysAtOnceThatThereIsAClusterWithoutIt() {
     HandDriven node = HandDriven.founder();
     node.link(2);
     node.link(3, 0);
@@ -145,9 +140,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName(
-      "S-06 a founder that has met a cluster founds none when its members are emptied, too")
-  void emptiedOneAfterTheOther() {
+  void S_06_aFounderThatHasMetAClusterFoundsNoneWhenItsMembersAreEmptiedToo() {
     HandDriven linked = HandDriven.founder();
     linked.link(2);
     HandDriven refused = HandDriven.founder();
@@ -177,8 +170,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName("S-02 a founder acknowledges nothing while its disk is the only one that counts")
-  void changesWaitForASecondVoter() {
+  void S_02_aFounderAcknowledgesNothingWhileItsDiskIsTheOnlyOneThatCounts() {
     HandDriven node = founded();
     node.put("k", "v", Origin.NONE);
     node.sync();
@@ -201,8 +193,7 @@ final class BootstrapTest {
   }
 
   @Test
-  @DisplayName("who waits for others says so in the log, now and then")
-  void saysWhomItWaitsFor() {
+  void whoWaitsForOthersSaysSoInTheLogNowAndThen() {
     HandDriven node = HandDriven.founder();
     node.turn(new ReplicaInput.LinkFailed(3, "connection refused"));
     node.link(2, 0);

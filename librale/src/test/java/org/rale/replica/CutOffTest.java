@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -98,8 +97,7 @@ final class CutOffTest {
   }
 
   @Test
-  @DisplayName("S-15 a change that a leader may have taken is no refused one")
-  void aLostChangeIsAnUnknownOutcome() {
+  void S_15_aChangeThatALeaderMayHaveTakenIsNoRefusedOne() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     long client = node.put("k", "v", Origin.NONE);

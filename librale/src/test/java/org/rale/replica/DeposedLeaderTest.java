@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.DStore;
@@ -36,8 +35,7 @@ final class DeposedLeaderTest {
   }
 
   @Test
-  @DisplayName("S-15 the new leader is asked what became of it")
-  void theClientIsAnswered() {
+  void S_15_theNewLeaderIsAskedWhatBecameOfAChange() {
     HandDriven node = HandDriven.inCluster().leading();
     long change = node.put("k", "v", Origin.NONE);
     long read = node.submit(new Request.Get(Bytes.utf8("k"), false));
@@ -59,8 +57,7 @@ final class DeposedLeaderTest {
   }
 
   @Test
-  @DisplayName("S-15 where nobody tells, the outcome is unknown when time is up")
-  void theClientIsToldThatNobodyKnows() {
+  void S_15_whereNobodyTellsTheOutcomeIsUnknownWhenTimeIsUp() {
     HandDriven node = HandDriven.inCluster().leading();
     long change = node.put("k", "v", Origin.NONE);
     node.turn(snapshot());

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -55,8 +54,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  @DisplayName("S-16 a leader's log takes a few of a flood beside others, and in the end all")
-  void S_16_aFloodAtTheLeaderIsLimited() {
+  void S_16_aLeadersLogTakesAFewOfAFloodBesideOthersAndInTheEndAll() {
     HandDriven node = leaderBesideLittle();
     assertThat(node.answer(1)).isInstanceOf(Response.Stored.class);
 
@@ -121,7 +119,6 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  @DisplayName("S-16 and so is what another node passes on for one that floods there")
   void S_16_aFloodThatAnotherNodeForwardsIsLimited() {
     HandDriven node = leaderBesideLittle();
     for (int i = 0; i < 80; i++) {

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Denial;
 import org.rale.raft.Entry;
@@ -29,8 +28,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  @DisplayName("S-06 of two clusters that take in one node, the second one is not heard any more")
-  void aNodeEntersOnlyOneCluster() {
+  void S_06_ofTwoClustersThatTakeInOneNodeTheSecondOneIsNotHeardAnyMore() {
     HandDriven node = HandDriven.inNoCluster();
     node.link(2, HandDriven.CLUSTER);
     node.link(3, OTHER_CLUSTER);
@@ -46,8 +44,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  @DisplayName("S-06 the vote of a replaced disk does not stand for the one that was replaced")
-  void theVoteOfAReplacedDiskDoesNotCount() {
+  void S_06_theVoteOfAReplacedDiskDoesNotStandForTheOneThatWasReplaced() {
     HandDriven node = HandDriven.inCluster();
     node.link(2);
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
@@ -65,8 +62,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  @DisplayName("S-06 a follower that was away for a replacement follows the replaced node")
-  void aNodeWithAReplacedDiskMayLead() {
+  void S_06_aFollowerThatWasAwayForAReplacementFollowsTheReplacedNode() {
     HandDriven node = HandDriven.inCluster();
     Identity other = new Identity(HandDriven.CLUSTER, 2, 999);
     node.turn(new ReplicaInput.LinkUp(other, 1, HandshakeCodec.VERSION));

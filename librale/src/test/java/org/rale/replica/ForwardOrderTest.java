@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -57,9 +56,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  @DisplayName(
-      "S-15 a change whose predecessor was lost on the way is turned away, and taken later")
-  void S_15_theOneBeforeItWasLost() {
+  void S_15_aChangeWhosePredecessorWasLostOnTheWayIsTurnedAwayAndTakenLater() {
     HandDriven node = leader();
     node.turn(passedOn(6, 9, 5));
     assertThat(refusals(node, 6)).containsExactly(ErrorCode.NO_LEADER);
@@ -98,8 +95,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  @DisplayName("S-15 another process of the node numbers its changes anew")
-  void S_15_whatANodeSaidIsForgottenWithItsLinks() {
+  void S_15_anotherProcessOfTheNodeNumbersItsChangesAnew() {
     HandDriven node = leader();
     node.turn(passedOn(50, 9, 0));
     node.turn(new ReplicaInput.LinkDown(3));
@@ -109,8 +105,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  @DisplayName("S-15 what was taken in another term may be in no log any more")
-  void S_15_whatWasTakenIsForgottenWithTheTerm() {
+  void S_15_whatWasTakenInAnotherTermMayBeInNoLogAnyMore() {
     HandDriven node = leader();
     node.turn(passedOn(5, 9, 0));
     node.hear(2, new Message.Heartbeat(3, 10, 0, 1));
@@ -163,8 +158,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  @DisplayName("S-15 a change that was lost without a word is sent again with the one behind it")
-  void S_15_theOneBeforeItIsSentAgain() {
+  void S_15_aChangeThatWasLostWithoutAWordIsSentAgainWithTheOneBehindIt() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     Forward first = node.forwards(2).get(0);

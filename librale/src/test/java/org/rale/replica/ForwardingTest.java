@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -52,8 +51,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 a change that its leader lost sight of is tried again with the next one")
-  void aLostChangeIsTriedAgainWithTheNextLeader() {
+  void S_15_aChangeThatItsLeaderLostSightOfIsTriedAgainWithTheNextOne() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     Forward first = node.forwards(2).get(0);
@@ -80,8 +78,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 the client's own id, sequence and since go along with every attempt")
-  void everyAttemptHasTheClientsOwnOrigin() {
+  void S_15_theClientsOwnIdSequenceAndSinceGoAlongWithEveryAttempt() {
     HandDriven node = HandDriven.inCluster().following();
     Origin own = new Origin(5, 6, 7, 3, false, 9);
     node.put("k", "v", own);
@@ -94,8 +91,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 a lost change is an unknown outcome when time has run out, and not before")
-  void aLostChangeIsAnUnknownOutcomeWhenTimeHasRunOut() {
+  void S_15_aLostChangeIsAnUnknownOutcomeWhenTimeHasRunOutAndNotBefore() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
@@ -107,8 +103,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 an outcome that the table has forgotten is told at once, and tried no more")
-  void forgotten() {
+  void S_15_anOutcomeThatTheTableHasForgottenIsToldAtOnceAndTriedNoMore() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
 
@@ -118,8 +113,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 no room at the next leader makes no unknown outcome while time is left")
-  void anOverloadedLeaderIsAskedAgainAboutALostChange() {
+  void S_15_noRoomAtTheNextLeaderMakesNoUnknownOutcomeWhileTimeIsLeft() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
@@ -148,8 +142,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 a leader that steps down says of a change in its log that it lost sight of it")
-  void aLeaderThatStepsDownReportsItsChangesAsLost() {
+  void S_15_aLeaderThatStepsDownSaysOfAChangeInItsLogThatItLostSightOfIt() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.turn(from(2, new Forward(77, 77, 0, 1000, put("k", Bytes.utf8("v")))));
 
@@ -172,8 +165,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 a change that no majority confirmed in time is lost for the node that asked")
-  void aChangeWithoutAMajorityInTimeIsReportedAsLost() {
+  void S_15_aChangeThatNoMajorityConfirmedInTimeIsLostForTheNodeThatAsked() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.turn(from(2, new Forward(79, 79, 0, 20, put("k", Bytes.utf8("v")))));
 
@@ -183,8 +175,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-16 no more is passed on at once than the link holds, the rest stands in line")
-  void window() {
+  void S_16_noMoreIsPassedOnAtOnceThanTheLinkHoldsTheRestStandsInLine() {
     HandDriven node = HandDriven.inCluster().following();
     List<Long> clients =
         IntStream.range(0, 20).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();
@@ -208,8 +199,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-15 what stood in line when time ran out did not happen")
-  void aChangeThatWasNeverSentWasNotMade() {
+  void S_15_whatStoodInLineWhenTimeRanOutDidNotHappen() {
     HandDriven node = HandDriven.inCluster().following();
     int atOnce = (int) (RequestForwarder.WINDOW_BYTES >> 20) - 1;
     List<Long> clients =
@@ -248,8 +238,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-16 what went over a link that broke is sent again over the one that stands")
-  void whatABrokenLinkMayHaveLostIsSentAgain() {
+  void S_16_whatWentOverALinkThatBrokeIsSentAgainOverTheOneThatStands() {
     HandDriven node = HandDriven.inCluster().following();
     for (int i = 0; i < 12; i++) {
       node.submit(put("k" + i, LONG));
@@ -268,8 +257,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-16 what found no room on the link is sent later, and was never in doubt")
-  void dropped() {
+  void S_16_whatFoundNoRoomOnTheLinkIsSentLaterAndWasNeverInDoubt() {
     HandDriven node = HandDriven.inCluster().following();
     node.put("k", "v", Origin.NONE);
     Forward first = node.forwards(2).get(0);
@@ -283,8 +271,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-16 without a leader a bounded number of bytes waits, and each has its answer")
-  void withoutALeaderABoundedNumberOfBytesWaits() {
+  void S_16_withoutALeaderABoundedNumberOfBytesWaitsAndEachHasItsAnswer() {
     HandDriven node = HandDriven.inCluster();
     List<Long> clients =
         IntStream.range(0, 90).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();
@@ -305,8 +292,7 @@ final class ForwardingTest {
   }
 
   @Test
-  @DisplayName("S-16 requests under way are bounded in number")
-  void number() {
+  void S_16_requestsUnderWayAreBoundedInNumber() {
     HandDriven node = HandDriven.inCluster();
     List<Long> clients =
         IntStream.range(0, 101).mapToObj(i -> node.submit(put("k" + i, Bytes.utf8("v")))).toList();

@@ -6,7 +6,6 @@ import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.clusterdb.Lack;
 import org.rale.dstore.Origin;
@@ -60,8 +59,7 @@ final class FullDiskTest {
   }
 
   @Test
-  @DisplayName("a rewrite that was given up is tried again, after rests that grow")
-  void triesAgain() {
+  void aRewriteThatWasGivenUpIsTriedAgainAfterRestsThatGrow() {
     List<Long> ordered = new ArrayList<>();
     int writes = writeUntil(ordered, 20);
     assertThat(ordered).hasSize(1);

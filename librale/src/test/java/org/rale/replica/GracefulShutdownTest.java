@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Denial;
 import org.rale.raft.Membership;
@@ -25,9 +24,9 @@ final class GracefulShutdownTest {
     return node;
   }
 
+  /** A leader stays until its successor is heard: its vote makes the election shorter. */
   @Test
-  @DisplayName("a leader stays until its successor is heard: its vote makes the election shorter")
-  void staysUntilItHearsItsSuccessor() {
+  void aLeaderStaysUntilItsSuccessorIsHeard() {
     HandDriven node = handingOver();
     assertThat(node.replica().mayEnd()).as("its vote is not on disk").isFalse();
     node.sync();
@@ -61,8 +60,7 @@ final class GracefulShutdownTest {
   }
 
   @Test
-  @DisplayName("a hand-over that is under way and fails is no reason to end as the leader")
-  void asksAgainAfterAnOperatorsHandOver() {
+  void aHandOverThatIsUnderWayAndFailsIsNoReasonToEndAsTheLeader() {
     HandDriven node = HandDriven.inCluster().leading();
     node.submit(new Request.Transfer(3));
     node.turn(new ReplicaInput.Leave());

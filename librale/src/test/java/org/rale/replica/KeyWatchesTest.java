@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
@@ -108,8 +107,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-02 what is in the log and not committed is not told")
-  void S_02_onlyWhatIsCommitted() {
+  void S_02_whatIsInTheLogAndNotCommittedIsNotTold() {
     long token = watch("a", 10);
     append(10, put("a", "1"));
     assertThat(node.answer(token)).isNull();
@@ -129,8 +127,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 it waits for a minute at most, since its client may be gone")
-  void S_16_noLongerThanAMinute() {
+  void S_16_aWatchWaitsForAMinuteAtMostSinceItsClientMayBeGone() {
     node.turn(new ReplicaInput.Submit(7, new Request.Watch(bytes("a"), 10), 3_600_000));
     node.ticks(KeyWatches.LONGEST_MS / 10 - 1);
     assertThat(node.answer(7)).isNull();
@@ -139,8 +136,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-12 who begins is told a revision behind all that was written before")
-  void S_12_beginsBehindWhatWasWritten() {
+  void S_12_whoBeginsIsToldARevisionBehindAllThatWasWrittenBefore() {
     long token = node.submit(new Request.Watch(bytes("a")));
     readIndex(12);
     assertThat(node.answer(token)).as("it has not applied that yet").isNull();
@@ -225,8 +221,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 an answer is bounded, and never parts what one command changed")
-  void S_16_anAnswerIsBounded() {
+  void S_16_anAnswerIsBoundedAndNeverPartsWhatOneCommandChanged() {
     String value = "v".repeat(100 << 10);
     StoreCommand pair =
         new StoreCommand.Txn(
@@ -253,8 +248,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 a turn answers so many that it stays short")
-  void S_16_aTurnStaysShort() {
+  void S_16_aTurnAnswersSoManyThatItStaysShort() {
     List<Long> tokens = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       tokens.add(watch("a", 10));
@@ -284,8 +278,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 those that wait leave room for others")
-  void S_16_atTheBoundOverloaded() {
+  void S_16_thoseThatWaitLeaveRoomForOthers() {
     for (int i = 0; i < 25; i++) {
       assertThat(node.answer(watch("a" + i, 10))).isNull();
     }
@@ -296,8 +289,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 at the bound those are answered that need not wait")
-  void S_16_atTheBoundWhatNeedNotWait() {
+  void S_16_atTheBoundThoseAreAnsweredThatNeedNotWait() {
     apply(put("x", "1"));
     for (int i = 0; i < 25; i++) {
       assertThat(node.answer(watch("a" + i, 11))).isNull();
@@ -315,8 +307,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 who was let wait is not turned away when there was nothing to tell")
-  void S_16_whoWaitsKeepsItsPlace() {
+  void S_16_whoWasLetWaitIsNotTurnedAwayWhenThereWasNothingToTell() {
     long token = await("a", 0);
     readIndex(10);
     for (int i = 0; i < 24; i++) {

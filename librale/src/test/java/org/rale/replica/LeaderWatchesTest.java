@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.dstore.Origin;
 import org.rale.raft.Entry;
@@ -114,8 +113,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 it waits for a minute at most, since its client may be gone")
-  void S_16_noLongerThanAMinute() {
+  void S_16_aWatchWaitsForAMinuteAtMostSinceItsClientMayBeGone() {
     HandDriven node = HandDriven.inCluster();
     node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(-1, 1), 3_600_000));
     node.ticks(LONGEST_TICKS - 1);
@@ -125,8 +123,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  @DisplayName("S-16 those that wait count as requests under way")
-  void S_16_atTheBoundOverloaded() {
+  void S_16_thoseThatWaitCountAsRequestsUnderWay() {
     HandDriven node = HandDriven.inCluster().following();
     for (int i = 0; i < 100; i++) {
       assertThat(node.answer(watch(node, 2, 2))).isNull();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
@@ -108,8 +107,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-13 a lease ends when its time is up by the leader's ticks, not before")
-  void aLeaseEndsInTime() {
+  void S_13_aLeaseEndsWhenItsTimeIsUpByTheLeadersTicksNotBefore() {
     HandDriven node = granted();
     assertThat(
             commit(
@@ -130,8 +128,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-12 a lease is said to last only when a majority has confirmed the leader since")
-  void aKeepAliveWaitsForItsRound() {
+  void S_12_aLeaseIsSaidToLastOnlyWhenAMajorityHasConfirmedTheLeaderSince() {
     HandDriven node = granted();
     List<Message.Heartbeat> before = node.messages(2, Message.Heartbeat.class);
     Message.Heartbeat old = before.get(before.size() - 1);
@@ -150,8 +147,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-12 a leader that nobody confirms says nothing of a lease")
-  void aLeaderAloneSaysNothing() {
+  void S_12_aLeaderThatNobodyConfirmsSaysNothingOfALease() {
     HandDriven node = granted();
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     node.ticks(HandDriven.PATIENCE + 1);
@@ -193,8 +189,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-13 a leader that stood still does not count that time")
-  void aSleepIsNotCounted() {
+  void S_13_aLeaderThatStoodStillDoesNotCountThatTime() {
     HandDriven node = granted();
     ticks(node, TTL_TICKS - 10);
     // What came meanwhile is read before the clock: nobody knows when it was sent.
@@ -239,9 +234,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName(
-      "S-08 a new leader gives each lease its full time, from its first committed entry on")
-  void aNewLeaderGivesTheFullTime() {
+  void S_08_aNewLeaderGivesEachLeaseItsFullTimeFromItsFirstCommittedEntryOn() {
     HandDriven node = followed(grant());
     elect(node);
     node.ticks(15);
@@ -260,8 +253,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-08 what a former leader ended is gone before the new one says a word")
-  void whatAFormerLeaderEndedIsGone() {
+  void S_08_whatAFormerLeaderEndedIsGoneBeforeTheNewOneSaysAWord() {
     HandDriven node = followed(grant(), new StoreCommand.LeaseExpire(LEASE));
     elect(node);
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
@@ -276,8 +268,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-12 the list of leases is read behind a round, as any read")
-  void leasesAreListed() {
+  void S_12_theListOfLeasesIsReadBehindARoundAsAnyRead() {
     HandDriven node = granted();
     long token = node.submit(new Request.Leases());
     assertThat(node.answer(token)).isNull();
@@ -304,8 +295,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-15 a GRANT that is sent again gives the same lease, and keeps it alive")
-  void aGrantThatIsSentAgain() {
+  void S_15_aGrantThatIsSentAgainGivesTheSameLeaseAndKeepsItAlive() {
     HandDriven node = HandDriven.inCluster().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
@@ -323,8 +313,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-15 a former leader that learns of a GRANT and of its lease's end says no OK")
-  void aGrantThatIsSentAgainToAFormerLeader() {
+  void S_15_aFormerLeaderThatLearnsOfAGrantAndOfItsLeasesEndSaysNoOk() {
     HandDriven node = HandDriven.inCluster().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
@@ -368,8 +357,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-16 a transaction that finds no room is refused as a whole")
-  void aTransactionThatFindsNoRoom() {
+  void S_16_aTransactionThatFindsNoRoomIsRefusedAsAWhole() {
     HandDriven node = HandDriven.inCluster(HandDriven.THREE, 1_000).leading();
     Bytes value = Bytes.wrap(new byte[400]);
     List<TxnOp> two =
@@ -390,8 +378,7 @@ final class LessorTest {
   }
 
   @Test
-  @DisplayName("S-16 the ends of leases with many keys are proposed one after the other")
-  void manyEndsAreSpread() throws Exception {
+  void S_16_theEndsOfLeasesWithManyKeysAreProposedOneAfterTheOther() throws Exception {
     HandDriven node = HandDriven.inCluster().leading();
     List<Long> leases = new ArrayList<>();
     for (int i = 0; i < 6; i++) {

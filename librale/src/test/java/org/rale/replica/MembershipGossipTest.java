@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.dstore.DStore;
 import org.rale.raft.Entry;
@@ -42,9 +41,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName(
-      "S-06 a member that was away lets in whom the others have taken in, and no other disk")
-  void aNewerMembershipDecidesWhoIsLetIn() {
+  void S_06_aMemberThatWasAwayLetsInWhomTheOthersHaveTakenInAndNoOtherDisk() {
     HandDriven node = linked(2);
     assertThat(admits(node, OLD_DISK)).isTrue();
     assertThat(admits(node, NEW_DISK)).isFalse();
@@ -80,8 +77,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName("S-17 a false membership lasts no longer than the link to who told it")
-  void whatAStrangerToldGoesWithIt() {
+  void S_17_aFalseMembershipLastsNoLongerThanTheLinkToWhoToldIt() {
     HandDriven node = linked(2);
     node.link(77);
     node.turn(from(77, new Members(Long.MAX_VALUE, Long.MAX_VALUE, NEWER)));
@@ -145,8 +141,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName("S-06 a node that was removed knows the others by the disks they have by now")
-  void aMembershipWithoutThisNodeRenewsTheOthers() {
+  void S_06_aNodeThatWasRemovedKnowsTheOthersByTheDisksTheyHaveByNow() {
     HandDriven node = linked(2);
     node.turn(from(2, new Members(20, 2, NEWER.without(1))));
     assertThat(node.replica().view().membership()).isEqualTo(NEWER);
@@ -157,9 +152,9 @@ final class MembershipGossipTest {
     assertThat(node.replica().view().membership()).isEqualTo(NEWER);
   }
 
+  /** A node in no cluster is told, too: it may be about to read an old log. */
   @Test
-  @DisplayName("S-06 a node in no cluster is told, too: it may be about to read an old log")
-  void whoIsLinkedIsToldTheMembershipInForce() {
+  void S_06_aNodeInNoClusterIsToldToo() {
     HandDriven node = HandDriven.inCluster();
     node.link(2);
     node.turn(new ReplicaInput.LinkUp(new Identity(0, 4, 104), 1, HandshakeCodec.VERSION));
@@ -168,8 +163,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName("S-06 a new node gets in though its log begins with the former disks of all others")
-  void whatWasToldBeforeTheEntryHoldsWithinTheOldLog() {
+  void S_06_aNewNodeGetsInThoughItsLogBeginsWithTheFormerDisksOfAllOthers() {
     HandDriven node = HandDriven.inNoCluster();
     Member leader = new Member(2, "node2", "10.0.0.2", 7400, 7401, 888, true);
     Identity renewed = new Identity(HandDriven.CLUSTER, 2, 888);
@@ -191,8 +185,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName("S-06 who is refused for its disk is let in when it shows that it came later")
-  void whoIsUnknownIntroducesItself() {
+  void S_06_whoIsRefusedForItsDiskIsLetInWhenItShowsThatItCameLater() {
     HandDriven node = HandDriven.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     assertThat(admits(node, NEW_DISK)).isTrue();
@@ -200,8 +193,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName("S-06 nobody is introduced by a membership that is older, or names another disk")
-  void whoCameEarlierIsNotIntroduced() {
+  void S_06_nobodyIsIntroducedByAMembershipThatIsOlderOrNamesAnotherDisk() {
     HandDriven node = HandDriven.inCluster();
     node.turn(introduction(NEW_DISK, new Members(9, 1, NEWER)));
     node.turn(introduction(NEW_DISK, new Members(20, 2, HandDriven.THREE)));
@@ -211,8 +203,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  @DisplayName("S-17 an introduction that no link follows is forgotten")
-  void anIntroductionEnds() {
+  void S_17_anIntroductionThatNoLinkFollowsIsForgotten() {
     HandDriven node = HandDriven.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.ticks(6 * HandDriven.PATIENCE);

@@ -2,7 +2,6 @@ package org.rale.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -46,8 +45,7 @@ final class NoLinkTest {
   }
 
   @Test
-  @DisplayName("a change that found no way to the leader was not made, and the answer says why")
-  void aRequestIsToldWhy() {
+  void aChangeThatFoundNoWayToTheLeaderWasNotMadeAndTheAnswerSaysWhy() {
     HandDriven node = refused();
     long client =
         node.submit(

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -67,8 +66,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  @DisplayName("a member that knows no format 3, or was never seen, keeps the leader from it")
-  void notBeforeAllKnowIt() {
+  void aMemberThatKnowsNoFormat3OrWasNeverSeenKeepsTheLeaderFromIt() {
     HandDriven node = HandDriven.inCluster();
     node.turn(linked(3, OLD));
     node.leading();
@@ -94,8 +92,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  @DisplayName("a leader that this node's membership does not name yet is asked all the same")
-  void aLeaderThatIsNoMemberYet() {
+  void aLeaderThatThisNodesMembershipDoesNotNameYetIsAskedAllTheSame() {
     HandDriven node =
         HandDriven.inCluster(new Membership(List.of(HandDriven.member(1), HandDriven.member(3))));
     node.turn(linked(2, NEW));
@@ -107,8 +104,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  @DisplayName("S-15 what may have happened at one leader is not refused for the next one's age")
-  void aRetryIsNotCalledUndone() {
+  void S_15_whatMayHaveHappenedAtOneLeaderIsNotRefusedForTheNextOnesAge() {
     HandDriven node = HandDriven.inCluster();
     node.turn(linked(3, OLD));
     node.following();
@@ -123,8 +119,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  @DisplayName("S-09 a node that can't follow the log does not become a member")
-  void aNodeThatWouldStop() {
+  void S_09_aNodeThatCannotFollowTheLogDoesNotBecomeAMember() {
     HandDriven node = leadingTwo();
     assertThat(commit(node, transact(node))).isInstanceOf(Response.NestedTxn.class);
     long token = add(node, 3);
@@ -141,8 +136,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  @DisplayName("S-09 nor where the entry is in the log and not yet committed")
-  void aNodeThatWillStop() {
+  void S_09_aNodeThatCannotFollowAnUncommittedEntryDoesNotBecomeAMember() {
     HandDriven node = leadingTwo();
     long granted = transact(node);
     long token = add(node, 3);
@@ -152,8 +146,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  @DisplayName("S-09 a learner that can't follow the log is no voter, whoever made it a learner")
-  void aLearnerThatWouldStop() {
+  void S_09_aLearnerThatCannotFollowTheLogIsNoVoterWhoeverMadeItALearner() {
     Member third = HandDriven.member(3);
     Member learner =
         new Member(3, third.name(), third.host(), third.ralePort(), third.dstorePort(), 103, false);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.raft.Message;
@@ -36,8 +35,7 @@ final class PendingReadsTest {
   }
 
   @Test
-  @DisplayName("S-16 a turn answers a bounded number of reads, and the next one goes on, in order")
-  void aTurnAnswersABoundedNumberOfBytes() {
+  void S_16_aTurnAnswersABoundedNumberOfReadsAndTheNextOneGoesOnInOrder() {
     HandDriven node = confirmed(3 * A_TURN);
     assertThat(node.answers).hasSize(A_TURN);
     assertThat(node.replica().isBehind()).isTrue();

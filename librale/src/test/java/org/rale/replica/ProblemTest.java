@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.Lack;
@@ -66,8 +65,7 @@ final class ProblemTest {
   }
 
   @Test
-  @DisplayName("a voter that stands still has a link for a while, and nothing comes over it")
-  void whoIsLinkedAndSilentIsNamed() {
+  void aVoterThatStandsStillHasALinkForAWhileAndNothingComesOverIt() {
     HandDriven node = alone();
     node.link(2);
     node.paths.put(2, PathInfo.of(PathInfo.Use.TCP, 1_349));
@@ -98,8 +96,7 @@ final class ProblemTest {
   }
 
   @Test
-  @DisplayName("a leader that hears nobody says so to who waits, before its term ends and after")
-  void clientsAreToldTheSame() {
+  void aLeaderThatHearsNobodySaysSoToWhoWaitsBeforeItsTermEndsAndAfter() {
     HandDriven node = alone();
     long token = node.submit(new Request.Get(Bytes.utf8("k"), false));
     node.ticks(HandDriven.PATIENCE + 1);

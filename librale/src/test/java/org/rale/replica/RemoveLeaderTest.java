@@ -2,7 +2,6 @@ package org.rale.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Denial;
 import org.rale.raft.Message;
@@ -16,8 +15,7 @@ final class RemoveLeaderTest {
   }
 
   @Test
-  @DisplayName("two that shall both go do not hand leadership to each other again and again")
-  void aNewLeaderCarriesOutOtherRemovalsFirst() {
+  void twoThatShallBothGoDoNotHandLeadershipToEachOtherAgainAndAgain() {
     HandDriven node = HandDriven.inCluster().leading();
     node.hear(3, node.refused());
     node.submit(new Request.Remove(1));

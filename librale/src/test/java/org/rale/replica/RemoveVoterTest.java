@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -24,8 +23,7 @@ final class RemoveVoterTest {
   }
 
   @Test
-  @DisplayName("a new leader removes nobody before it knows that the others are a quorum")
-  void waitsForAQuorum() {
+  void aNewLeaderRemovesNobodyBeforeItKnowsThatTheOthersAreAQuorum() {
     assertThat(members()).isEqualTo(3);
     assertThat(node.answers).isEmpty();
 
@@ -34,8 +32,7 @@ final class RemoveVoterTest {
   }
 
   @Test
-  @DisplayName("a leader removes nobody before a quorum of the others has answered once more")
-  void asksOnceMore() {
+  void aLeaderRemovesNobodyBeforeAQuorumOfTheOthersHasAnsweredOnceMore() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.hear(3, leader.refused());
     leader.ticks(5);
@@ -51,8 +48,7 @@ final class RemoveVoterTest {
   }
 
   @Test
-  @DisplayName("and refuses when they stay silent")
-  void refusesWithoutAQuorum() {
+  void aLeaderRefusesARemovalWhenTheOthersStaySilent() {
     while (node.answers.isEmpty()) {
       node.hear(2, node.accepted(11));
       node.turn(new ReplicaInput.Tick());

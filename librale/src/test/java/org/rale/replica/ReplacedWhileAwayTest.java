@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.dstore.DStore;
 import org.rale.raft.Entry;
@@ -72,8 +71,7 @@ final class ReplacedWhileAwayTest {
 
   /** The commit index is not on the disk. That a later membership was proposed is. */
   @Test
-  @DisplayName("S-06 what stands before the last membership of a log is committed, and is told")
-  void theThirdKnowsItFromItsLogAlone() {
+  void S_06_whatStandsBeforeTheLastMembershipOfALogIsCommittedAndIsTold() {
     start(BEFORE, LOG.subList(0, 4));
     electsNodeOne();
   }

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Denial;
 import org.rale.raft.Entry;
@@ -35,8 +34,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  @DisplayName("S-15 a REMOVE that is tried again names the cluster.db that was meant at first")
-  void aRetriedRemoveNamesTheDiskThatWasMeant() {
+  void S_15_aRemoveThatIsTriedAgainNamesTheClusterDbThatWasMeantAtFirst() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.submit(new Request.Remove(3));
     Forward first = node.forwards(2).get(0);
@@ -52,8 +50,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  @DisplayName("S-15 a leader does not remove another cluster.db than was meant, and says so")
-  void aMemberWithAnotherDiskIsNotRemoved() {
+  void S_15_aLeaderDoesNotRemoveAnotherClusterDbThanWasMeantAndSaysSo() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.hear(3, leader.refused());
 
@@ -81,8 +78,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  @DisplayName("S-15 that it is gone is said when its removal is committed, not before")
-  void aRemovalIsConfirmedOnlyWhenItIsCommitted() {
+  void S_15_aNodeIsSaidToBeGoneOnlyWhenItsRemovalIsCommitted() {
     HandDriven node = HandDriven.inCluster().following();
     Entry removal = new Entry(11, 2, new Payload.Members(HandDriven.THREE.without(3)));
     node.hear(2, new Message.AppendRequest(2, 1, 10, 1, 10, List.of(removal)));
@@ -107,8 +103,7 @@ final class RetriedRemovalTest {
 
   /** It lags, and does not know the member yet that was just added. */
   @Test
-  @DisplayName("S-15 a REMOVE of whom the asked node did not know is not tried again in doubt")
-  void aRemoveOfAnUnknownMemberIsNotTriedAgain() {
+  void S_15_aRemoveOfWhomTheAskedNodeDidNotKnowIsNotTriedAgainInDoubt() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.submit(new Request.Remove(4));
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Message;
 
@@ -26,16 +25,14 @@ final class RewriteAfterStartTest {
   }
 
   @Test
-  @DisplayName("it is not rewritten while there is no leader, but for ten seconds only")
-  void waitsForALeader() {
+  void theFileIsNotRewrittenWhileThereIsNoLeaderButForTenSecondsOnly() {
     HandDriven node = HandDriven.withLog(LOG_BYTES);
     assertThat(tick(node, 9)).isEmpty();
     assertThat(tick(node, 2)).hasSize(1);
   }
 
   @Test
-  @DisplayName("it is rewritten as soon as there is one")
-  void beginsWithALeader() {
+  void theFileIsRewrittenAsSoonAsThereIsALeader() {
     HandDriven node = HandDriven.withLog(LOG_BYTES);
     node.turn(new ReplicaInput.Tick());
     assertThat(node.syncAllButCompactions()).isEmpty();

@@ -3,7 +3,6 @@ package org.rale.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -59,8 +58,7 @@ final class SizeLimitTest {
   }
 
   @Test
-  @DisplayName("max_size holds also while writes are under way")
-  void writesUnderWayCount() {
+  void maxSizeHoldsAlsoWhileWritesAreUnderWay() {
     put("k1", 400);
     put("k2", 400);
     assertFull(put("k3", 400), "0 of 1000 bytes (max_size) are used, up to ", "under way");
@@ -86,8 +84,7 @@ final class SizeLimitTest {
   }
 
   @Test
-  @DisplayName("what shrinks and grows again beside other writes never gets over max_size")
-  void anyMixHolds() {
+  void whatShrinksAndGrowsAgainBesideOtherWritesNeverGetsOverMaxSize() {
     SplittableRandom random = new SplittableRandom(4);
     int full = 0;
     for (int round = 0; round < 300; round++) {

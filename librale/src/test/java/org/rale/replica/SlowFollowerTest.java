@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
@@ -20,8 +19,7 @@ final class SlowFollowerTest {
   private static final int ENTRY_BYTES = 100_000;
 
   @Test
-  @DisplayName("S-16 what is committed and not applied is bounded, however much comes in a turn")
-  void backlogIsBounded() {
+  void S_16_whatIsCommittedAndNotAppliedIsBoundedHoweverMuchComesInATurn() {
     HandDriven node = HandDriven.inCluster().following();
     Bytes command =
         StoreCodec.encode(

@@ -68,20 +68,19 @@ final class SnapshotAgainTest {
   }
 
   @Test
-  void undisturbed() {
+  void S_16_anUndisturbedSnapshotComesToAnEnd() {
     ends();
   }
 
   @Test
-  void oneOfTwoLinksBreaks() {
+  void S_16_oneOfTwoLinksBreaks() {
     cluster.breakOneOfTwoLinks();
     ends();
   }
 
   /** Each node is told that its links are down and up again; nobody leads in between. */
   @Test
-  @DisplayName("what has arrived before the links break is not sent again, however often they do")
-  void theLinksBreakAndComeBack() {
+  void S_16_whatHasArrivedBeforeTheLinksBreakIsNotSentAgainHoweverOftenTheyDo() {
     for (int part = 1; part < BREAKS; part++) {
       int sofar = part * PIECES / BREAKS;
       assertThat(cluster.within(200, () -> pieces() > sofar)).isTrue();
@@ -94,8 +93,7 @@ final class SnapshotAgainTest {
 
   /** Longer than an election takes, and the node has believed in no leader meanwhile. */
   @Test
-  @DisplayName("what has arrived before a cut is not sent again")
-  void aCutInTheMiddle() {
+  void S_16_whatHasArrivedBeforeACutIsNotSentAgain() {
     assertThat(cluster.within(200, () -> pieces() > PIECES / 2)).isTrue();
     int before = pieces();
     cluster.cut(3);
@@ -108,7 +106,7 @@ final class SnapshotAgainTest {
 
   /** Then nothing can be committed without node 3, and no other snapshot is ever taken. */
   @Test
-  void theThirdNodeDiesAsWell() {
+  void S_16_theThirdNodeDiesAsWell() {
     int leader = cluster.node(1).pieces() > 0 ? 1 : 2;
     cluster.stop(3 - leader);
     cluster.breakLinks();
@@ -120,7 +118,7 @@ final class SnapshotAgainTest {
   }
 
   @Test
-  void anotherLeaderBeginsAnew() {
+  void S_16_anotherLeaderBeginsAnew() {
     int leader = cluster.node(1).pieces() > 0 ? 1 : 2;
     int other = 3 - leader;
     cluster.node(leader).give(new ReplicaInput.Submit(1, new Request.Transfer(other), 1_000));
@@ -135,7 +133,7 @@ final class SnapshotAgainTest {
 
   /** Nodes 4 and 5 hold nothing either. */
   @Test
-  void twoGetItAtOnce() throws MalformedException {
+  void S_16_twoGetItAtOnce() throws MalformedException {
     HandCluster five = new HandCluster();
     Membership members =
         new Membership(IntStream.rangeClosed(1, 5).mapToObj(HandCluster::member).toList());

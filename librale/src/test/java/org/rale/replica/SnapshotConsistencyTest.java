@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
@@ -19,8 +18,7 @@ import org.rale.replica.snapshot.SnapshotSender;
 /** A snapshot says of itself what it holds. */
 final class SnapshotConsistencyTest {
   @Test
-  @DisplayName("S-14 a snapshot begun in the turn of a commit holds the table of its index")
-  void tableAndIndexBelongTogether() throws MalformedException {
+  void S_14_aSnapshotBegunInTheTurnOfACommitHoldsTheTableOfItsIndex() throws MalformedException {
     HandDriven node = HandDriven.inCluster().leading();
     node.put("k", "v", Origin.NONE);
     node.sync();
@@ -52,8 +50,7 @@ final class SnapshotConsistencyTest {
   }
 
   @Test
-  @DisplayName("S-14 the first piece of another snapshot leaves the one that is installed alone")
-  void aSnapshotThatIsBeingInstalledIsKept() {
+  void S_14_theFirstPieceOfAnotherSnapshotLeavesTheOneThatIsInstalledAlone() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     List<ReplicaInput> turn = new ArrayList<>();
@@ -68,8 +65,7 @@ final class SnapshotConsistencyTest {
   }
 
   @Test
-  @DisplayName("S-11 a node whose disk hangs does not answer for pieces of a snapshot")
-  void piecesAreAnsweredWhenTheDiskOwesNothing() {
+  void S_11_aNodeWhoseDiskHangsDoesNotAnswerForPiecesOfASnapshot() {
     HandDriven node = HandDriven.inCluster().following();
     SnapshotMeta meta = new SnapshotMeta(20, 2, HandDriven.THREE);
     Message.SnapshotPiece second = new Message.SnapshotPiece(2, meta, 1, false, 0, Bytes.EMPTY);
@@ -88,8 +84,7 @@ final class SnapshotConsistencyTest {
   }
 
   @Test
-  @DisplayName("S-14 a byte that flips between two nodes never becomes state: it is sent anew")
-  void aDamagedPieceBeginsAnew() {
+  void S_14_aByteThatFlipsBetweenTwoNodesNeverBecomesStateAndIsSentAnew() {
     HandDriven node = HandDriven.inCluster().following();
     List<Message.SnapshotPiece> pieces = snapshot(20, 2);
     Message.SnapshotPiece first = pieces.get(0);

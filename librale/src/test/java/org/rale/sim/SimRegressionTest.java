@@ -2,7 +2,6 @@ package org.rale.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -18,8 +17,7 @@ final class SimRegressionTest {
   /** A change that the rules held already was answered with TIMEOUT, "nothing was changed". */
   @ParameterizedTest
   @ValueSource(longs = 26)
-  @DisplayName("S-15 time that runs out in the turn of a change makes its outcome unknown")
-  void aChangeInTheLogIsNeverCalledUndone(long seed) {
+  void S_15_timeThatRunsOutInTheTurnOfAChangeMakesItsOutcomeUnknown(long seed) {
     holds(seed);
   }
 

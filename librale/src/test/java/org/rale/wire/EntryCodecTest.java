@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.ByteWriter;
@@ -107,8 +106,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  @DisplayName("S-17 every cut is refused, and never taken for something shorter")
-  void everyCutIsRefused() {
+  void S_17_everyCutIsRefusedAndNeverTakenForSomethingShorter() {
     for (Entry entry : ENTRIES) {
       Bytes bytes = encoded(entry);
       for (int length = 0; length < bytes.length(); length++) {
@@ -121,8 +119,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  @DisplayName("S-17 garbage ends in MalformedException or in an entry, nothing else")
-  void garbageIsRefused() {
+  void S_17_garbageEndsInMalformedExceptionOrInAnEntryNothingElse() {
     Random random = new Random(17);
     byte[] good = encoded(ENTRIES.get(4)).toByteArray();
     int refused = 0;
@@ -172,8 +169,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  @DisplayName("S-16 the largest entries fit their bound, larger ones are not written")
-  void boundsHold() throws MalformedException {
+  void S_16_theLargestEntriesFitTheirBoundLargerOnesAreNotWritten() throws MalformedException {
     Entry command = command(EntryCodec.MAX_COMMAND_BYTES);
     Membership full =
         new Membership(

@@ -32,7 +32,7 @@ class WireDamageTest {
   private final WireSamples samples = new WireSamples(11);
 
   @Test
-  void everyTruncationIsSeen() throws Exception {
+  void S_17_everyTruncationIsSeen() throws Exception {
     for (byte[] frame : frames()) {
       for (int length = 0; length < frame.length; length++) {
         assertThat(LinkCodec.wanted(frame, 0, length)).isGreaterThan(length);
@@ -59,7 +59,7 @@ class WireDamageTest {
   }
 
   @Test
-  void everyFlippedByteIsSeen() {
+  void S_17_everyFlippedByteIsSeen() {
     for (byte[] frame : frames()) {
       eachFlip(
           frame,
@@ -81,7 +81,7 @@ class WireDamageTest {
    * is that an older version is spoken.
    */
   @Test
-  void everyFlippedByteOfAHandshakeIsSeenOrHarmless() throws Exception {
+  void S_17_everyFlippedByteOfAHandshakeIsSeenOrHarmless() throws Exception {
     for (byte[] bytes : handshakes()) {
       eachFlip(
           bytes,
@@ -98,7 +98,7 @@ class WireDamageTest {
   }
 
   @Test
-  void garbageIsRefused() {
+  void S_17_garbageIsRefused() {
     Random random = new Random(12);
     for (int i = 0; i < 20_000; i++) {
       byte[] garbage = new byte[random.nextInt(80)];
@@ -114,7 +114,7 @@ class WireDamageTest {
 
   /** Garbage with a right checksum: a peer with a bug, not a bad wire. */
   @Test
-  void sealedGarbageIsRefusedOrWhole() {
+  void S_17_sealedGarbageIsRefusedOrWhole() {
     Random random = new Random(13);
     int refused = 0;
     for (int i = 0; i < 50_000; i++) {
@@ -137,7 +137,7 @@ class WireDamageTest {
   }
 
   @Test
-  void absurdLengthsTakeNoMemory() throws Exception {
+  void S_17_absurdLengthsTakeNoMemory() throws Exception {
     ByteWriter header = new ByteWriter().i32(Integer.MAX_VALUE).u8(FRAME_RAFT);
     assertThatThrownBy(() -> LinkCodec.wanted(header.array(), 0, header.size()))
         .isInstanceOf(MalformedException.class);
@@ -174,7 +174,7 @@ class WireDamageTest {
   }
 
   @Test
-  void refusesEntriesThatDoNotFollowEachOther() {
+  void S_17_refusesEntriesThatDoNotFollowEachOther() {
     Entry third = new Entry(3, 2, new Payload.Empty());
     Entry fourth = new Entry(4, 2, new Payload.Empty());
     Entry fifth = new Entry(5, 2, new Payload.Empty());
@@ -199,7 +199,7 @@ class WireDamageTest {
   }
 
   @Test
-  void theLongestAnswerFitsAFrame() throws Exception {
+  void S_17_theLongestAnswerFitsAFrame() throws Exception {
     Bytes key = Bytes.wrap(new byte[Limits.MAX_KEY_BYTES]);
     PeerMessage longest =
         new PeerMessage.ForwardReply(
@@ -216,7 +216,7 @@ class WireDamageTest {
   }
 
   @Test
-  void datagramsCarryOnlyWhatMayBeLost() {
+  void S_17_datagramsCarryOnlyWhatMayBeLost() {
     Message append = new Message.AppendRequest(1, 1, 0, 0, 0, List.of());
     Datagram datagram =
         new Datagram(samples.identity(), 1, 1, 1, true, Datagram.Stamps.NONE, append);

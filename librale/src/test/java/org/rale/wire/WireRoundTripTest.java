@@ -25,7 +25,7 @@ class WireRoundTripTest {
   private final ByteWriter writer = new ByteWriter();
 
   @Test
-  void handshakes() throws Exception {
+  void everyHandshakeComesBackTheSame() throws Exception {
     covers(Handshake.class, samples.handshakes());
     for (Handshake handshake : rounds(samples.handshakes())) {
       byte[] bytes = encoded(handshake);
@@ -35,7 +35,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void peerMessages() throws Exception {
+  void everyPeerMessageComesBackTheSame() throws Exception {
     covers(PeerMessage.class, samples.peerMessages());
     for (PeerMessage message : rounds(samples.peerMessages())) {
       assertThat(overLink(message)).isEqualTo(message);
@@ -43,7 +43,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void messages() throws Exception {
+  void everyRaftMessageComesBackTheSame() throws Exception {
     covers(Message.class, samples.messages());
     for (Message message : rounds(samples.messages())) {
       assertThat(overLink(new PeerMessage.Raft(message))).isEqualTo(new PeerMessage.Raft(message));
@@ -51,7 +51,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void requests() throws Exception {
+  void everyRequestComesBackTheSame() throws Exception {
     covers(Request.class, samples.requests());
     for (Request request : rounds(samples.requests())) {
       PeerMessage message = new PeerMessage.Forward(1, 1, 0, 2, request);
@@ -60,7 +60,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void responses() throws Exception {
+  void everyResponseComesBackTheSame() throws Exception {
     covers(Response.class, samples.responses());
     for (Response response : rounds(samples.responses())) {
       PeerMessage message = new PeerMessage.ForwardReply(1, response);
@@ -69,7 +69,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void datagrams() throws Exception {
+  void everyDatagramFitsItsBoundAndComesBackTheSame() throws Exception {
     for (int i = 0; i < ROUNDS; i++) {
       Datagram datagram = samples.datagram();
       writer.clear();

@@ -55,7 +55,7 @@ class WireVersionTest {
 
   @ParameterizedTest
   @MethodSource("handshakes")
-  void handshakeBytes(Handshake handshake, String bytes) {
+  void theBytesOfAHandshakeStayAsTheyAre(Handshake handshake, String bytes) {
     assertThat(HexFormat.of().formatHex(handshake(handshake))).isEqualTo(bytes.replace(" ", ""));
   }
 
@@ -105,14 +105,14 @@ class WireVersionTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void frameBytes(PeerMessage message, String bytes) {
+  void theBytesOfAFrameStayAsTheyAre(PeerMessage message, String bytes) {
     ByteWriter out = new ByteWriter();
     LinkCodec.encode(message, out);
     assertThat(hex(out)).isEqualTo(bytes.replace(" ", ""));
   }
 
   @Test
-  void datagramBytes() {
+  void theBytesOfADatagramStayAsTheyAre() {
     ByteWriter out = new ByteWriter();
     DatagramCodec.encode(
         new Datagram(

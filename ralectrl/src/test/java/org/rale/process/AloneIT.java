@@ -3,7 +3,6 @@ package org.rale.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,8 +17,7 @@ class AloneIT {
   }
 
   @Test
-  @DisplayName("it answers what needs no quorum, refuses the rest, and says why")
-  void alone() throws Exception {
+  void aLoneNodeAnswersWhatNeedsNoQuorumRefusesTheRestAndSaysWhy() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.set("communication_timeout", "1");

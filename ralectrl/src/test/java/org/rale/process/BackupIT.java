@@ -15,7 +15,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,8 +44,7 @@ class BackupIT {
   }
 
   @Test
-  @DisplayName("a backup of a follower under load is one moment's state, and restored as it was")
-  void underLoad() throws Exception {
+  void aBackupOfAFollowerUnderLoadIsOneMomentsStateAndRestoredAsItWas() throws Exception {
     Path backup = home.resolve("backup");
     ExecutorService thread = Executors.newSingleThreadExecutor();
     AtomicBoolean enough = new AtomicBoolean();
@@ -129,8 +127,7 @@ class BackupIT {
   }
 
   @Test
-  @DisplayName("a backup has the node's state hash, is restored once, and the cluster grows again")
-  void restored() throws Exception {
+  void aBackupHasTheNodesStateHashIsRestoredOnceAndTheClusterGrowsAgain() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1);
         Daemon other = new Daemon(Files.createDirectories(home.resolve("r")), 1);
@@ -199,8 +196,7 @@ class BackupIT {
   }
 
   @Test
-  @DisplayName("a BACKUP that is killed leaves no file of that name, and the next one is whole")
-  void killed() throws Exception {
+  void aBackupThatIsKilledLeavesNoFileOfThatNameAndTheNextOneIsWhole() throws Exception {
     Path backup = home.resolve("backup");
     Path partial = home.resolve("backup.partial");
     try (Daemon node = new Daemon(home, 1).heap(256)) {
@@ -218,8 +214,7 @@ class BackupIT {
   }
 
   @Test
-  @DisplayName("a BACKUP that is interrupted takes its partial file away")
-  void interrupted() throws Exception {
+  void aBackupThatIsInterruptedTakesItsPartialFileAway() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1).heap(256)) {
       fill(node);
@@ -232,8 +227,7 @@ class BackupIT {
   }
 
   @Test
-  @DisplayName("S-06 one of three goes on alone where that is confirmed; the old members stay out")
-  void forced() throws Exception {
+  void S_06_oneOfThreeGoesOnAloneWhereThatIsConfirmedAndTheOldMembersStayOut() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       cluster.put("k", "v");
       Daemon left = cluster.node(1);

@@ -52,7 +52,7 @@ class CommandsIT {
   }
 
   @Test
-  void ping() throws Exception {
+  void pingIsAnsweredWithPong() throws Exception {
     assertThat(ask("PING")).isEqualTo("OK: PONG");
     assertThat(ask("  ping \r")).isEqualTo("OK: PONG");
     assertThat(ask("{\"command\":\"PING\",\"id\":[1]}"))
@@ -60,7 +60,7 @@ class CommandsIT {
   }
 
   @Test
-  void putAndGet() throws Exception {
+  void getReturnsWhatWasPut() throws Exception {
     assertThat(ask("PUT put one")).isEqualTo("OK: one");
     assertThat(ask("PUT put  two  words ")).isEqualTo("OK:  two  words ");
     assertThat(ask("GET put")).isEqualTo("OK:  two  words ");
@@ -97,7 +97,7 @@ class CommandsIT {
   }
 
   @Test
-  void cas() throws Exception {
+  void casWritesOnlyAtTheExpectedRevision() throws Exception {
     String created = ask("CAS cas 0 a");
     long revision = revision("cas");
     assertThat(created).isEqualTo("OK: " + revision);
@@ -115,7 +115,7 @@ class CommandsIT {
   }
 
   @Test
-  void delete() throws Exception {
+  void deleteRemovesTheKeyAndSaysHowManyWent() throws Exception {
     assertThat(ask("PUT gone x")).isEqualTo("OK: x");
     assertThat(ask("DELETE gone")).isEqualTo("OK: deleted 1");
     assertThat(ask("DELETE gone")).isEqualTo("OK: deleted 0");
@@ -126,7 +126,7 @@ class CommandsIT {
   }
 
   @Test
-  void keys() throws Exception {
+  void keysListsAPrefixInOrderUpToTheLimit() throws Exception {
     for (String key : List.of("list/b", "list/a", "list/c")) {
       assertThat(ask("PUT " + key + " x")).isEqualTo("OK: x");
     }
@@ -143,7 +143,7 @@ class CommandsIT {
   }
 
   @Test
-  void watch() throws Exception {
+  void watchTellsTheChangesUnderAPrefixSinceARevision() throws Exception {
     assertThat(ask("PUT watch/a 1")).isEqualTo("OK: 1");
     JsonNode begin = json("{\"command\":\"WATCH\",\"prefix\":\"watch/\"}");
     assertThat(begin.get("events")).isEmpty();
@@ -169,7 +169,7 @@ class CommandsIT {
   }
 
   @Test
-  void status() throws Exception {
+  void statusTellsRoleLeaderAndLogInTextAndJson() throws Exception {
     Daemon follower = cluster.follower();
     int leader = cluster.leader().id;
     assertThat(follower.ask("STATUS"))
@@ -186,7 +186,7 @@ class CommandsIT {
   }
 
   @Test
-  void list() throws Exception {
+  void listTellsAddressRoleAndStateOfEveryMember() throws Exception {
     Daemon leader = cluster.leader();
     StringBuilder nodes = new StringBuilder();
     for (Daemon node : cluster.nodes) {
@@ -236,7 +236,7 @@ class CommandsIT {
   }
 
   @Test
-  void membershipAnswers() throws Exception {
+  void membershipCommandsThatChangeNothingSayWhy() throws Exception {
     assertThat(ask("ADD " + cluster.node(2).words())).isEqualTo("OK: node 2 is already a member");
     assertThat(ask("ADD 2 node2 127.0.0.1 1 2"))
         .startsWith("ERROR: node 2 is a member with another address: 127.0.0.1 ports ");
@@ -257,7 +257,7 @@ class CommandsIT {
   }
 
   @Test
-  void transfer() throws Exception {
+  void transferMakesTheNamedNodeOrAnyOtherTheLeader() throws Exception {
     int id = cluster.follower().id;
     assertThat(ask("TRANSFER " + id)).isEqualTo("OK: leader is node " + id);
     assertThat(cluster.leader().id).isEqualTo(id);

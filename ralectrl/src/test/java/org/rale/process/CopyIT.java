@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,8 +14,7 @@ class CopyIT {
   @TempDir Path home;
 
   @Test
-  @DisplayName("S-06 a copied data directory is refused by the members, and its log says why")
-  void copied() throws Exception {
+  void S_06_aCopiedDataDirectoryIsRefusedByTheMembersAndItsLogSaysWhy() throws Exception {
     try (Cluster cluster = Cluster.formed(home);
         Daemon copy = new Daemon(Files.createDirectories(home.resolve("c")), 2)) {
       Daemon original = cluster.node(2);

@@ -7,7 +7,6 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,8 +33,7 @@ class CrashIT {
   }
 
   @Test
-  @DisplayName("a write is read on every node")
-  void written() throws Exception {
+  void aWriteIsReadOnEveryNode() throws Exception {
     assertThat(cluster.leader().ask("PUT color dark blue")).isEqualTo("OK: dark blue");
     for (Daemon node : cluster.nodes) {
       assertThat(node.ask("GET color")).isEqualTo("OK: dark blue");
@@ -43,8 +41,7 @@ class CrashIT {
   }
 
   @Test
-  @DisplayName("the leader is killed: another leads, and the old one comes back with all data")
-  void leaderKilled() throws Exception {
+  void aKilledLeaderIsReplacedAndComesBackWithAllData() throws Exception {
     Daemon old = cluster.leader();
     assertThat(old.ask("PUT before 1")).isEqualTo("OK: 1");
     long term = Long.parseLong(old.status().get("term"));
@@ -64,8 +61,7 @@ class CrashIT {
   }
 
   @Test
-  @DisplayName("S-02 all are killed at once: every acknowledged write is there after the restart")
-  void allKilled() throws Exception {
+  void S_02_everyAcknowledgedWriteSurvivesWhenAllNodesAreKilledAtOnce() throws Exception {
     int written = 0;
     try (Client client = cluster.leader().connect()) {
       for (; written < 200; written++) {
@@ -92,9 +88,7 @@ class CrashIT {
   }
 
   @Test
-  @DisplayName(
-      "S-12 a leader that stood still gives no stale answer, and acknowledges nothing more")
-  void leaderStopped() throws Exception {
+  void S_12_aLeaderThatStoodStillGivesNoStaleAnswerAndAcknowledgesNothingMore() throws Exception {
     Daemon old = cluster.leader();
     assertThat(old.ask("PUT still old")).isEqualTo("OK: old");
     Map<String, String> before = old.status();
@@ -131,8 +125,7 @@ class CrashIT {
   }
 
   @Test
-  @DisplayName("TERM hands leadership over: the next write on another node succeeds at once")
-  void leaderEnds() throws Exception {
+  void sigtermHandsLeadershipOverSoTheNextWriteElsewhereSucceedsAtOnce() throws Exception {
     Daemon old = cluster.leader();
     Daemon other = cluster.follower();
     long term = Long.parseLong(old.status().get("term"));

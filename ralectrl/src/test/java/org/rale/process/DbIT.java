@@ -15,7 +15,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,8 +53,7 @@ class DbIT {
   }
 
   @Test
-  @DisplayName("the daemon that has the file open is named; a copy has none, nor a file at rest")
-  void theDaemonIsNamed() throws Exception {
+  void theDaemonThatHasTheFileOpenIsNamedAndNoneForACopyOrAFileAtRest() throws Exception {
     String open = "open in         raled, process " + node.pid() + ": all of this is as of now\n";
     Cli.Ended check = db("check", node.clusterDb());
     assertThat(check.exitCode()).isZero();
@@ -79,8 +77,7 @@ class DbIT {
   }
 
   @Test
-  @DisplayName("while the daemon writes as fast as it can, its file is sound at each look")
-  void besideAWriter() throws Exception {
+  void whileTheDaemonWritesAsFastAsItCanItsFileIsSoundAtEachLook() throws Exception {
     AtomicBoolean enough = new AtomicBoolean();
     ExecutorService thread = Executors.newSingleThreadExecutor();
     try {
@@ -114,8 +111,7 @@ class DbIT {
   }
 
   @Test
-  @DisplayName("dump takes little memory; what check lacks is said")
-  void aFileThatIsLargerThanTheMemory() throws Exception {
+  void dumpTakesLittleMemoryAndCheckSaysWhenItHasTooLittle() throws Exception {
     int entries = 150;
     Path large = home.resolve("large");
     try (FileStorage storage = FileStorage.open(large);
@@ -142,8 +138,7 @@ class DbIT {
   }
 
   @Test
-  @DisplayName("another user reads it where he may, without writing; and where not, that is said")
-  void anotherUser() throws Exception {
+  void anotherUserReadsTheFileWithoutWritingOrIsToldThatItIsNotAllowed() throws Exception {
     assumeTrue(
         Cli.runAsNobody("--version").exitCode() == 0,
         "the user nobody may not read this checkout, so ralectrl can't be tried as another user");

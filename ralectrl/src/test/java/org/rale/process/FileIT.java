@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,10 +34,9 @@ class FileIT {
     node.close();
   }
 
+  /** A flipped byte in the middle: exit code 3 and a sentence; put right, all is there. */
   @Test
-  @DisplayName(
-      "S-05 a flipped byte in the middle: exit code 3 and a sentence; put right, all is there")
-  void damaged() throws Exception {
+  void S_05_aFlippedByteInTheMiddleGivesExitCode3UntilItIsPutRight() throws Exception {
     node.kill9();
     byte[] bytes = Files.readAllBytes(node.clusterDb());
     // Behind the end of the log there is free space: the first of the values is well inside.
@@ -61,8 +59,7 @@ class FileIT {
   }
 
   @Test
-  @DisplayName("S-05 a torn tail is cut: what was acknowledged before it is there")
-  void torn() throws Exception {
+  void S_05_aTornTailIsCutAndWhatWasAcknowledgedBeforeItIsThere() throws Exception {
     node.kill9();
     byte[] bytes = Files.readAllBytes(node.clusterDb());
     int end = new String(bytes, ISO_8859_1).lastIndexOf("vvvv");
@@ -75,8 +72,7 @@ class FileIT {
   }
 
   @Test
-  @DisplayName("S-06 another node's cluster.db: exit code 3 and a sentence")
-  void foreign() throws Exception {
+  void S_06_theFileOfAnotherNodeIsRefusedWithExitCode3AndASentence() throws Exception {
     node.kill9();
     try (Daemon other = new Daemon(home, 2)) {
       Files.createDirectories(other.data());
@@ -90,9 +86,7 @@ class FileIT {
   }
 
   @Test
-  @DisplayName(
-      "a second daemon on the directory, and one on the ports, are refused with exit code 1")
-  void second() throws Exception {
+  void aSecondDaemonOnTheDirectoryAndOneOnThePortsAreRefusedWithExitCode1() throws Exception {
     try (Daemon other = new Daemon(home, 2)) {
       other.set("path", node.data().toString()).set("node_id", "1").launch();
       assertThat(other.exitCode()).isEqualTo(1);

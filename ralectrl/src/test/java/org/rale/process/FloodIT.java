@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,9 +103,8 @@ class FloodIT {
   }
 
   @Test
-  @DisplayName(
-      "S-16 a flood of long values: small writes go on, no election, and the memory is bounded")
-  void flood() throws Exception {
+  void S_16_aFloodOfLongValuesStopsNoSmallWriteDeposesNobodyAndTakesBoundedMemory()
+      throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         // That a starved process misses heartbeats is not what is looked for.

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,8 +26,7 @@ class FoundingIT {
       "{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"v\",\"timeout_ms\":200}";
 
   @Test
-  @DisplayName("cluster_members found it together, in any order, as soon as the last one is there")
-  void together() throws Exception {
+  void theListedMembersFoundTheClusterInAnyOrderAsSoonAsTheLastIsThere() throws Exception {
     try (Cluster cluster = withMembers(home)) {
       cluster.node(3).launch();
       cluster.node(1).launch();
@@ -55,8 +53,7 @@ class FoundingIT {
   }
 
   @Test
-  @DisplayName("later starts go by cluster.db, with a warning where the list differs")
-  void anotherList() throws Exception {
+  void laterStartsGoByClusterDbWithAWarningWhereTheListDiffers() throws Exception {
     try (Cluster cluster = withMembers(home)) {
       cluster.whole();
       Daemon node = cluster.node(2);
@@ -72,8 +69,7 @@ class FoundingIT {
   }
 
   @Test
-  @DisplayName("S-06 a founder whose disk was emptied founds no second cluster")
-  void emptiedFounder() throws Exception {
+  void S_06_aFounderWhoseDiskWasEmptiedFoundsNoSecondCluster() throws Exception {
     try (Cluster cluster = withMembers(home)) {
       cluster.whole();
       String id = cluster.leader().status().get("cluster_id");
@@ -97,8 +93,7 @@ class FoundingIT {
   }
 
   @Test
-  @DisplayName("ADD of the node itself must equal its configuration; each difference is told")
-  void alone() throws Exception {
+  void anAddOfTheNodeItselfMustEqualItsConfigurationAndEachDifferenceIsTold() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       node.start();
       assertThat(node.ask("ADD 1 other 127.0.0.2 1 2"))

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,8 +48,7 @@ class FullDiskIT {
   }
 
   @Test
-  @DisplayName("a full disk: nothing is acknowledged, STATUS says why, and room is all it needs")
-  void waitsForRoomAndGoesOn() throws Exception {
+  void aNodeWithAFullDiskAcknowledgesNothingSaysWhyAndNeedsOnlyRoom() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       node.start();
       node.ask("ADD " + node.words());
@@ -64,8 +62,7 @@ class FullDiskIT {
   }
 
   @Test
-  @DisplayName("S-03 on btrfs zeros written ahead reserve nothing, and the node waits for room too")
-  void waitsForRoomWhereWritesAreCopied() throws Exception {
+  void S_03_onBtrfsZerosWrittenAheadReserveNothingAndTheNodeWaitsForRoomToo() throws Exception {
     Path image = home.resolve("image");
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(120 << 20);
@@ -112,8 +109,7 @@ class FullDiskIT {
   }
 
   @Test
-  @DisplayName("S-11 a leader whose disk is full leads no more, and is back when it has room")
-  void theOthersGoOn() throws Exception {
+  void S_11_aLeaderWhoseDiskIsFullLeadsNoMoreAndIsBackWhenItHasRoom() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon full = cluster.node(1);
       Until.holds(

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,8 +49,7 @@ class HostileIT {
   }
 
   @Test
-  @DisplayName("S-16 a line of more than 2 MiB gets its error, and the connection is closed")
-  void endlessLine() throws Exception {
+  void S_16_aLineOfMoreThan2MiBGetsItsErrorAndTheConnectionIsClosed() throws Exception {
     byte[] piece = new byte[64 * 1024];
     Arrays.fill(piece, (byte) 'x');
     try (Client client = leader.connect()) {
@@ -65,8 +63,7 @@ class HostileIT {
   }
 
   @RepeatedTest(5)
-  @DisplayName("S-17 garbage on the dstore port hurts nobody")
-  void garbage() throws Exception {
+  void S_17_garbageOnTheDstorePortHurtsNobody() throws Exception {
     Random random = new Random(17);
     for (int i = 0; i < 20; i++) {
       byte[] bytes = new byte[1 + random.nextInt(3000)];
@@ -84,8 +81,7 @@ class HostileIT {
   }
 
   @Test
-  @DisplayName("S-17 bad UTF-8, NUL and deep nesting get an error each, and the connection stays")
-  void badLines() throws Exception {
+  void S_17_badUtf8NulAndDeepNestingGetAnErrorEachAndTheConnectionStays() throws Exception {
     try (Client client = leader.connect()) {
       client.sendRaw("PUT k \0\n".getBytes(StandardCharsets.UTF_8));
       assertThat(client.reply()).startsWith("ERROR: ");
@@ -98,8 +94,7 @@ class HostileIT {
   }
 
   @Test
-  @DisplayName("S-16 many slow connections keep nobody from being served")
-  void slowConnections() throws Exception {
+  void S_16_manySlowConnectionsKeepNobodyFromBeingServed() throws Exception {
     List<Client> slow = new ArrayList<>();
     try {
       for (int i = 0; i < 300; i++) {
@@ -119,8 +114,7 @@ class HostileIT {
   }
 
   @Test
-  @DisplayName("S-17 random datagrams on the rale port move no term")
-  void datagrams() throws Exception {
+  void S_17_randomDatagramsOnTheRalePortMoveNoTerm() throws Exception {
     String term = leader.status().get("term");
     Random random = new Random(18);
     try (DatagramSocket socket = new DatagramSocket()) {

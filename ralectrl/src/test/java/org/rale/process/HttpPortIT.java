@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,8 +65,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("every node tells the address and port of each, though they differ")
-  void members() throws Exception {
+  void everyNodeTellsTheAddressAndPortOfEachThoughTheyDiffer() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.http();
@@ -92,8 +90,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("a lease is kept alive while the leader dies, and nobody hears of an error")
-  void keepAlive() throws Exception {
+  void aLeaseIsKeptAliveWhileTheLeaderDiesAndNobodyHearsOfAnError() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon asked = cluster.follower();
       String lease = grant(asked);
@@ -123,8 +120,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("a page of another website can't write through a browser")
-  void otherWebsite() throws Exception {
+  void aPageOfAnotherWebsiteCannotWriteThroughABrowser() throws Exception {
     try (Daemon node = new Daemon(home, 1).http().start()) {
       HttpResponse<String> answer =
           client.send(
@@ -140,8 +136,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("a node that is alone is not healthy, still tells the members, and grants nothing")
-  void alone() throws Exception {
+  void aNodeThatIsAloneIsNotHealthyStillTellsTheMembersAndGrantsNothing() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon left = cluster.follower();
       assertThat(health(left)).isEqualTo(200);
@@ -159,8 +154,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("a port that is taken is told like the others, by a start and by --check")
-  void taken() throws Exception {
+  void aPortThatIsTakenIsToldLikeTheOthersByAStartAndByCheck() throws Exception {
     try (Daemon one = new Daemon(home, 1).http().start();
         Daemon other = new Daemon(home, 2).set("http_port", "" + one.httpPort)) {
       assertThat(other.launch().exitCode()).isEqualTo(1);
@@ -172,8 +166,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("clients beyond max_connections are closed, and those of dstore_port don't notice")
-  void crowded() throws Exception {
+  void clientsBeyondMaxConnectionsAreClosedAndThoseOfDstorePortDoNotNotice() throws Exception {
     try (Daemon node = new Daemon(home, 1).http().set("max_connections", "2").start();
         Socket first = new Socket(InetAddress.getLoopbackAddress(), node.httpPort);
         Socket second = new Socket(InetAddress.getLoopbackAddress(), node.httpPort);
@@ -188,8 +181,7 @@ class HttpPortIT {
   }
 
   @Test
-  @DisplayName("without the port, nothing of gRPC is loaded")
-  void unused() throws Exception {
+  void withoutThePortNothingOfGRPCIsLoaded() throws Exception {
     Path classes = home.resolve("classes");
     try (Daemon node = new Daemon(home, 1).option("-Xlog:class+load:file=" + classes).start()) {
       assertThat(node.ask("PING")).isEqualTo("OK: PONG");

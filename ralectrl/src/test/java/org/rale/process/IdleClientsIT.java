@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,8 +42,7 @@ class IdleClientsIT {
   }
 
   @Test
-  @DisplayName("S-16 idle clients take every place: writes, rewrites, nodes, STATUS and STOP go on")
-  void theNodeGoesOn() throws Exception {
+  void S_16_idleClientsTakeEveryPlaceWritesRewritesNodesStatusAndStopGoOn() throws Exception {
     try (Cluster cluster = Cluster.of(home, List.of(Host.LOOPBACK, Host.LOOPBACK))) {
       Daemon full = cluster.node(1).files(FILES);
       full.set("rewrite_min_size", "1MB").set("rewrite_max_size", "1MB").set("rewrite_share", "0");

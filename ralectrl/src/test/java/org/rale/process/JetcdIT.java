@@ -33,7 +33,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,8 +50,7 @@ class JetcdIT {
   }
 
   @Test
-  @DisplayName("it finds the members, and its lease outlives the leader")
-  void leases() throws Exception {
+  void jetcdFindsTheMembersAndItsLeaseOutlivesTheLeader() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.http();
@@ -85,8 +83,7 @@ class JetcdIT {
   }
 
   @Test
-  @DisplayName("keys, transactions, a watch and a key with a lease work as in etcd")
-  void keys() throws Exception {
+  void keysTransactionsAWatchAndAKeyWithALeaseWorkAsInEtcd() throws Exception {
     try (Cluster cluster = oneNode();
         Client client = client(cluster.node(1))) {
       KV kv = client.getKVClient();
@@ -122,8 +119,7 @@ class JetcdIT {
   }
 
   @Test
-  @DisplayName("a lock and an election have one owner at a time, and then the next")
-  void owners() throws Exception {
+  void aLockAndAnElectionHaveOneOwnerAtATimeAndThenTheNext() throws Exception {
     try (Cluster cluster = oneNode();
         Client client = client(cluster.node(1))) {
       long[] leases = new long[2];

@@ -34,7 +34,7 @@ class LifeIT {
   }
 
   @Test
-  void signals() throws Exception {
+  void signalsMakeTheDaemonReportAndReload() throws Exception {
     node.start();
     assertThat(node.pidFile()).hasContent(node.pid() + "\n");
     node.signal("USR1");
@@ -132,7 +132,7 @@ class LifeIT {
   }
 
   @Test
-  void check() throws Exception {
+  void checkReportsWhatWouldStopAStartAndCreatesNoData() throws Exception {
     Process good = node.launch("--check").process();
     String report = new String(good.getInputStream().readAllBytes(), UTF_8);
     assertThat(node.exitCode()).isZero();

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,8 +47,7 @@ class LongStartIT {
   }
 
   @Test
-  @DisplayName("STATUS says how far the start is, and other requests are refused with the reason")
-  void statusAnswersDuringTheStart() throws Exception {
+  void statusSaysHowFarTheStartIsAndOtherRequestsAreRefusedWithTheReason() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       write(node.heap(256).data());
       node.launch();

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,8 +34,7 @@ class MembershipIT {
   }
 
   @Test
-  @DisplayName("S-09 the leader is removed, says so, and comes back with an ADD")
-  void removeLeader() throws Exception {
+  void S_09_theLeaderIsRemovedSaysSoAndComesBackWithAnAdd() throws Exception {
     cluster.put("kept", "x");
     Daemon old = cluster.leader();
     Daemon other = cluster.follower();
@@ -54,8 +52,7 @@ class MembershipIT {
   }
 
   @Test
-  @DisplayName("a new leader does not take a dead member for online, and keeps its quorum")
-  void removeBesideADeadMember() throws Exception {
+  void aNewLeaderDoesNotTakeADeadMemberForOnlineAndKeepsItsQuorum() throws Exception {
     Daemon dead = cluster.leader();
     Daemon asked = cluster.follower();
     dead.kill9();
@@ -67,8 +64,7 @@ class MembershipIT {
   }
 
   @Test
-  @DisplayName("a dead node is replaced: REMOVE, empty directory, ADD")
-  void replace() throws Exception {
+  void aDeadNodeIsReplacedByRemoveAnEmptyDirectoryAndAdd() throws Exception {
     cluster.put("survives", "x");
     Daemon dead = cluster.follower();
     dead.kill9();
@@ -82,8 +78,7 @@ class MembershipIT {
   }
 
   @Test
-  @DisplayName("S-06 an emptied disk under a known id is refused, says so, and does not vote")
-  void emptiedDisk() throws Exception {
+  void S_06_anEmptiedDiskUnderAKnownIdIsRefusedSaysSoAndDoesNotVote() throws Exception {
     Daemon forgetful = cluster.follower();
     forgetful.kill9();
     Path kept = Files.move(forgetful.clusterDb(), forgetful.home.resolve("kept"));
@@ -116,8 +111,7 @@ class MembershipIT {
   }
 
   @Test
-  @DisplayName("S-06 a node of another cluster, and one with an id that is taken, are refused")
-  void strangers() throws Exception {
+  void S_06_aNodeOfAnotherClusterAndOneWithAnIdThatIsTakenAreRefused() throws Exception {
     try (Daemon stranger = new Daemon(home.resolve("x"), 4);
         Daemon twin = new Daemon(home.resolve("y"), 2)) {
       stranger.launch();
@@ -139,8 +133,7 @@ class MembershipIT {
   }
 
   @Test
-  @DisplayName("a removal that would leave no live quorum is refused")
-  void quorumIsKept() throws Exception {
+  void aRemovalThatWouldLeaveNoLiveQuorumIsRefused() throws Exception {
     Daemon dead = cluster.follower();
     dead.kill9();
     Daemon leader = cluster.leader();

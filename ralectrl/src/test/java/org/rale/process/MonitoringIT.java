@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,8 +68,7 @@ class MonitoringIT {
   }
 
   @Test
-  @DisplayName("when the leader dies, another node says that it leads, and the metrics tell of it")
-  void change() throws Exception {
+  void whenTheLeaderDiesAnotherNodeSaysThatItLeadsAndTheMetricsTellOfIt() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon first = cluster.leader();
       Until.holds("the leader says so", () -> leads(first));
@@ -94,8 +92,7 @@ class MonitoringIT {
   }
 
   @Test
-  @DisplayName("a leader that was frozen does not say that it leads when it goes on")
-  void frozen() throws Exception {
+  void aLeaderThatWasFrozenDoesNotSayThatItLeadsWhenItGoesOn() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon first = cluster.leader();
       Until.holds("the leader says so", () -> leads(first));
@@ -112,9 +109,7 @@ class MonitoringIT {
   }
 
   @Test
-  @DisplayName(
-      "without a leader the node is not ready, says what is missing, and gives its metrics")
-  void alone() throws Exception {
+  void withoutALeaderTheNodeIsNotReadySaysWhatIsMissingAndGivesItsMetrics() throws Exception {
     Path classes = home.resolve("classes");
     try (Daemon node =
         new Daemon(home, 1).http().option("-Xlog:class+load:file=" + classes).start()) {

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,8 +52,7 @@ class PageIT {
   }
 
   @Test
-  @DisplayName("an open page shows by itself that the leader is lost, and who leads then")
-  void leaderLost() throws Exception {
+  void anOpenPageShowsByItselfThatTheLeaderIsLostAndWhoLeadsThen() throws Exception {
     cluster.whole();
     Daemon lost = cluster.leader();
     Browser.Tab there = browser.open().go(page(cluster.follower()));
@@ -80,8 +78,7 @@ class PageIT {
   }
 
   @Test
-  @DisplayName("without JavaScript the page is a table that reloads itself")
-  void withoutScripts() throws Exception {
+  void withoutJavaScriptThePageIsATableThatReloadsItself() throws Exception {
     Browser.Tab tab = browser.open().withoutScripts().go(page(cluster.whole().follower()));
     shows(tab, "All is well");
     assertThat(tab.text()).contains("node1", "node2", "node3", "loaded anew");
@@ -89,8 +86,7 @@ class PageIT {
   }
 
   @Test
-  @DisplayName("names from the store stay text, and nothing is asked of other hosts")
-  void namesStayText() throws Exception {
+  void namesFromTheStoreStayTextAndNothingIsAskedOfOtherHosts() throws Exception {
     String name = "<img src=http://127.0.0.1:1/x onerror=document.title='run'><script>";
     cluster
         .leader()
@@ -112,8 +108,7 @@ class PageIT {
   }
 
   @Test
-  @DisplayName("a phone shows the page without sideways scrolling")
-  void phone() throws Exception {
+  void aPhoneShowsThePageWithoutSidewaysScrolling() throws Exception {
     cluster.put("pg/main/node/" + "x".repeat(100), "state=replica conn=" + "y".repeat(100));
     Browser.Tab tab = browser.open().phone().go(page(cluster.leader()));
     shows(tab, "x".repeat(100));

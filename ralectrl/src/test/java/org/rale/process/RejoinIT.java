@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,9 +39,7 @@ class RejoinIT {
   }
 
   @Test
-  @DisplayName(
-      "S-05 a voter's file is damaged under load: exit code 3, and --rejoin brings it back")
-  void damaged() throws Exception {
+  void S_05_aVoterWhoseFileIsDamagedUnderLoadExitsWith3AndRejoinBringsItBack() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       Ledger ledger = new Ledger();
       Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1));
@@ -78,9 +75,7 @@ class RejoinIT {
   }
 
   @Test
-  @DisplayName(
-      "S-06 an emptied directory: also of the founder, and after a start without the option")
-  void emptied() throws Exception {
+  void S_06_anEmptiedNodeRejoinsEvenAsFounderOrAfterAStartWithoutTheOption() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       String members = cluster.nodes.stream().map(Daemon::founder).collect(Collectors.joining(","));
       for (Daemon node : cluster.nodes) {
@@ -109,8 +104,7 @@ class RejoinIT {
   }
 
   @Test
-  @DisplayName("two of three are down: refused with exit code 1, and the file is as it was")
-  void alone() throws Exception {
+  void withTwoOfThreeDownRejoinExitsWith1AndLeavesTheFileAsItWas() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       for (int i = 0; i < 20; i++) {
         cluster.put("w0/" + i, "v".repeat(100));

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,20 +88,17 @@ class RenewalIT {
   }
 
   @Test
-  @DisplayName("S-06 every node is replaced in turn: REMOVE, empty directory, ADD")
-  void byRemoveAndAdd() throws Exception {
+  void S_06_everyNodeIsReplacedInTurnByRemoveAnEmptyDirectoryAndAdd() throws Exception {
     replaceAll(RenewalIT::removeAndAdd);
   }
 
   @Test
-  @DisplayName("S-06 every node is replaced in turn: --rejoin")
-  void byRejoin() throws Exception {
+  void S_06_everyNodeIsReplacedInTurnByRejoin() throws Exception {
     replaceAll(RenewalIT::rejoin);
   }
 
   @Test
-  @DisplayName("S-06 a member comes back, and all others that it knew were replaced")
-  void awayMeanwhile() throws Exception {
+  void S_06_aMemberComesBackAndAllOthersThatItKnewWereReplaced() throws Exception {
     try (Cluster cluster = Cluster.of(home, Collections.nCopies(4, Host.LOOPBACK)).form()) {
       Daemon away = cluster.node(4);
       away.kill9();

@@ -99,7 +99,7 @@ class ShellIT {
 
   /** A node that is stopped takes connections and answers none. */
   @Test
-  void silenceFails() throws Exception {
+  void theShellFunctionFailsWhenTheServerIsSilent() throws Exception {
     assumeTrue(sh("nc -h 2>&1 | grep -q OpenBSD").exitCode() == 0, "nc of OpenBSD is here");
     try (ServerSocket silent = new ServerSocket(0)) {
       String rale = function() + "RALE_PORT=" + silent.getLocalPort() + " RALE_WAIT=1\n";

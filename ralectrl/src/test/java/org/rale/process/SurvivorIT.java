@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,8 +20,7 @@ class SurvivorIT {
   @TempDir Path home;
 
   @Test
-  @DisplayName("it says which quorum is missing, never leads, and follows when the others are back")
-  void twoOfThreeAreGone() throws Exception {
+  void aSurvivorNamesTheMissingQuorumNeverLeadsAndFollowsWhenOthersAreBack() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       cluster.put("k", "v");
       Daemon leader = cluster.leader();

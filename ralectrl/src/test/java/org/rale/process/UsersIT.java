@@ -11,7 +11,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,8 +43,7 @@ class UsersIT {
   }
 
   @Test
-  @DisplayName("require_auth is turned on while the cluster runs, and counts on every node")
-  void turnedOn() throws Exception {
+  void requireAuthIsTurnedOnWhileTheClusterRunsAndCountsOnEveryNode() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.http();

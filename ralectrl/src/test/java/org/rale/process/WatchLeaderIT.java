@@ -66,7 +66,7 @@ class WatchLeaderIT {
   }
 
   @Test
-  void overTheProtocol() throws Exception {
+  void theLeaderCanBeWatchedOverTheProtocol() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon leader = cluster.leader();
       Daemon node = cluster.follower();

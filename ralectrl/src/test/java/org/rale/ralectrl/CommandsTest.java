@@ -126,7 +126,8 @@ class CommandsTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void asText(List<String> words, String request, String reply, String text) throws IOException {
+  void aCommandSendsItsRequestAndPrintsTheReplyAsText(
+      List<String> words, String request, String reply, String text) throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {
       run(server, words).printed(text);
       assertThat(asked(server)).isEqualTo(request);
@@ -135,7 +136,8 @@ class CommandsTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void asJson(List<String> words, String request, String reply, String text) throws IOException {
+  void aCommandSendsItsRequestAndPrintsTheReplyAsJson(
+      List<String> words, String request, String reply, String text) throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {
       run(server, Stream.concat(words.stream(), Stream.of("--output", "json")).toList())
           .printed(reply + "\n");

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** What happens when a server does not answer, or not as one would like. */
@@ -84,9 +83,7 @@ class FailoverTest {
   }
 
   @Test
-  @DisplayName(
-      "S-06 ADD goes to a member, not to an emptied node that would found a second cluster")
-  void S_06_addGoesToAMember() throws IOException {
+  void S_06_addGoesToAMemberNotToAnEmptiedNodeThatWouldFoundASecondCluster() throws IOException {
     String outside = FakeServer.STATUS.replaceAll("\"cluster_size\":[0-9]+", "\"cluster_size\":0");
     String added = "{\"status\":\"ok\",\"node_id\":2,\"added\":true}";
     try (FakeServer emptied =
@@ -120,7 +117,6 @@ class FailoverTest {
   }
 
   @Test
-  @DisplayName("S-15 a change is sent again as the same change")
   void S_15_aChangeIsSentAgainAsTheSameChange() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(2));
         FakeServer second = FakeServer.tcp(replying(STORED))) {
@@ -147,7 +143,6 @@ class FailoverTest {
   }
 
   @Test
-  @DisplayName("S-15 a change that may have been made is not called failed")
   void S_15_aChangeThatMayHaveBeenMadeIsNotCalledFailed() throws IOException {
     try (FakeServer server = FakeServer.tcp(closingAfter(2))) {
       String note = server.address() + ": the server closed the connection without an answer";
@@ -166,7 +161,6 @@ class FailoverTest {
   }
 
   @Test
-  @DisplayName("S-15 a refused retry does not say that the first attempt failed")
   void S_15_aRefusedRetryDoesNotSayThatTheFirstAttemptFailed() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(2));
         FakeServer second = FakeServer.tcp(failing("STORE_FULL", "the store is full"))) {

@@ -342,7 +342,7 @@ class LockTest {
         "LOCK a --wait 86401 -- true|invalid value for --wait: \"86401\"",
         "LOCK a --frob -- true|LOCK: unknown option --frob"
       })
-  void wrongUsage(String line, String message) {
+  void wrongUsageGivesExitCode2WithAnErrorAndAHint(String line, String message) {
     Program.Run run = new Program().run(line.split(" "));
     assertThat(run.exit()).isEqualTo(2);
     assertThat(run.err()).startsWith("ralectrl: error: " + message + "\nralectrl: hint: ");

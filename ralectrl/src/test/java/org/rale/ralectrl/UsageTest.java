@@ -158,7 +158,7 @@ class UsageTest {
         "--frob PING|unknown option --frob|Try \"ralectrl HELP\".",
         "--host|missing required parameter for option '--host' (HOST)|Try \"ralectrl HELP\"."
       })
-  void wrongUsage(String line, String message, String hint) {
+  void wrongUsageGivesExitCode2WithAnErrorAndAHint(String line, String message, String hint) {
     new Program()
         .run(line.split(" "))
         .failed(2, "ralectrl: error: %s\nralectrl: hint: %s\n".formatted(message, hint));

@@ -120,7 +120,7 @@ class WatchTest {
   }
 
   @Test
-  void wrongUsage() {
+  void wrongUsageGivesExitCode2() {
     assertThat(new Program().run("WAIT").exit()).isEqualTo(2);
     assertThat(new Program().run("WAIT", "a", "x").exit()).isEqualTo(2);
     assertThat(new Program().run("WATCH", "--from", "x").exit()).isEqualTo(2);

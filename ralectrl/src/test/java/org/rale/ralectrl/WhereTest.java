@@ -39,7 +39,7 @@ class WhereTest {
   }
 
   @Test
-  void byServer() {
+  void theServerOptionSaysWhereTheNodeIs() {
     new Program().run("--server", tcp.address(), "PING").printed("PONG\n");
     new Program().run("PING", "-s", "localhost:" + tcp.port()).printed("PONG\n");
   }
@@ -54,13 +54,13 @@ class WhereTest {
   }
 
   @Test
-  void bySocket() {
+  void theSocketOptionSaysWhereTheNodeIs() {
     new Program().run("--socket", socket.toString(), "PING").printed("PONG\n");
     assertThat(unix.requests()).hasSize(1);
   }
 
   @Test
-  void byConfiguration() throws IOException {
+  void theConfigurationSaysWhereTheSocketIs() throws IOException {
     Path config = directory.resolve("raled.conf");
     Files.writeString(
         config, "# a node\nrale_port = 1\ncommunication_socket = \"${DIR:/none}/n.sock\" # here\n");
@@ -91,7 +91,7 @@ class WhereTest {
   }
 
   @Test
-  void byVariable() {
+  void theServerVariableSaysWhereTheNodeIs() {
     new Program().with("RALE_SERVER", tcp.address()).run("PING").printed("PONG\n");
   }
 

@@ -303,7 +303,7 @@ class LauncherIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"--daemon", "-d", "-vd"})
-  void inTheBackground(String option) throws Exception {
+  void aDaemonInTheBackgroundHasItsOwnSessionAndStopsOnSigint(String option) throws Exception {
     Ended ended =
         run(command(installed, option, "-c", config("node_id = 7"), "-p", pidFile.toString()));
     assertThat(ended.out()).isEqualTo(ready(7) + "\n");

@@ -9,7 +9,6 @@ import ch.qos.logback.core.read.ListAppender;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.command.Form;
 import org.rale.command.ReplyRenderer;
@@ -27,8 +26,7 @@ class StartProgressTest {
   }
 
   @Test
-  @DisplayName("STATUS says how far the start is, and -1 for what only the file knows")
-  void statusWhileStarting() {
+  void statusSaysHowFarTheStartIsAndMinusOneForWhatOnlyTheFileKnows() {
     assertThat(status())
         .startsWith(
             "STATUS: node_id=3, role=follower, cluster_size=-1, leader_id=-1, term=-1,"
@@ -39,8 +37,7 @@ class StartProgressTest {
   }
 
   @Test
-  @DisplayName("the log is told every two seconds how far it is, and nothing of a short start")
-  void aLongStartIsTold() {
+  void theLogIsToldEveryTwoSecondsHowFarItIsAndNothingOfAShortStart() {
     Logger logger = (Logger) LoggerFactory.getLogger(StartProgress.class);
     Level before = logger.getLevel();
     ListAppender<ILoggingEvent> told = new ListAppender<>();

@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.DStore;
@@ -62,8 +61,7 @@ final class ChangeIdsTest {
   }
 
   @Test
-  @DisplayName("S-15 a change that many have overtaken is made, and not called forgotten")
-  void S_15_anOpenChangeIsNeverForgotten() throws Exception {
+  void S_15_aChangeThatManyHaveOvertakenIsMadeAndNotCalledForgotten() throws Exception {
     Deque<Origin> behind = new ArrayDeque<>();
     List<Origin> all = new ArrayList<>();
     for (int i = 0; i < 10 * WINDOW; i++) {
@@ -95,8 +93,7 @@ final class ChangeIdsTest {
   }
 
   @Test
-  @DisplayName("S-15 the outcomes of transactions count for more, here as in the table")
-  void S_15_longOutcomesCountByTheirUnits() throws Exception {
+  void S_15_theOutcomesOfTransactionsCountForMoreHereAsInTheTable() throws Exception {
     List<TxnOp> steps = new ArrayList<>();
     for (int i = 0; i < StoreLimits.MAX_TXN_PARTS; i++) {
       steps.add(new TxnOp.Get(KEY));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.replica.FairnessLimits;
 
@@ -87,8 +86,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  @DisplayName("S-16 those that flood share a part while somebody asks for little")
-  void S_16_aFloodIsLimitedBesideALightConnection() {
+  void S_16_thoseThatFloodShareAPartWhileSomebodyAsksForLittle() {
     List<Client> floods = askers(4, 500);
     Client little = new Client(16);
     for (int turn = 0; turn < 500; turn++) {

@@ -83,7 +83,7 @@ class TallyTest {
         "OK|not a reply",
         "{\"status\":\"ok\"}|not a reply"
       })
-  void kindsOfErrors(String line, String kind) {
+  void eachErrorLineIsSortedIntoItsKind(String line, String kind) {
     assertThat(ErrorKinds.kind(line)).isEqualTo(kind);
   }
 
@@ -111,7 +111,7 @@ class TallyTest {
   }
 
   @Test
-  void asText() {
+  void theTextReportTellsSettingsErrorsAndLatencies() {
     Tally tally = known();
     tally.failed("outcome unknown", "ERROR: outcome unknown: \u001b[2J", 2);
     tally.countNew();
@@ -139,7 +139,7 @@ class TallyTest {
   }
 
   @Test
-  void asJson() throws IOException {
+  void theJsonReportTellsSettingsAndResults() throws IOException {
     Tally tally = known();
     tally.failed("a \"kind\"", "sample", 2);
     tally.countNew();

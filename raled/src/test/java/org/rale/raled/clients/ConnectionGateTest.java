@@ -3,7 +3,6 @@ package org.rale.raled.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.Semaphore;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,8 +13,7 @@ final class ConnectionGateTest {
   private static final int LEAST = 60;
 
   @Test
-  @DisplayName("S-16 two doors share the places, and each keeps some for who comes late")
-  void twoDoorsShareThePlaces() {
+  void S_16_twoDoorsShareThePlacesAndEachKeepsSomeForWhoComesLate() {
     Semaphore places = new Semaphore(3);
     ConnectionGate tcp = new ConnectionGate(2, 1, places);
     ConnectionGate control = new ConnectionGate(2, 1, places);

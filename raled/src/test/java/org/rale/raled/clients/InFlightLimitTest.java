@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.request.Request;
@@ -66,8 +65,7 @@ final class InFlightLimitTest {
   }
 
   @Test
-  @DisplayName("S-16 those that flood come to have equal parts, and one part stays free")
-  void S_16_equalParts() {
+  void S_16_thoseThatFloodComeToHaveEqualPartsAndOnePartStaysFree() {
     for (int count : new int[] {1, 2, 4, 9}) {
       List<Greedy> all = greedy(count);
       all.forEach(each -> each.asks(Integer.MAX_VALUE));
@@ -134,8 +132,7 @@ final class InFlightLimitTest {
   }
 
   @Test
-  @DisplayName("S-16 lines of a flood wait unread, and those of another client do not")
-  void S_16_aFloodWaitsUnread() {
+  void S_16_linesOfAFloodWaitUnreadAndThoseOfAnotherClientDoNot() {
     TestClient flood = new TestClient(window);
     TestClient light = new TestClient(window);
     flood.say("GET a\n".repeat(InFlightLimit.SIZE));

@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.request.Limits;
@@ -190,9 +189,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName(
-      "S-16 requests of one connection are bounded: at the bound its lines wait, none is lost")
-  void S_16_atTheBoundLinesWait() {
+  void S_16_atTheBoundOfRequestsTheLinesOfAConnectionWaitAndNoneIsLost() {
     int more = 100;
     client.say("GET a\n".repeat(InFlightLimit.SIZE / 2 + more));
     assertThat(client.node.submitted).isEqualTo(InFlightLimit.SIZE / 2);
@@ -205,8 +202,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-16 so are those that only wait for news, and answers behind one that is missing")
-  void S_16_atTheBoundOfAnswersLinesWait() {
+  void S_16_requestsThatWaitForNewsAndAnswersBehindAMissingOneAreBounded() {
     client.say("WATCH-LEADER 2 5 60000\n");
     for (int i = 1; i < ClientLimits.MAX_OUTSTANDING; i++) {
       client.say("GET a LOCAL\n");
@@ -222,8 +218,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-16 the bytes of the requests of one connection are bounded")
-  void S_16_theBytesOfRequestsAreBounded() {
+  void S_16_theBytesOfTheRequestsOfOneConnectionAreBounded() {
     String line = "PUT a " + "v".repeat(1_000_000) + "\n";
     for (int i = 0; i < 8; i++) {
       client.say(line);
@@ -233,8 +228,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-16 a client that does not read holds a bounded amount of replies")
-  void S_16_aClientThatDoesNotReadIsNotReadFrom() {
+  void S_16_aClientThatDoesNotReadHoldsABoundedAmountOfReplies() {
     client.stopsReading();
     client.say("GET a\n".repeat(50));
     List.copyOf(client.node.pending).forEach(each -> each.value("v".repeat(100_000)));
@@ -300,8 +294,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-17 an endless line gets its error after the replies before it, then the end")
-  void S_17_anEndlessLineEndsTheConnection() {
+  void S_17_anEndlessLineGetsItsErrorAfterTheRepliesBeforeItThenTheEnd() {
     client.say("GET a\n");
     String piece = "x".repeat(1 << 16);
     for (int i = 0; i <= Limits.MAX_LINE_BYTES >> 16; i++) {
@@ -324,8 +317,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-17 garbage is answered with errors and throws nothing past the handler")
-  void S_17_garbage() {
+  void S_17_garbageIsAnsweredWithErrorsAndThrowsNothingPastTheHandler() {
     Random random = new Random(7);
     for (int i = 0; i < 300; i++) {
       byte[] garbage = new byte[random.nextInt(2_000)];
@@ -340,8 +332,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-16 long lines of all clients share a bound; who has short ones is unhurt")
-  void S_16_longLinesShareABound() {
+  void S_16_longLinesOfAllClientsShareABoundAndWhoHasShortOnesIsUnhurt() {
     MemoryBudget budget = new MemoryBudget(1 << 20);
     TestClient first = new TestClient(false, null, budget);
     TestClient second = new TestClient(false, null, budget);
@@ -358,8 +349,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-16 unread replies of all clients share a bound; who reads is unhurt")
-  void S_16_unreadRepliesShareABound() {
+  void S_16_unreadRepliesOfAllClientsShareABoundAndWhoReadsIsUnhurt() {
     MemoryBudget budget = new MemoryBudget(150_000);
     TestClient stuck = new TestClient(false, null, budget);
     TestClient other = new TestClient(false, null, budget);
@@ -381,8 +371,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  @DisplayName("S-16 connections whose replies wait for memory that they hold themselves get on")
-  void S_16_nobodyWaitsForMemoryForEver() {
+  void S_16_connectionsWhoseRepliesWaitForMemoryThatTheyHoldThemselvesGetOn() {
     MemoryBudget budget = new MemoryBudget(150_000);
     List<TestClient> clients = new ArrayList<>();
     for (int i = 0; i < 3; i++) {

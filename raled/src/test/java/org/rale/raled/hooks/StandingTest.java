@@ -34,12 +34,12 @@ class StandingTest {
     "9, 4, 1, none",
     "0, 1, -1, none"
   })
-  void theRole(long cluster, int self, int leader, String role) {
+  void theRoleFollowsFromTheClusterAndItsLeader(long cluster, int self, int leader, String role) {
     assertThat(standing(cluster, self, leader, 5).variables()).containsEntry("RALE_ROLE", role);
   }
 
   @Test
-  void theVariables() {
+  void theVariablesTellTermLeaderAndMembers() {
     assertThat(standing(9, 1, 2, 5).variables())
         .containsEntry("RALE_TERM", "5")
         .containsEntry("RALE_LEADER_ID", "2")

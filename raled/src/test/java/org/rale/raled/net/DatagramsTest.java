@@ -8,7 +8,6 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.ByteWriter;
@@ -210,8 +209,7 @@ final class DatagramsTest {
   }
 
   @Test
-  @DisplayName("S-06 datagrams of other clusters, for others or from refused senders are dropped")
-  void S_06_foreignDatagrams() throws Exception {
+  void S_06_datagramsOfOtherClustersForOthersOrFromRefusedSendersAreDropped() throws Exception {
     Message heartbeat = new Message.Heartbeat(1, 0, 77, 1);
     toTwo.send(
         encode(
@@ -239,8 +237,7 @@ final class DatagramsTest {
   }
 
   @Test
-  @DisplayName("S-06 while a process is linked, datagrams of a twin of it are dropped")
-  void S_06_twin() throws Exception {
+  void S_06_whileAProcessIsLinkedDatagramsOfATwinOfItAreDropped() throws Exception {
     long before = two.transport.counters().datagramForeign();
     long twin = one.transport.process() + 2;
     toTwo.send(
@@ -252,8 +249,7 @@ final class DatagramsTest {
   }
 
   @Test
-  @DisplayName("S-17 garbage on the rale port is dropped")
-  void S_17_garbage() throws Exception {
+  void S_17_garbageOnTheRalePortIsDropped() throws Exception {
     byte[] good =
         encode(
             new Datagram(
@@ -276,8 +272,7 @@ final class DatagramsTest {
   }
 
   @Test
-  @DisplayName("S-16 datagrams under ever new node ids take a bounded memory")
-  void manySenders() throws Exception {
+  void S_16_datagramsUnderEverNewNodeIdsTakeABoundedMemory() throws Exception {
     int senders = 2 * PeerLinks.MAX_KNOWN;
     for (int i = 0; i < senders; i++) {
       Identity sender = new Identity(CLUSTER, 1_000 + i, 5);

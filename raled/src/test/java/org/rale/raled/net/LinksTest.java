@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
@@ -100,8 +99,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 getting into a cluster greets anew those that were in none")
-  void S_06_joiningGreetsAnew() throws Exception {
+  void S_06_gettingIntoAClusterGreetsAnewThoseThatWereInNone() throws Exception {
     TestNode one = node(new Identity(0, 1, 11));
     TestNode two = node(new Identity(0, 2, 12));
     two.start();
@@ -121,8 +119,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 nodes of different clusters refuse each other, and say so")
-  void S_06_otherCluster() throws Exception {
+  void S_06_nodesOfDifferentClustersRefuseEachOtherAndSaySo() throws Exception {
     TestNode one = node(1);
     TestNode two = node(new Identity(0xbad, 2, 1_002));
     two.start(two.member());
@@ -137,8 +134,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 a known node id with an emptied disk is refused by whoever is dialled")
-  void S_06_emptiedDials() throws Exception {
+  void S_06_aKnownNodeIdWithAnEmptiedDiskIsRefusedByWhoeverIsDialled() throws Exception {
     TestNode one = node(1);
     TestNode two = node(new Identity(0, 2, 77));
     one.start(one.member(), two.member(two.ralePort(), 666));
@@ -149,8 +145,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 a known node id with an emptied disk is refused by whoever dials, and is told")
-  void S_06_emptiedAnswers() throws Exception {
+  void S_06_aKnownNodeIdWithAnEmptiedDiskIsRefusedByWhoeverDialsAndIsTold() throws Exception {
     TestNode one = node(1);
     TestNode two = node(new Identity(0, 2, 77));
     two.start();
@@ -180,8 +175,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 a second node with this node's id is refused")
-  void S_06_sameId() throws Exception {
+  void S_06_aSecondNodeWithThisNodesIdIsRefused() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer twin = new RawPeer(one.dstorePort())) {
       Handshake answer = twin.greet(new Handshake.Hello(new Identity(CLUSTER, 1, 5), 9, 1, 1));
@@ -203,8 +197,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-16 links from strangers are bounded; a member always gets in")
-  void S_16_linksAreBounded() throws Exception {
+  void S_16_linksFromStrangersAreBoundedAndAMemberAlwaysGetsIn() throws Exception {
     TestNode one = node(1);
     Member two = new Member(2, "n2", "127.0.0.1", 1, 1, 1_002, true);
     one.start(one.member(), two);
@@ -226,8 +219,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-16 a request that found no room on its link is told to be dropped")
-  void S_16_droppedRequestsAreTold() throws Exception {
+  void S_16_aRequestThatFoundNoRoomOnItsLinkIsToldToBeDropped() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer slow = RawPeer.linked(one, identity(2))) {
       assertThat(slow.socket.isConnected()).isTrue();
@@ -261,8 +253,8 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 a copied data directory is refused while the other process of it lives")
-  void S_06_twin(@TempDir Path elsewhere) throws Exception {
+  void S_06_aCopiedDataDirectoryIsRefusedWhileTheOtherProcessOfItLives(@TempDir Path elsewhere)
+      throws Exception {
     TestNode one = node(1);
     TestNode two = node(2);
     TestNode twin = new TestNode(elsewhere, two.self);
@@ -397,8 +389,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 a leader closes the link of a node that its membership knows by another disk")
-  void S_06_linksAreJudgedAgain() throws Exception {
+  void S_06_aLeaderClosesTheLinkOfANodeThatItsMembershipKnowsByAnotherDisk() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer peer = RawPeer.linked(one, new Identity(CLUSTER, 2, 5))) {
       Membership known =
@@ -414,9 +405,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName(
-      "S-06 a member with an unknown disk may say who it is, and is linked once it is known")
-  void S_06_introduction() throws Exception {
+  void S_06_aMemberWithAnUnknownDiskMaySayWhoItIsAndIsLinkedOnceItIsKnown() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 5));
     Identity renewed = new Identity(CLUSTER, 2, 6);
@@ -436,8 +425,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 a disk that was replaced is told so when it did not convince")
-  void S_06_introductionInVain() throws Exception {
+  void S_06_aDiskThatWasReplacedIsToldSoWhenItDidNotConvince() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 6));
     TestNode two = node(new Identity(CLUSTER, 2, 5));
@@ -450,8 +438,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 of two that don't know each other's disk, the one who called is the stranger")
-  void S_06_mutualStrangers() throws Exception {
+  void S_06_ofTwoThatDoNotKnowEachOthersDiskTheOneWhoCalledIsTheStranger() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 6));
     TestNode retired = node(new Identity(CLUSTER, 2, 5));
@@ -462,8 +449,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 what a retired disk says as it leaves is not taken for the member's word")
-  void S_06_retiredDiskParts() throws Exception {
+  void S_06_whatARetiredDiskSaysAsItLeavesIsNotTakenForTheMembersWord() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 6));
     try (RawPeer retired = RawPeer.linked(one, new Identity(CLUSTER, 2, 5))) {
@@ -479,8 +465,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-06 two copies of a disk that was unknown are told apart once it is known")
-  void S_06_introducedTwins() throws Exception {
+  void S_06_twoCopiesOfADiskThatWasUnknownAreToldApartOnceItIsKnown() throws Exception {
     TestNode one = node(1);
     Identity renewed = new Identity(CLUSTER, 2, 6);
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -509,8 +494,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-17 garbage on a link closes it and hurts nobody else")
-  void S_17_garbage() throws Exception {
+  void S_17_garbageOnALinkClosesItAndHurtsNobodyElse() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer good = RawPeer.linked(one, identity(2));
         RawPeer bad = RawPeer.linked(one, identity(3));
@@ -529,8 +513,7 @@ final class LinksTest {
   }
 
   @Test
-  @DisplayName("S-16 a peer that reads nothing holds a bounded amount and never blocks the sender")
-  void S_16_aSlowPeerIsBounded() throws Exception {
+  void S_16_aPeerThatReadsNothingHoldsABoundedAmountAndNeverBlocksTheSender() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer slow = RawPeer.linked(one, identity(2))) {
       assertThat(slow.socket.isConnected()).isTrue();

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -70,8 +69,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  @DisplayName("S-18: no turn follows one that has failed")
-  void noTurnFollowsOneThatHasFailed() throws Exception {
+  void S_18_noTurnFollowsOneThatHasFailed() throws Exception {
     Runnable turn =
         () -> {
           throw new IllegalStateException("turn " + turns.incrementAndGet());
@@ -83,8 +81,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  @DisplayName("S-13: sockets are read between the turns of a node that never rests")
-  void socketsAreReadBetweenTurns() throws Exception {
+  void S_13_socketsAreReadBetweenTheTurnsOfANodeThatNeverRests() throws Exception {
     CompletableFuture<Integer> readAfter = new CompletableFuture<>();
     Channel port =
         new Bootstrap()

@@ -23,7 +23,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -218,8 +217,7 @@ final class NetworkTest {
   }
 
   @Test
-  @DisplayName("S-16 clients above max_connections are told so, and nodes get in all the same")
-  void S_16_connectionsAreBounded() throws Exception {
+  void S_16_clientsAboveMaxConnectionsAreToldSoAndNodesGetInAllTheSame() throws Exception {
     Network network = network(false);
     network.transport().start(new TestNodeEvents(), TestNode.view(new Identity(7, 1, 11)));
     List<Client> clients = new ArrayList<>();
@@ -258,8 +256,7 @@ final class NetworkTest {
   }
 
   @Test
-  @DisplayName("S-16 STATUS and STOP are answered when all places are taken, and nothing else")
-  void S_16_anOperatorGetsThrough() throws Exception {
+  void S_16_statusAndStopAreAnsweredWhenAllPlacesAreTakenAndNothingElse() throws Exception {
     Network network = network(false);
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
       assertThat(local("PING\n")).isEqualTo("OK: PONG");
@@ -348,8 +345,7 @@ final class NetworkTest {
   }
 
   @Test
-  @DisplayName("S-17 many connections with garbage hurt nobody")
-  void S_17_garbage() throws Exception {
+  void S_17_manyConnectionsWithGarbageHurtNobody() throws Exception {
     Network network = network(false);
     IntStream.range(0, 50)
         .forEach(

@@ -7,7 +7,6 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raft.Member;
@@ -87,8 +86,7 @@ final class TwoLinksTest {
   }
 
   @Test
-  @DisplayName("S-16 that one of them broke is told, since what passed over it may be lost")
-  void S_16_oneBreaks() throws Exception {
+  void S_16_thatOneOfThemBrokeIsToldSinceWhatPassedOverItMayBeLost() throws Exception {
     dialledFirst();
     dialled.socket.close();
     assertThat(one.await(Broke.class)).isEqualTo(new Broke(2));

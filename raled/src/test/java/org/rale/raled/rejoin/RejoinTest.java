@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -184,8 +183,7 @@ class RejoinTest {
   }
 
   @Test
-  @DisplayName("S-06 a node that forgot its cluster takes no other node of its id out")
-  void aStrangerIsNotTakenOut() throws Exception {
+  void S_06_aNodeThatForgotItsClusterTakesNoOtherNodeOfItsIdOut() throws Exception {
     NodeInfo own = new NodeInfo(3, "n3", "127.0.0.1", 3, 4, "unknown", false, 77, false);
     for (NodeInfo other :
         List.of(

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ServerTest {
   @Test
-  void namesAndAddresses() {
+  void serversAreGivenByNameOrByAddress() {
     assertThat(Server.parse("db1.example:7401, [::1]:1,10.0.0.1:65535"))
         .containsExactly(
             new Server("db1.example", 7401), new Server("::1", 1), new Server("10.0.0.1", 65535))
