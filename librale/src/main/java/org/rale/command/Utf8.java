@@ -1,11 +1,32 @@
 package org.rale.command;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
 /** Examines UTF-8 in place, so that most lines need not be converted to a String. */
 final class Utf8 {
   /** Returned by {@link #codePoint} for bytes that are not UTF-8. */
   static final int MALFORMED = -1;
 
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+  private static final long EACH_BYTE = 0x0101010101010101L;
+
   private Utf8() {}
+
+  /** Passes over bytes from 0x20 to 0x7e, eight at a time: most text has no others. */
+  private static int skipPrintableAscii(byte[] array, int from, int to) {
+    int i = from;
+    for (; i <= to - Long.BYTES; i += Long.BYTES) {
+      long bytes = (long) LONGS.get(array, i);
+      // The first other byte has its top bit set in one of the two results.
+      if ((((bytes - 0x20 * EACH_BYTE) | (bytes + EACH_BYTE)) & (EACH_BYTE << 7)) != 0) {
+        break;
+      }
+    }
+    return i;
+  }
 
   /**
    * Returns the code point that starts at the index, or {@link #MALFORMED} if the bytes are not
@@ -44,7 +65,7 @@ final class Utf8 {
 
   /** Returns the position of the first byte that is not UTF-8, or -1 if there is none. */
   static int firstMalformed(byte[] array, int from, int to) {
-    int i = from;
+    int i = skipPrintableAscii(array, from, to);
     while (i < to) {
       int codePoint = codePoint(array, i, to);
       if (codePoint == MALFORMED) {
@@ -61,7 +82,7 @@ final class Utf8 {
    * encoding.
    */
   static int firstNotJson(byte[] array, int from, int to) {
-    int i = from;
+    int i = skipPrintableAscii(array, from, to);
     while (i < to) {
       int codePoint = codePoint(array, i, to);
       if (codePoint == MALFORMED || (codePoint < 0x20 && codePoint != '\t')) {
@@ -78,7 +99,7 @@ final class Utf8 {
    * some programs take for the end of a line.
    */
   static int firstNotOneLine(byte[] array, int from, int to) {
-    int i = from;
+    int i = skipPrintableAscii(array, from, to);
     while (i < to) {
       int codePoint = codePoint(array, i, to);
       if (codePoint == MALFORMED || (codePoint != '\t' && isUnprintable(codePoint))) {

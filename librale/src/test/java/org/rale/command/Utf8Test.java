@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +34,25 @@ class Utf8Test {
         if (Utf8.codePoint(bytes, 0, bytes.length) != codePoint
             || Utf8.length(codePoint) != bytes.length) {
           throw new AssertionError("code point " + codePoint);
+        }
+      }
+    }
+  }
+
+  @Test
+  void anyByteIsJudgedAlikeAtEachPlaceOfALongText() {
+    for (char around : " a~".toCharArray()) {
+      for (int place = 1; place < 20; place++) {
+        for (int value = 0; value < 256; value++) {
+          byte[] text = new byte[20];
+          Arrays.fill(text, (byte) around);
+          text[place] = (byte) value;
+          boolean control = value < 0x20 && value != '\t';
+          assertThat(Utf8.firstMalformed(text, 1, 20)).isEqualTo(value > 0x7f ? place : -1);
+          assertThat(Utf8.firstNotJson(text, 1, 20))
+              .isEqualTo(control || value > 0x7f ? place : -1);
+          assertThat(Utf8.firstNotOneLine(text, 1, 20))
+              .isEqualTo(control || value > 0x7e ? place : -1);
         }
       }
     }

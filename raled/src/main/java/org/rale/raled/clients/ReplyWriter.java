@@ -17,6 +17,9 @@ final class ReplyWriter {
   /** A buffer is passed to the channel when it has reached this size. */
   static final int PIECE_BYTES = 64 << 10;
 
+  /** So much of a burst of replies is sent before the rest is rendered. */
+  private static final int FIRST_PART_BYTES = 24 << 10;
+
   /** How long to wait before asking again for memory that other clients hold, in milliseconds. */
   private static final long RETRY_MS = 50;
 
@@ -26,6 +29,7 @@ final class ReplyWriter {
   private boolean needsMemory;
   private boolean retryScheduled;
   private boolean unflushed;
+  private boolean firstPartSent;
   private long startedWrites;
   private long completedWrites;
   private @Nullable ChannelFuture lastWrite;
@@ -69,8 +73,18 @@ final class ReplyWriter {
       replies.remove();
       append(reply);
       any = true;
+      sendFirstPart();
     }
     return any;
+  }
+
+  /** Lets the client work on the first replies of a burst, instead of waiting for the last. */
+  private void sendFirstPart() {
+    if (!firstPartSent && pending != null && pending.readableBytes() >= FIRST_PART_BYTES) {
+      firstPartSent = true;
+      writePending();
+      ctx.flush();
+    }
   }
 
   private void append(byte[] reply) {
@@ -101,6 +115,7 @@ final class ReplyWriter {
    */
   void flush(Runnable again) {
     writePending();
+    firstPartSent = false;
     if (unflushed) {
       unflushed = false;
       ctx.flush();
