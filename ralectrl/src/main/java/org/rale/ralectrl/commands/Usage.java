@@ -27,8 +27,8 @@ public final class Usage {
       """
       Global options stand before or after the command. The server is the one that --socket,
       --server, --host and --port, or --config name, else that of the variable RALE_SERVER or of
-      ralectrl.conf, else the node of ~/.config/rale/raled.conf or /etc/rale/raled.conf, else
-      127.0.0.1:7401.
+      ralectrl.conf, else 127.0.0.1:7401 or, if nobody listens there, the node of
+      ~/.config/rale/raled.conf or /etc/rale/raled.conf.
       """;
 
   private Usage() {}
