@@ -8,8 +8,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -65,6 +67,61 @@ class MonitoringIT {
           return found[0] != null;
         });
     return found[0];
+  }
+
+  /** Returns the status and the body. Each user's password is "a-long-password". */
+  private String send(Daemon node, String user, String method, String name, String body)
+      throws Exception {
+    byte[] login = (user + ":a-long-password").getBytes(StandardCharsets.UTF_8);
+    HttpResponse<String> answer =
+        client.send(
+            HttpRequest.newBuilder(request(node, "/api/v1/" + name), (header, value) -> true)
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login))
+                .build(),
+            BodyHandlers.ofString());
+    return answer.statusCode() + " " + answer.body();
+  }
+
+  @Test
+  void onlyAnAdministratorManagesNodesOverHttpAndOnlyWithRequireAuth() throws Exception {
+    try (Daemon one = new Daemon(home, 1).http().overSocket().set("require_auth", "true").start();
+        Daemon open = new Daemon(home, 2).http().start()) {
+      for (String line :
+          List.of(
+              "ADD " + one.words(),
+              "USER ADD alice a-long-password",
+              "USER GRANT alice admin",
+              "USER ADD bob a-long-password")) {
+        assertThat(one.ask(line)).startsWith("OK");
+      }
+      String two =
+          open.addRequest(Until.PATIENCE).replace("\"command\":\"ADD\",", "").replace(",", ",\r\n");
+      for (String name : List.of("nodes", "election/trigger", "leader/step-down", "shutdown")) {
+        assertThat(send(one, "bob", "POST", name, two)).startsWith("403 ");
+      }
+      assertThat(send(one, "bob", "DELETE", "nodes/1", "")).startsWith("403 ");
+      assertThat(send(one, "nobody", "POST", "shutdown", "")).startsWith("401 ");
+      for (String body : List.of("", "{}", "{\"node_id\":2}", "{\"command\":\"STOP\"}")) {
+        assertThat(send(one, "alice", "POST", "nodes", body)).startsWith("400 ");
+      }
+      assertThat(send(one, "alice", "DELETE", "nodes/x", "")).startsWith("400 ");
+      assertThat(send(one, "alice", "DELETE", "nodes/1", "")).startsWith("409 ");
+
+      assertThat(send(one, "alice", "POST", "nodes", two)).startsWith("200 ");
+      assertThat(send(one, "alice", "GET", "nodes/2", "")).startsWith("200 ");
+      assertThat(send(open, "alice", "POST", "shutdown", "")).startsWith("403 ");
+      Until.holds(
+          "node 2 takes over",
+          () -> send(one, "alice", "POST", "leader/step-down", "").contains("\"leader_id\":2"));
+      Until.holds(
+          "node 1 takes over",
+          () -> send(one, "alice", "POST", "election/trigger", "").contains("\"leader_id\":1"));
+      assertThat(send(one, "alice", "DELETE", "nodes/2", "")).startsWith("200 ");
+      assertThat(one.status()).containsEntry("cluster_size", "1");
+      assertThat(send(one, "alice", "POST", "shutdown", "")).startsWith("200 ");
+      assertThat(one.exitCode()).isZero();
+    }
   }
 
   @Test

@@ -69,7 +69,9 @@ final class HttpServices {
   private @Nullable Route route(String path) {
     Route found = monitoring.route(path);
     if (found != null) {
-      return OPEN.contains(path) ? found : gate.guard(found, new Need.Login());
+      return OPEN.contains(path)
+          ? found
+          : gate.guard(found, new Need.Login(), monitoring.management(path));
     }
     found = page.route(path);
     if (found != null) {

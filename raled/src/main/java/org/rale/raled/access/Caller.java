@@ -27,7 +27,7 @@ public sealed interface Caller {
   /**
    * May everything.
    *
-   * @param owner whether it may also remove the last administrator, and stop the node
+   * @param owner whether it may also remove the last administrator, and give the command STOP
    */
   record Administrator(boolean owner) implements Caller {}
 

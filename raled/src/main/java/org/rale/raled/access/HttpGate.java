@@ -55,16 +55,34 @@ public final class HttpGate {
 
   /** Returns the route for those who may do this. */
   public Route guard(Route route, Need need) {
+    return guard(route, need, null);
+  }
+
+  /**
+   * Does the same, with another way for administrators. Without {@code require_auth} nobody is one.
+   *
+   * @param management takes their requests of its methods
+   */
+  public Route guard(Route route, Need need, @Nullable Route management) {
     return identify(
         route,
         (caller, request, answer) -> {
           Failed refusal = access.refusal(caller, need);
-          if (refusal == null) {
-            route.endpoint().serve(request, answer);
-          } else {
+          if (refusal != null) {
             refuse(answer, caller, caller.equals(Caller.NOBODY) ? LOG_IN : refusal);
+          } else if (management != null
+              && management.methods().contains(request.method())
+              && isAdministrator(caller)) {
+            management.endpoint().serve(request, answer);
+          } else {
+            route.endpoint().serve(request, answer);
           }
         });
+  }
+
+  private boolean isAdministrator(Caller caller) {
+    return access.isRequired()
+        && Permissions.refusal(caller, new Need.Admin(), access.users()) == null;
   }
 
   /** Returns the route with an endpoint that is told who asks. */

@@ -7,11 +7,13 @@ import org.rale.raled.http.Route;
 public final class Monitoring implements AutoCloseable {
   private final Probes probes;
   private final RestApi api;
+  private final Management management;
   private final Scrapes scrapes;
 
   public Monitoring(MonitoredNode node) {
     this.probes = new Probes(node);
     this.api = new RestApi(probes);
+    this.management = new Management(node);
     this.scrapes = new Scrapes(node);
   }
 
@@ -24,6 +26,13 @@ public final class Monitoring implements AutoCloseable {
       default ->
           path.startsWith(RestApi.PATH) ? api.route(path.substring(RestApi.PATH.length())) : null;
     };
+  }
+
+  /** What an administrator may do at a path beyond its {@link #route}, or null. */
+  public @Nullable Route management(String path) {
+    return path.startsWith(RestApi.PATH)
+        ? management.route(path.substring(RestApi.PATH.length()))
+        : null;
   }
 
   @Override

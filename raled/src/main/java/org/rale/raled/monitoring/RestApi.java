@@ -18,12 +18,12 @@ import org.rale.request.Response.Failed;
 
 /**
  * Answers {@code /api/v1}, the REST interface of the C project RALE, with the replies of the JSON
- * protocol. It only reads; ralectrl manages the cluster.
+ * protocol. It refuses all changes: those of administrators go to {@link Management}.
  */
 final class RestApi {
   static final String PATH = "/api/v1/";
 
-  private static final String NODE = "nodes/";
+  static final String NODE = "nodes/";
 
   private final Probes probes;
 
@@ -110,7 +110,11 @@ final class RestApi {
   }
 
   private static void refuse(String command, Answer answer) {
-    Failed refusal = Failed.of(ErrorCode.FORBIDDEN, "http_port manages no nodes", "use " + command);
+    Failed refusal =
+        Failed.of(
+            ErrorCode.FORBIDDEN,
+            "only an administrator manages nodes over HTTP, and only with require_auth",
+            "use " + command);
     answer(answer, HttpResponseStatus.FORBIDDEN, refusal);
   }
 
@@ -121,7 +125,7 @@ final class RestApi {
         response);
   }
 
-  private static void answer(Answer answer, HttpResponseStatus status, Response response) {
+  static void answer(Answer answer, HttpResponseStatus status, Response response) {
     byte[] json = ReplyRenderer.render(new Form.Json(null, null), response);
     answer.whole(status, Answer.JSON, Unpooled.wrappedBuffer(json, new byte[] {'\n'}));
   }
