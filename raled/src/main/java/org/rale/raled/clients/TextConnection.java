@@ -67,6 +67,12 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   private boolean linger;
 
   /**
+   * Whether lines and replies wait for the next round of the event loop. No more are read until
+   * then.
+   */
+  private boolean yielding;
+
+  /**
    * The last line that was read, if it must wait for earlier ones. Until it begins, no further line
    * is read.
    */
@@ -200,7 +206,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     } else if (!inputEnded) {
       // After the end of the input there is nothing to read, and epoll no longer watches the
       // socket.
-      context().channel().config().setAutoRead(state != State.OPEN || hasRoom());
+      context().channel().config().setAutoRead(state != State.OPEN || (!yielding && hasRoom()));
     }
   }
 
@@ -349,12 +355,18 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    if (ctx.channel().isWritable()) {
+    if (ctx.channel().isWritable() && !yielding) {
       // In the loop's next round: a client that reads long replies fast must not hold up the node's
       // turns.
-      ctx.executor().schedule(FatalErrors.guarded(this::drain), 0, TimeUnit.MILLISECONDS);
+      yielding = true;
+      ctx.executor().schedule(FatalErrors.guarded(this::resume), 0, TimeUnit.MILLISECONDS);
     }
     ctx.fireChannelWritabilityChanged();
+  }
+
+  private void resume() {
+    yielding = false;
+    drain();
   }
 
   @Override

@@ -2,7 +2,10 @@ package org.rale.raled.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +23,32 @@ final class TextConnectionTest {
   void aLineGetsALine() {
     client.say("PING\n");
     assertThat(client.replies()).containsExactly("OK: PONG");
+  }
+
+  @Test
+  void S_16_longRepliesLeaveOneBurstARoundAndNothingIsReadInBetween() {
+    client.say("GET a\nGET b\n");
+    String value = "x".repeat(2 * ClientLimits.MAX_UNREAD_BYTES);
+    client.node.pending.forEach(each -> each.value(value));
+    List<Object> afterOneRound = new ArrayList<>();
+    client
+        .channel
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelReadComplete(ChannelHandlerContext ctx) {
+                afterOneRound.add(
+                    client.channel.outboundMessages().stream()
+                        .mapToInt(piece -> ((ByteBuf) piece).readableBytes())
+                        .sum());
+                afterOneRound.add(client.isReadFrom());
+              }
+            });
+    client.say("PING\n");
+    assertThat(afterOneRound).containsExactly(("OK: " + value + "\n").length(), false);
+    assertThat(client.replies()).hasSize(3);
+    assertThat(client.isReadFrom()).isTrue();
   }
 
   @Test
