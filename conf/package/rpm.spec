@@ -5,7 +5,7 @@ Release: 1
 Summary: Consensus and key-value store for PostgreSQL high availability
 License: MIT
 Requires: glibc >= %{glibc}, libgcc, libstdc++, zlib, shadow-utils, systemd, findutils
-Recommends: nmap-ncat
+Recommends: nmap-ncat, openssl
 # The libraries of the Java runtime are its own.
 AutoReqProv: no
 
