@@ -74,3 +74,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of leader in 15 minutes"
           runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; docs/ELECTIONS.md tells when to raise the timeouts."
+
+      - alert: RaleCertificateExpires
+        expr: rale_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left"
+          runbook: "Renew it (rale-certificates renew), copy it over the old one, and run systemctl reload raled."

@@ -82,3 +82,15 @@ tests:
         eval_time: 30m
         exp_samples:
           - {labels: '{}', value: 1}
+
+  - name: a certificate begins its last 30 days after 20 minutes
+    interval: 1m
+    input_series:
+      - {series: 'rale_certificate_expiry_timestamp_seconds{instance="a"}', values: "2593200x60"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: RaleCertificateExpires}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RaleCertificateExpires",alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{}', value: 1}

@@ -3,12 +3,15 @@ package org.rale.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import javax.net.ssl.HttpsURLConnection;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -111,6 +114,24 @@ class TlsIT {
         socket.close();
       }
       Until.holds("no place is taken any more", () -> node.says("clients_plain", "0"));
+    }
+  }
+
+  @Test
+  void theMetricsNameTheCertificatesThatWereShown() throws Exception {
+    try (Daemon node = new Daemon(home, 1).http().secure(ca).start()) {
+      node.status();
+      var metrics =
+          (HttpsURLConnection)
+              URI.create("https://" + node.httpAddress() + "/metrics").toURL().openConnection();
+      metrics.setSSLSocketFactory(Certificates.sockets(ca, "node2"));
+      assertThat(
+              new String(metrics.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                  .lines()
+                  .filter(line -> line.startsWith("rale_certificate_used_")))
+          .hasSize(2)
+          .anyMatch(line -> line.contains("CN=node1"))
+          .anyMatch(line -> line.contains("CN=node2"));
     }
   }
 

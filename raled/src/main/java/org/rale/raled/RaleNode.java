@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -327,6 +328,9 @@ final class RaleNode implements Node {
         .tls()
         .map(tls -> tls.credentials().expires())
         .ifPresent(end -> fields.add(Response.Field.of("certificate_expires", end.toString())));
+    if (protection.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).isPresent()) {
+      fields.add(Response.Field.of("certificate_warning", "renew_it"));
+    }
     return fields;
   }
 

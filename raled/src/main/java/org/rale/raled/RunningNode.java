@@ -1,6 +1,7 @@
 package org.rale.raled;
 
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -12,6 +13,7 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.monitoring.MonitoredNode;
 import org.rale.raled.net.Network;
 import org.rale.raled.security.Protection;
+import org.rale.raled.security.ShownCertificates;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
 import org.rale.request.Request;
@@ -69,6 +71,11 @@ record RunningNode(
   @Override
   public Optional<Instant> certificateExpires() {
     return protection.tls().map(tls -> tls.credentials().expires());
+  }
+
+  @Override
+  public Map<ShownCertificates.Name, Instant> certificatesUsed() {
+    return protection.shownCertificates().lastUsed();
   }
 
   @Override

@@ -363,6 +363,9 @@ public final class Access implements AutoCloseable {
     if (nobody && !(need instanceof Need.Nothing)) {
       counters.withoutLogin.increment();
     }
+    if (caller instanceof Caller.User login) {
+      counters.requestOf(login, users());
+    }
     Failed refusal = Permissions.refusal(caller, need, users());
     if (refusal != null && !nobody) {
       counters.forbidden.increment();

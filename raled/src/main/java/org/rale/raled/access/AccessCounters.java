@@ -1,12 +1,17 @@
 package org.rale.raled.access;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import org.rale.access.StoredPassword;
+import org.rale.access.Users;
 
 /** What monitoring is told of logins and rights. */
 public final class AccessCounters {
   final LongAdder loginsFailed = new LongAdder();
   final LongAdder withoutLogin = new LongAdder();
   final LongAdder forbidden = new LongAdder();
+  private final Map<String, Long> formerPassword = new ConcurrentHashMap<>();
 
   public AccessCounters() {}
 
@@ -26,5 +31,22 @@ public final class AccessCounters {
   /** How many requests of users lacked a right, and so are refused by {@code require_auth}. */
   public long forbidden() {
     return forbidden.sum();
+  }
+
+  /** Counts the request if its login has a password that was kept beside a newer one. */
+  void requestOf(Caller.User login, Users users) {
+    Users.User user = users.user(login.name());
+    if (user != null
+        && login.proof() instanceof StoredPassword password
+        && user.passwords().indexOf(password) > 0
+        && formerPassword.merge(login.name(), 1L, Long::sum) == 1) {
+      // So there are never more counts than users.
+      formerPassword.keySet().retainAll(users.users().keySet());
+    }
+  }
+
+  /** The requests of logins with a kept former password, by user. */
+  public Map<String, Long> formerPassword() {
+    return Map.copyOf(formerPassword);
   }
 }

@@ -1,12 +1,14 @@
 package org.rale.raled.monitoring;
 
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.NodeMetrics;
 import org.rale.raled.access.AccessCounters;
 import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.security.ShownCertificates;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
 
@@ -36,6 +38,9 @@ public interface MonitoredNode extends RequestHandler {
 
   /** When the node's certificate expires; empty: TLS is off. */
   Optional<Instant> certificateExpires();
+
+  /** When clients and other nodes last used their certificates here. */
+  Map<ShownCertificates.Name, Instant> certificatesUsed();
 
   /** What is counted of logins and rights. */
   AccessCounters access();

@@ -11,13 +11,16 @@ import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.rale.NodeMetrics;
 import org.rale.loop.Durations;
 import org.rale.raft.Member;
 import org.rale.raft.RaftStatus;
 import org.rale.raled.access.AccessCounters;
+import org.rale.raled.security.ShownCertificates;
 import org.rale.replica.ReplicaMetrics;
 import org.rale.request.PathInfo;
 import org.rale.wire.Identity;
@@ -63,6 +66,7 @@ final class NodeSnapshots {
         "rale_links_former_secret",
         "Links to other nodes that rely on another secret than the first one here.",
         node.formerSecretLinks());
+    certificates(node.certificatesUsed());
     node.certificateExpires()
         .ifPresent(
             end ->
@@ -184,6 +188,36 @@ final class NodeSnapshots {
         "rale_requests_forbidden",
         "Requests of users who lack the right, and that require_auth refuses.",
         access.forbidden());
+    CounterSnapshot.Builder former =
+        CounterSnapshot.builder()
+            .name("rale_requests_former_password")
+            .help("Requests of logins with a kept former password, by user.");
+    access
+        .formerPassword()
+        .forEach((user, count) -> former.dataPoint(count(count, Labels.of("user", user))));
+    all.metricSnapshot(former.build());
+  }
+
+  private void certificates(Map<ShownCertificates.Name, Instant> lastUsed) {
+    GaugeSnapshot.Builder used =
+        GaugeSnapshot.builder()
+            .name("rale_certificate_used_timestamp_seconds")
+            .help(
+                "When a client or node last had a connection with this certificate, in seconds"
+                    + " since 1970.");
+    lastUsed.forEach(
+        (name, last) ->
+            used.dataPoint(
+                point(
+                    (double) last.getEpochSecond(),
+                    Labels.of(
+                        "subject",
+                        name.subject(),
+                        "issuer",
+                        name.issuer(),
+                        "expires",
+                        name.expires().toString()))));
+    all.metricSnapshot(used.build());
   }
 
   private void info(String name, String help, Labels labels) {

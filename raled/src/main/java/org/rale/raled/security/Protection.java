@@ -1,7 +1,9 @@
 package org.rale.raled.security;
 
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+import io.netty.handler.ssl.SslHandler;
 import java.util.List;
 import java.util.Optional;
 import org.rale.raled.config.Secret;
@@ -21,6 +23,7 @@ public final class Protection {
     }
   }
 
+  private final ShownCertificates shown = new ShownCertificates();
   private volatile State state;
 
   public Protection(Security security) {
@@ -60,7 +63,23 @@ public final class Protection {
    */
   public ChannelHandler acceptTls(ByteBufAllocator allocator, boolean http) {
     Optional<Tls> tls = state.tls;
-    return tls.isPresent() ? tls.get().accepting(allocator, http) : new NoTls();
+    if (tls.isEmpty()) {
+      return new NoTls();
+    }
+    SslHandler handler = tls.get().accepting(allocator, http);
+    handler
+        .handshakeFuture()
+        .addListener(
+            done -> {
+              if (done.getNow() instanceof Channel connection) {
+                shown.connected(connection);
+              }
+            });
+    return handler;
+  }
+
+  public ShownCertificates shownCertificates() {
+    return shown;
   }
 
   /** Empty if TLS is off. */

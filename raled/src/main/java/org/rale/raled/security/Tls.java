@@ -181,7 +181,7 @@ public final class Tls {
   }
 
   /** See {@link Protection#acceptTls}. */
-  ChannelHandler accepting(ByteBufAllocator allocator, boolean http) {
+  SslHandler accepting(ByteBufAllocator allocator, boolean http) {
     return new StrangersTls(
         (http ? forHttp : forText).newEngine(allocator), HandshakeThread.executor());
   }

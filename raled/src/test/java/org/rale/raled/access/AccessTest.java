@@ -219,6 +219,17 @@ final class AccessTest {
   }
 
   @Test
+  void requestsWithAKeptFormerPasswordAreCountedByUser() throws Exception {
+    Client former = node.client("bob", "b1");
+    former.ask("LIST");
+    done("USER PASSWORD bob b2 KEEP");
+    node.client("bob", "b2").ask("LIST");
+    assertThat(node.access.counters().formerPassword()).isEmpty();
+    former.ask("LIST");
+    assertThat(node.access.counters().formerPassword()).hasSize(1).containsEntry("bob", 1L);
+  }
+
+  @Test
   void aUserOfACertificateNeedsNoPassword() throws Exception {
     Client carl = node.client(Caller.User.ofCertificate("carl"));
     isRefused(carl, "GET jobs/1", "there is no user carl, whose certificate the client has shown");

@@ -91,6 +91,8 @@ class ExpositionTest {
             .collect(Collectors.toCollection(TreeSet::new));
     Set<String> documented = named(Path.of("../docs/MONITORING.md"));
     documented.removeIf(name -> !name.startsWith("rale_"));
+    // It has no series before a user has used a former password.
+    own.add("rale_requests_former_password_total");
     assertThat(documented).isEqualTo(own);
   }
 }

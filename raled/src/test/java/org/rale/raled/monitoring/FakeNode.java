@@ -17,6 +17,7 @@ import org.rale.raft.PeerStatus;
 import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
 import org.rale.raled.access.AccessCounters;
+import org.rale.raled.security.ShownCertificates;
 import org.rale.replica.ClusterView;
 import org.rale.replica.ReplicaMetrics;
 import org.rale.request.ErrorCode;
@@ -122,6 +123,11 @@ final class FakeNode implements MonitoredNode {
   @Override
   public Optional<Instant> certificateExpires() {
     return Optional.of(Instant.ofEpochSecond(1_900_000_000));
+  }
+
+  @Override
+  public Map<ShownCertificates.Name, Instant> certificatesUsed() {
+    return Map.of(new ShownCertificates.Name("CN=bob", "CN=ca", Instant.EPOCH), Instant.EPOCH);
   }
 
   @Override
