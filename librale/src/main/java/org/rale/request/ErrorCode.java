@@ -31,7 +31,7 @@ public enum ErrorCode {
   MEMBERSHIP_REFUSED,
   /** The node that was to join or to lead did not respond in time. */
   NODE_UNREACHABLE,
-  /** The command is only allowed on the control socket. */
+  /** The client lacks a login or a right, or the command is only allowed on the control socket. */
   FORBIDDEN,
   /** The live data has reached {@code max_size}. Keys can still be deleted. */
   STORE_FULL,
