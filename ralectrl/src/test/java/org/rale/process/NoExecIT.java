@@ -36,6 +36,10 @@ class NoExecIT {
         "for d in '%1$s' /dev/shm; do mount --bind \"$d\" \"$d\" && mount -o remount,bind,noexec \"$d\" || exit 1; done && %2$s"
             .formatted(TMP, more);
     List<String> words = new ArrayList<>(Host.LOOPBACK.entry());
+    // The checkout may be in TMP as well.
+    mounts +=
+        " && mount --bind '%1$s' '%1$s' && mount -o remount,bind,exec '%1$s'"
+            .formatted(Path.of("../scripts").toAbsolutePath().normalize());
     words.addAll(List.of("unshare", "-m", "sh", "-c", mounts + " && exec \"$0\" \"$@\""));
     return new Host(Host.LOOPBACK.ip(), words);
   }
