@@ -17,7 +17,7 @@ import org.rale.request.Response;
  * The last thing in every fourth run: some nodes have no way to the leader, and one to a node that
  * has; nothing else is wrong, and it stays so. A client of each node asks there, and where a node
  * refuses, at the one that it names. Nobody may go without being served for longer than {@link
- * #PATIENCE_MICROS}.
+ * #PATIENCE_MICROS}, which begins anew once if a node of higher priority takes over.
  *
  * <p>Whether, and all of it, comes from dice of their own, so that what a run is before that does
  * not depend on it.
@@ -138,11 +138,22 @@ final class FarNodes {
     List<Neighbour> clients = world.members().stream().map(Neighbour::new).toList();
     clients.forEach(Neighbour::next);
     long until = world.schedule.now() + STAY_MICROS;
+    boolean handedOver = false;
     while (world.schedule.now() < until) {
       world.schedule.runUntil(world.schedule.now() + 100_000);
+      Life now = world.leader();
+      if (!handedOver && now != null && priority(now) > priority(leader)) {
+        // The way to the preferred node may be dead, too, which takes as long again to find out.
+        handedOver = true;
+        clients.forEach(client -> client.servedAt = world.schedule.now());
+      }
       clients.forEach(this::requireServed);
     }
     over = true;
+  }
+
+  private static int priority(Life life) {
+    return life.machine.config().raft().priority();
   }
 
   private void separate(Life one, Life other, boolean linksAlone) {

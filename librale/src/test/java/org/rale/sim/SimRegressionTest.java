@@ -30,4 +30,11 @@ final class SimRegressionTest {
   void aDiskThatTakesABatchNowAndThenIsAVoice(long seed) {
     holds(seed);
   }
+
+  /** The judge {@link FarNodes} allowed the time to notice one dead link, and there were two. */
+  @ParameterizedTest
+  @ValueSource(longs = 90018261)
+  void aNodeMayBeCutOffFromThePreferredLeaderToo(long seed) {
+    holds(seed);
+  }
 }
