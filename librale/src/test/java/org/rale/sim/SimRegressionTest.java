@@ -37,4 +37,13 @@ final class SimRegressionTest {
   void aNodeMayBeCutOffFromThePreferredLeaderToo(long seed) {
     holds(seed);
   }
+
+  /**
+   * A {@link Mirror} read key after key, often at a node that was no member, and ran out of time.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = 90023107)
+  void aClientThatReadsKeysOneByOneMakesProgress(long seed) {
+    holds(seed);
+  }
 }
