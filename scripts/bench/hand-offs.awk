@@ -1,6 +1,6 @@
 # The median time between the system calls of lone PUTs, from "perf script -F pid,time,event,trace".
-# Sizes tell the messages apart: a request or an entry has 256 bytes and more, an acknowledgement
-# 32 to 63.
+# Sizes tell the messages apart: a request, an entry or a reply has 256 bytes and more, an acknowledgement
+# 32 to 63. The leader sends two entries, then the reply.
 BEGIN {
   name[1] = "leader: request read -> entry sent"
   name[2] = "leader: request read -> its disk thread writes"
@@ -32,12 +32,12 @@ function ended(step, node, time) {
 /enter_pwrite64/ { ended($1 == leader ? 2 : 4, $1, now); begun[5, $1] = now }
 /exit_fdatasync/ { ended(5, $1, now); begun[$1 == leader ? 8 : 6, $1] = now }
 
-$1 == leader && /exit_recvfrom/ && entry { begun[1, $1] = begun[2, $1] = begun[9, $1] = now }
+$1 == leader && /exit_recvfrom/ && entry { begun[1, $1] = begun[2, $1] = begun[9, $1] = now; sent = 0 }
 $1 == leader && /enter_sendto/ && (1, $1) in begun { ended(1, $1, now); begun[3, $1] = now }
 $1 != leader && /exit_recvfrom/ && entry { ended(3, leader, now); begun[4, $1] = now }
 $1 != leader && /enter_sendto/ && (6, $1) in begun { ended(6, $1, now); begun[7, leader] = now }
 $1 == leader && /exit_recvfrom/ && acknowledgement { ended(7, $1, now); begun[8, $1] = now }
-$1 == leader && /exit_sendto/ && !entry { ended(8, $1, sending[$1]); ended(9, $1, sending[$1]) }
+$1 == leader && /exit_sendto/ && entry && ++sent == 3 { ended(8, $1, sending[$1]); ended(9, $1, sending[$1]) }
 
 END {
   if (!count[9]) {

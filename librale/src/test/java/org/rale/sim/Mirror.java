@@ -75,7 +75,7 @@ final class Mirror {
     begin();
   }
 
-  /** Up to which revision it was told all. */
+  /** Rises with each revision that it is told, and with each key that it reads to catch up. */
   long told() {
     return Math.max(position, 0) + readToCatchUp.size();
   }
