@@ -2,10 +2,8 @@ package org.rale.sim;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
@@ -27,9 +25,6 @@ final class Mirror {
 
   /** Keys that are still to be read. */
   private final List<Bytes> unread = new ArrayList<>();
-
-  /** The keys that were read since {@link #catchUp}: each is progress, once. */
-  private final Set<Bytes> readToCatchUp = new HashSet<>();
 
   /** Up to which it was told; -1: it has to begin anew. */
   private long position = -1;
@@ -71,13 +66,12 @@ final class Mirror {
   void catchUp(long revision) {
     ending = false;
     goal = revision;
-    readToCatchUp.clear();
     begin();
   }
 
-  /** Rises with each revision that it is told, and with each key that it reads to catch up. */
+  /** Up to which revision it was told all. */
   long told() {
-    return Math.max(position, 0) + readToCatchUp.size();
+    return Math.max(position, 0);
   }
 
   boolean hasCaughtUp() {
@@ -114,7 +108,6 @@ final class Mirror {
       items.put(
           key, new Item(value.value(), value.revision(), value.createdRevision(), value.version()));
       read = Math.max(read, value.revision());
-      readToCatchUp.add(key);
       unread.remove(key);
     } else if (response instanceof Response.Failed failed
         && failed.code() == ErrorCode.KEY_NOT_FOUND) {

@@ -38,12 +38,10 @@ final class SimRegressionTest {
     holds(seed);
   }
 
-  /**
-   * A {@link Mirror} read key after key, often at a node that was no member, and ran out of time.
-   */
+  /** A {@link Mirror} asked such a node again and again, and ran out of time. */
   @ParameterizedTest
-  @ValueSource(longs = 90023107)
-  void aClientThatReadsKeysOneByOneMakesProgress(long seed) {
+  @ValueSource(longs = {90023107, 90098845})
+  void aWatcherMayLoseTimeAtANodeThatIsNoMember(long seed) {
     holds(seed);
   }
 }

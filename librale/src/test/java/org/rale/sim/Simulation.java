@@ -208,7 +208,10 @@ final class Simulation {
     }
     steps.lookAtAll();
     watchers.catchUp(world.judges.applied.last());
-    long until = world.schedule.now() + HEAL_MICROS;
+    // Watchers pick nodes by chance, and each request to one that is no member may time out.
+    boolean strays = !watchers.haveCaughtUp() && !world.members().containsAll(world.inCluster());
+    long patience = strays ? 4 * HEAL_MICROS : HEAL_MICROS;
+    long until = world.schedule.now() + patience;
     long quiet = world.schedule.now() + QUIET_MICROS;
     long told = watchers.told();
     while (history.looks() < world.plan.keys() + steps.looks()
@@ -219,7 +222,7 @@ final class Simulation {
       if (watchers.told() > told) {
         // Who is told one change at a time, and asks nodes that are no members between, takes long.
         told = watchers.told();
-        until = world.schedule.now() + HEAL_MICROS;
+        until = world.schedule.now() + patience;
       }
     }
     long risen = world.judges.applied.highestTerm() - term;
