@@ -44,7 +44,7 @@ public record ClientLimits(int maxConnections, int requestTimeoutMs, int maxValu
    * connection is closed. A connection whose lines are complete and whose replies are read may stay
    * silent for any time.
    */
-  static final int STALL_CHECK_MS = 30_000;
+  public static final int STALL_CHECK_MS = 30_000;
 
   /**
    * How long a connection that ends with an error still accepts input, so that the error message is

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * affected when the shared memory is used up.
  */
 public final class MemoryBudget {
+  private final long bytes;
   private final AtomicLong left;
 
   /** The one share that may hold more than the budget has, see {@link Share#holdOrExceed}. */
@@ -19,6 +20,7 @@ public final class MemoryBudget {
    * @param bytes what all connections together may use beyond what each has of its own
    */
   public MemoryBudget(long bytes) {
+    this.bytes = bytes;
     this.left = new AtomicLong(bytes);
   }
 
@@ -67,7 +69,7 @@ public final class MemoryBudget {
      * replies wait for memory, and which would release it once the replies were written. So one of
      * them can always continue.
      */
-    boolean holdOrExceed(long bytes) {
+    public boolean holdOrExceed(long bytes) {
       if (hold(bytes)) {
         return true;
       }
@@ -97,10 +99,21 @@ public final class MemoryBudget {
 
     /** Whether this connection uses shared memory and none is left. */
     boolean exhausted() {
-      return held > ClientLimits.OWN_BYTES && budget.left.get() <= 0;
+      return isShared() && budget.left.get() <= 0;
     }
 
-    long held() {
+    /** Whether this connection uses memory that others may need. */
+    public boolean isShared() {
+      return sharedPart(held) > 0;
+    }
+
+    /** Whether less than half of the shared memory is left. */
+    public boolean isScarce() {
+      return budget.left() < budget.bytes / 2;
+    }
+
+    /** How many bytes are held. */
+    public long held() {
       return held;
     }
 

@@ -7,22 +7,16 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import java.net.SocketAddress;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.bytes.Bytes;
 import org.rale.raled.access.Access;
-import org.rale.raled.access.Caller;
 import org.rale.raled.clients.RequestHandler;
 import org.rale.raled.etcd.grpc.GrpcServer;
 import org.rale.raled.etcd.json.JsonRoutes;
 import org.rale.raled.etcd.service.AuthService;
 import org.rale.raled.etcd.service.Authentication;
-import org.rale.raled.etcd.service.CallerContext;
 import org.rale.raled.etcd.service.ClientUrls;
 import org.rale.raled.etcd.service.ClusterService;
 import org.rale.raled.etcd.service.ElectionService;
@@ -39,7 +33,6 @@ import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
 import org.rale.raled.security.Protection;
 import org.rale.replica.ClusterView;
-import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
 /** Serves clients of etcd. */
@@ -49,9 +42,6 @@ public final class EtcdServer {
 
   public static final HttpPort.BodyLimit JSON_LIMIT =
       JsonRoutes.bodyLimit(MAX_REQUEST_BYTES / 3 * 4);
-
-  /** How long a load balancer's question may take, in milliseconds. */
-  private static final int HEALTH_MS = 2_000;
 
   private final OpenCalls calls;
   private final ClientUrls urls;
@@ -97,11 +87,7 @@ public final class EtcdServer {
             new ClusterService(node, urls),
             new MaintenanceService(node),
             new AuthService(node, access));
-    Map<SocketAddress, Caller> callers = new ConcurrentHashMap<>();
-    Authentication authentication =
-        new Authentication(
-            access,
-            from -> from == null ? Caller.NOBODY : callers.getOrDefault(from, Caller.NOBODY));
+    Authentication authentication = new Authentication(access, GrpcServer::caller);
     List<ServerServiceDefinition> guarded =
         services.stream()
             .map(
@@ -112,18 +98,14 @@ public final class EtcdServer {
     return new EtcdServer(
         calls,
         urls,
-        GrpcServer.start(guarded, loops, MAX_REQUEST_BYTES, callers),
+        new GrpcServer(guarded, loops, MAX_REQUEST_BYTES),
         new JsonRoutes(guarded),
-        Route.get(
-            (request, answer) ->
-                CallerContext.run(Caller.NODE, null, () -> askHealth(node, answer))));
+        Route.get((request, answer) -> askHealth(node, answer)));
   }
 
-  /** The node is healthy if it can serve a linearizable read, of whatever keys. */
+  /** The node is healthy if it can serve a linearizable read. */
   private static void askHealth(EtcdNode node, Answer answer) {
-    node.submit(
-        new Request.Keys(Bytes.utf8("health"), 1),
-        HEALTH_MS,
+    node.probe(
         response -> {
           boolean healthy = !(response instanceof Failed);
           answer.whole(

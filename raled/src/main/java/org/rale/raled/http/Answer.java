@@ -1,7 +1,7 @@
 package org.rale.raled.http;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -19,6 +19,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.EventExecutor;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the answer to one HTTP request. Confined to the connection's event loop. */
@@ -83,7 +84,7 @@ public final class Answer {
 
   /** Gives the whole answer. */
   public void whole(HttpResponseStatus status, String type, String body) {
-    whole(status, type, ByteBufUtil.writeUtf8(ctx.alloc(), body));
+    whole(status, type, bytes(body));
   }
 
   /**
@@ -92,7 +93,7 @@ public final class Answer {
    * @param headers the content type among them
    */
   public void whole(HttpResponseStatus status, HttpHeaders headers, String body) {
-    whole(status, headers, ByteBufUtil.writeUtf8(ctx.alloc(), body));
+    whole(status, headers, bytes(body));
   }
 
   /**
@@ -114,9 +115,12 @@ public final class Answer {
   /** Sends the next line of a stream, at once. */
   public void line(HttpResponseStatus status, String json) {
     begin(status);
-    ByteBuf line = ctx.alloc().buffer(json.length() + 1);
-    ByteBufUtil.writeUtf8(line, json);
-    ctx.writeAndFlush(new DefaultHttpContent(line.writeByte('\n')));
+    ctx.writeAndFlush(new DefaultHttpContent(bytes(json + "\n")));
+  }
+
+  /** In a buffer of their own length; Netty would reserve three bytes for each character. */
+  private static ByteBuf bytes(String text) {
+    return Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.UTF_8));
   }
 
   private void begin(HttpResponseStatus status) {

@@ -88,6 +88,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
     busy = false;
     if (waiting.isEmpty()) {
+      partial.answered();
       ctx.channel().config().setAutoRead(true);
       return;
     }

@@ -56,8 +56,11 @@ public final class HttpPort {
   private final BodyLimit limit;
   private final Http2 http2;
 
-  /** For long requests that are not complete yet, of all connections together. */
-  private final MemoryBudget budget = new MemoryBudget(MemoryShare.bytes());
+  /** For long requests that are not answered yet, of all connections together. */
+  private final MemoryBudget requests = new MemoryBudget(MemoryShare.bytes());
+
+  /** The same for long answers that are not read yet. */
+  private final MemoryBudget answers = new MemoryBudget(MemoryShare.bytes());
 
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -78,13 +81,14 @@ public final class HttpPort {
 
   private void http1(Channel connection, ByteBuf received) {
     connections.add(connection);
-    PartialRequest first = new PartialRequest(budget);
+    PartialRequest first = new PartialRequest(requests);
     connection
         .pipeline()
         .addLast(
             first,
             new WriteTimeoutHandler(WRITE_TIMEOUT_S),
             new HttpServerCodec(MAX_FIRST_LINE, MAX_HEADERS, MAX_PIECE),
+            new UnreadAnswers(answers),
             new Bodies(limit),
             new HttpConnection(this, first));
     first.channelRead(connection.pipeline().context(first), received);

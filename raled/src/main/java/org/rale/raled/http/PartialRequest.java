@@ -26,7 +26,11 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
   /** Called when the request is complete. */
   void completed() {
     bytes = 0;
-    memory.hold(0);
+  }
+
+  /** Called when all complete requests are answered. Until then they take memory. */
+  void answered() {
+    memory.hold(bytes);
   }
 
   @Override
@@ -34,7 +38,7 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
     ByteBuf part = (ByteBuf) message;
     bytes += part.readableBytes();
     moved = true;
-    if (!memory.hold(bytes)) {
+    if (!memory.hold(memory.held() + part.readableBytes())) {
       part.release();
       ctx.close();
       return;
@@ -66,6 +70,7 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     completed();
+    answered();
     ctx.fireChannelInactive();
   }
 }

@@ -232,4 +232,28 @@ class GrpcTest {
     late.reply().accept(new Response.LeaseKept(1, 9_000));
     assertThat(answers.all).isEmpty();
   }
+
+  @Test
+  void aKeepAlivePassesAFlood() throws Exception {
+    for (int i = 0; i < 600; i++) {
+      LeaseGrpc.newFutureStub(channel).leaseGrant(LeaseGrantRequest.getDefaultInstance());
+    }
+    for (int i = 0; i < 512; i++) {
+      next();
+    }
+
+    LeaseGrpc.newStub(channel).leaseKeepAlive(new Answers()).onNext(keepAlive(7));
+
+    assertThat(next().request()).isEqualTo(new Request.LeaseKeepAlive(7));
+  }
+
+  @Test
+  void streamsBeyondTheMemoryAreToldToGoElsewhere() throws Exception {
+    Answers answers = new Answers();
+    for (int i = 0; i < 10_000; i++) {
+      LeaseGrpc.newStub(channel).leaseKeepAlive(answers);
+    }
+
+    assertThat(answers.next()).isEqualTo("UNAVAILABLE the node has too many requests");
+  }
 }

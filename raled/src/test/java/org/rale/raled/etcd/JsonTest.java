@@ -9,6 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -29,8 +30,8 @@ class JsonTest {
     if (failure != null) {
       return failure;
     }
-    if (request instanceof Request.Keys) {
-      return new Response.KeyList(List.of(), /* truncated= */ false, 17);
+    if (request instanceof Request.Read read && !read.local()) {
+      return new Response.NestedTxn(17, new StepResult.Branch(/* succeeded= */ true, List.of()));
     }
     if (request instanceof Request.LeaseKeepAlive keepAlive) {
       if (overloaded.getAndDecrement() > 0) {

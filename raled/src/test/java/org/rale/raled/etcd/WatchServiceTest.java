@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.etcd.proto.CompactionRequest;
+import org.rale.raled.etcd.proto.DeleteRangeRequest;
 import org.rale.raled.etcd.proto.Event;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.WatchCancelRequest;
@@ -24,6 +27,7 @@ import org.rale.raled.etcd.proto.WatchGrpc;
 import org.rale.raled.etcd.proto.WatchProgressRequest;
 import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
+import org.rale.request.Request;
 
 class WatchServiceTest {
   private static final int PATIENCE_S = 20;
@@ -135,10 +139,7 @@ class WatchServiceTest {
   void aStreamHasSeveralWatchesWhichEndOneByOne() throws Exception {
     create(prefix());
     assertThat(create(prefix()).getWatchId()).isEqualTo(1);
-    stream.onNext(
-        WatchRequest.newBuilder()
-            .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(0))
-            .build());
+    cancel(0);
     WatchResponse canceled = next();
     assertThat(canceled.getCanceled()).isTrue();
     assertThat(canceled.getWatchId()).isZero();
@@ -189,5 +190,95 @@ class WatchServiceTest {
     assertThat(refused.getWatchId()).isEqualTo(-1);
     stream.onCompleted();
     assertThat(next().getWatchId()).as("nothing more can come").isEqualTo(END);
+  }
+
+  @Test
+  void aConnectionHasAThousandWatchesThatAllTellAndNoMore() throws Exception {
+    for (int i = 0; i < 1_000; i++) {
+      assertThat(create(prefix()).getCanceled()).isFalse();
+    }
+    assertThat(create(prefix()).getCancelReason()).isEqualTo("etcdserver: too many requests");
+
+    // Together this is more than the memory for unread answers.
+    node.command("PUT k " + "v".repeat(100_000));
+    Set<Long> told = new HashSet<>();
+    while (told.size() < 1_000) {
+      WatchResponse message = next();
+      assertThat(message.getEventsCount()).isEqualTo(1);
+      assertThat(told.add(message.getWatchId())).isTrue();
+    }
+    stream.onNext(
+        WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build());
+    assertThat(next().getWatchId()).isEqualTo(-1);
+  }
+
+  private void cancel(long id) {
+    stream.onNext(
+        WatchRequest.newBuilder()
+            .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+            .build());
+  }
+
+  @Test
+  void watchesThatHaveEndedHinderNoNewOne() throws Exception {
+    WatchRequest other =
+        WatchRequest.newBuilder()
+            .setCreateRequest(
+                WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("other")))
+            .build();
+    for (int id = 0; id < 1_500; id++) {
+      stream.onNext(other);
+      cancel(id);
+    }
+    for (int i = 0; i < 2 * 1_500; i++) {
+      assertThat(next().getCancelReason()).isEmpty();
+    }
+
+    create(prefix());
+    node.command("PUT k a");
+
+    assertThat(events(1)).containsExactly("k=a");
+  }
+
+  @Test
+  void aCancelledStartInTheFutureSilencesNoLaterWatch() throws Exception {
+    node.divert(Request.Watch.class::isInstance, (request, ms, reply) -> {});
+    cancel(create(prefix().setStartRevision(1_000_000)).getWatchId());
+    assertThat(next().getCanceled()).isTrue();
+    node.divertNothing();
+
+    create(prefix());
+    node.command("PUT k a");
+
+    assertThat(events(1)).containsExactly("k=a");
+  }
+
+  @Test
+  void tooLongAKeyIsRefusedAndTheStreamGoesOn() throws Exception {
+    assertThat(
+            create(prefix().setKey(ByteString.copyFromUtf8("k".repeat(2_000)))).getCancelReason())
+        .endsWith("request is too large");
+    assertThat(create(prefix()).getCreated()).isTrue();
+  }
+
+  @Test
+  void aLongRevisionComesInFragmentsToWhoAsksForThem() throws Exception {
+    for (int i = 0; i < 5; i++) {
+      node.command("PUT k" + i + " " + "v".repeat(1_000_000));
+    }
+    create(prefix().setPrevKv(true).setFragment(true).addFilters(FilterType.NOPUT));
+
+    KVGrpc.newBlockingStub(node.channel)
+        .deleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(prefix().getKey())
+                .setRangeEnd(prefix().getRangeEnd())
+                .build());
+
+    assertThat(List.of(next(), next(), next()))
+        .extracting(each -> each.getEventsCount() + " " + each.getFragment())
+        .containsExactly("2 true", "2 true", "1 false");
   }
 }

@@ -1,7 +1,11 @@
 package org.rale.raled.etcd.grpc;
 
+import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -13,7 +17,9 @@ import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.rale.MemoryShare;
 import org.rale.raled.access.Caller;
 import org.rale.raled.clients.MemoryBudget;
@@ -32,52 +38,58 @@ public final class GrpcServer {
    */
   private static final int MAX_CALLS = 10_000;
 
+  /** Tells connections apart. Two of them may have one client address, if the node has several. */
+  private record Ends(@Nullable SocketAddress client, @Nullable SocketAddress own) {}
+
+  private final HandedOver port = new HandedOver();
+  private final MemoryBudget requests = new MemoryBudget(MemoryShare.bytes());
+  private final MemoryBudget answers = new MemoryBudget(MemoryShare.bytes());
   private final Server server;
-  private final HandedOver port;
 
-  /** Who has shown a certificate, by address: a service learns only the address of its client. */
-  private final Map<SocketAddress, Caller> callers;
-
-  private GrpcServer(Server server, HandedOver port, Map<SocketAddress, Caller> callers) {
-    this.server = server;
-    this.port = port;
-    this.callers = callers;
-  }
+  /** grpc tells only the addresses of a connection. */
+  private final Map<Ends, GrpcConnection> connections = new ConcurrentHashMap<>();
 
   /**
+   * Starts the server.
+   *
    * @param loops the threads that the connections have, on which the services are called too
    * @param maxMessageBytes the longest request
-   * @param callers where this server notes who has shown a certificate
    */
-  public static GrpcServer start(
-      List<ServerServiceDefinition> services,
-      EventLoopGroup loops,
-      int maxMessageBytes,
-      Map<SocketAddress, Caller> callers) {
+  public GrpcServer(
+      List<ServerServiceDefinition> services, EventLoopGroup loops, int maxMessageBytes) {
     GrpcLog.join();
-    HandedOver port = new HandedOver();
-    NettyServerBuilder builder =
+    server =
         NettyServerBuilder.forAddress(new LocalAddress("http_port"))
             .channelFactory(() -> port)
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(new OwnLoops(loops))
             .directExecutor()
             // A window that adapts itself sends a ping for each lone request.
-            .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
+            .flowControlWindow(BoundedCall.WINDOW_BYTES)
             .keepAliveTime(PING_INTERVAL_S, TimeUnit.SECONDS)
             .permitKeepAliveTime(SHORTEST_PING_INTERVAL_S, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxInboundMessageSize(maxMessageBytes)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
-            .addServices(services);
-    RequestMemory.bound(builder, new MemoryBudget(MemoryShare.bytes()));
-    Server server = builder.build();
+            .addTransportFilter(new Identifying())
+            .addStreamTracerFactory(RequestMemory.OF_EACH_CALL)
+            .intercept(BoundedCall::start)
+            .addServices(services)
+            .build();
     try {
       server.start();
     } catch (IOException e) {
       throw new IllegalStateException("there is no socket that could fail", e);
     }
-    return new GrpcServer(server, port, callers);
+  }
+
+  /**
+   * Who is behind a call with these attributes, as far as the certificate of its connection says
+   * so.
+   */
+  public static Caller caller(Attributes call) {
+    GrpcConnection connection = call.get(GrpcConnection.KEY);
+    return connection == null ? Caller.NOBODY : connection.caller;
   }
 
   /**
@@ -87,13 +99,11 @@ public final class GrpcServer {
    * @param received what has been read from it
    */
   public void accept(Channel connection, ByteBuf received) {
-    SocketAddress from = connection.remoteAddress();
-    Caller caller = Caller.of(connection);
-    if (from != null && !caller.equals(Caller.NOBODY)) {
-      callers.put(from, caller);
-      connection.closeFuture().addListener(closed -> callers.remove(from));
-    }
-    connection.pipeline().addLast(new Waiting(received));
+    Ends ends = new Ends(connection.remoteAddress(), connection.localAddress());
+    GrpcConnection known = new GrpcConnection(connection, requests, answers);
+    connections.put(ends, known);
+    connection.closeFuture().addListener(closed -> connections.remove(ends, known));
+    connection.pipeline().addLast(known, new Waiting(received));
     port.accept(connection);
   }
 
@@ -111,6 +121,22 @@ public final class GrpcServer {
   public void awaitStop(long timeoutMs) throws InterruptedException {
     if (!server.awaitTermination(timeoutMs, TimeUnit.MILLISECONDS)) {
       server.shutdownNow();
+    }
+  }
+
+  /** Lets the calls of a connection find it. */
+  private final class Identifying extends ServerTransportFilter {
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+      GrpcConnection connection =
+          connections.get(
+              new Ends(
+                  attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                  attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)));
+      if (connection == null) {
+        throw Status.UNAVAILABLE.withDescription("the connection is closed").asRuntimeException();
+      }
+      return attributes.toBuilder().set(GrpcConnection.KEY, connection).build();
     }
   }
 

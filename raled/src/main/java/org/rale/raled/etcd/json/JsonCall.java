@@ -1,5 +1,7 @@
 package org.rale.raled.etcd.json;
 
+import io.grpc.Attributes;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -156,5 +158,12 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
   @Override
   public MethodDescriptor<Q, A> getMethodDescriptor() {
     return method;
+  }
+
+  @Override
+  public Attributes getAttributes() {
+    return Attributes.newBuilder()
+        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, out.connection().remoteAddress())
+        .build();
   }
 }

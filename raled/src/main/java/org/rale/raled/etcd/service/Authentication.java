@@ -1,5 +1,6 @@
 package org.rale.raled.etcd.service;
 
+import io.grpc.Attributes;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -8,7 +9,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.net.SocketAddress;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.rale.raled.access.Access;
 import org.rale.raled.access.Caller;
 import org.rale.raled.etcd.proto.AuthGrpc;
@@ -22,13 +22,13 @@ public final class Authentication implements ServerInterceptor {
   private static final String BEARER = "Bearer ";
 
   private final Access access;
-  private final Function<@Nullable SocketAddress, Caller> certificates;
+  private final Function<Attributes, Caller> certificates;
 
   /**
-   * @param certificates who is behind a connection of gRPC from this address, as far as its
-   *     certificate says so
+   * @param certificates who is behind a call with these attributes, as far as its certificate says
+   *     so
    */
-  public Authentication(Access access, Function<@Nullable SocketAddress, Caller> certificates) {
+  public Authentication(Access access, Function<Attributes, Caller> certificates) {
     this.access = access;
     this.certificates = certificates;
   }
@@ -39,7 +39,7 @@ public final class Authentication implements ServerInterceptor {
     boolean known = CallerContext.isKnown();
     SocketAddress from =
         known ? CallerContext.from() : call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    Caller caller = known ? CallerContext.caller() : certificates.apply(from);
+    Caller caller = known ? CallerContext.caller() : certificates.apply(call.getAttributes());
     String token = headers.get(TOKEN);
     // Whoever logs in with a certificate of another name wants to be the user of the login.
     if (token != null && !known && !(caller instanceof Caller.Administrator)) {

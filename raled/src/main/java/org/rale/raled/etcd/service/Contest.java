@@ -14,7 +14,6 @@ import org.rale.dstore.RangeCompare;
 import org.rale.dstore.RangeCompare.Target;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
-import org.rale.dstore.StepResult.KeyItem;
 import org.rale.dstore.StoreCommand;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -27,10 +26,10 @@ import org.rale.request.Response.Failed;
  * locks themselves use the same keys, so both exclude each other. Confined to the connection's
  * event loop.
  *
- * <p>If the client leaves while it waits, its key is deleted.
+ * <p>If the call fails or its client leaves, the key is deleted, so that it holds up nobody. Only a
+ * key whose put has an unknown outcome stays until the client asks again or its lease ends.
  */
 final class Contest {
-  private static final int WAIT_MS = 10_000;
 
   /** The time of a contender that brings no lease. Nobody keeps it alive. */
   private static final long OWN_LEASE_MS = 60_000;
@@ -45,6 +44,9 @@ final class Contest {
 
   /** The revision at which the key was created; 0: not known yet. */
   private long created;
+
+  /** The revision at which this call has put the key. */
+  private long written;
 
   private boolean ended;
 
@@ -95,16 +97,27 @@ final class Contest {
     return created;
   }
 
-  /** The client has gone. */
+  /**
+   * Deletes the key, unless another call of the client may have won with it. The client may have
+   * asked again at another node, and the deletion may come late.
+   */
   void leave() {
     ended = true;
-    if (created != 0) {
-      Step delete = new Step.Delete(KeyRange.of(key), /* previous= */ false);
-      change(new Step.Branch(created(key, created), List.of(delete), List.of()), done -> {});
+    if (created == 0) {
+      return;
     }
+    Step delete = new Step.Delete(KeyRange.of(key), /* previous= */ false);
+    Step unlessHeld =
+        written == created ? delete : new Step.Branch(isOldest(), List.of(), List.of(delete));
+    RangeCompare untouched =
+        RangeCompare.number(KeyRange.of(key), Target.REVISION, Relation.EQUAL, written);
+    change(new Step.Branch(List.of(untouched), List.of(unlessHeld), List.of()), done -> {});
   }
 
-  /** Puts the key if there is none yet, and waits until it is the oldest. */
+  /**
+   * Puts the key, which keeps its age if the client had it before, and waits until it is the
+   * oldest.
+   */
   void enter(Bytes value) {
     if (lease != 0) {
       put(value);
@@ -127,50 +140,31 @@ final class Contest {
     Step put = new Step.Put(key, lease, value, /* previous= */ false);
     Step read = new Step.Read(KeyRange.of(key), 1, 0);
     change(
-        new Step.Branch(created(key, 0), List.of(put), List.of(read)),
+        new Step.Branch(List.of(put, read)),
         response -> {
           if (!(response instanceof Response.NestedTxn done)) {
             fail((Failed) response);
             return;
           }
-          KeyItem mine =
-              done.result().results().get(0) instanceof StepResult.Found found
-                  ? found.items().get(0)
-                  : null;
-          created = mine == null ? done.revision() : mine.item().createdRevision();
+          StepResult.Found mine = (StepResult.Found) done.result().results().get(1);
+          created = mine.items().get(0).item().createdRevision();
+          written = done.revision();
           if (ended) {
             leave();
-          } else if (mine == null || mine.item().value().equals(value)) {
-            look();
           } else {
-            replace(value);
+            look();
           }
         });
   }
 
-  /** Gives the key, which the client had before, another value. */
-  private void replace(Bytes value) {
-    Step put = new Step.Put(key, lease, value, /* previous= */ false);
-    change(
-        new Step.Branch(created(key, created), List.of(put), List.of()),
-        response -> {
-          if (response instanceof Failed failed) {
-            fail(failed);
-          } else {
-            look();
-          }
-        });
+  private List<RangeCompare> isOldest() {
+    return List.of(
+        RangeCompare.number(contenders, Target.CREATED_REVISION, Relation.GREATER, created - 1));
   }
 
   /** Looks whether the key is the oldest. The conditions say it without returning any key. */
   private void look() {
-    Step oldest =
-        new Step.Branch(
-            List.of(
-                RangeCompare.number(
-                    contenders, Target.CREATED_REVISION, Relation.GREATER, created - 1)),
-            List.of(),
-            List.of());
+    Step oldest = new Step.Branch(isOldest(), List.of(), List.of());
     node.submit(
         new Request.Read(
             new Step.Branch(created(key, created), List.of(oldest), List.of()), /* local= */ false),
@@ -194,9 +188,8 @@ final class Contest {
 
   /** Waits until a key is deleted after the revision. */
   private void await(long revision) {
-    node.submit(
+    node.watches.await(
         new Request.Watch(prefix, revision),
-        WAIT_MS,
         response -> {
           if (ended) {
             return;
@@ -232,7 +225,7 @@ final class Contest {
 
   private void end(Status status) {
     if (!ended) {
-      ended = true;
+      leave();
       call.onError(status.asRuntimeException());
     }
   }

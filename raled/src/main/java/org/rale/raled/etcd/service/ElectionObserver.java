@@ -21,7 +21,6 @@ import org.rale.request.Response.Failed;
  * the connection's event loop.
  */
 final class ElectionObserver {
-  private static final int WAIT_MS = 10_000;
 
   private final EtcdNode node;
   private final ElectionService elections;
@@ -79,9 +78,8 @@ final class ElectionObserver {
       return;
     }
     asking = true;
-    node.submit(
+    node.watches.await(
         new Request.Watch(prefix, position),
-        WAIT_MS,
         response -> {
           asking = false;
           if (response instanceof Response.Events events) {

@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
@@ -15,7 +16,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.MemoryShare;
 import org.rale.access.Need;
+import org.rale.dstore.Step;
 import org.rale.raled.access.Access;
 import org.rale.raled.access.Caller;
 import org.rale.raled.clients.FatalErrors;
@@ -36,12 +39,25 @@ public final class EtcdNode {
   /** How long a request may take, and so wait for a leader, in milliseconds. */
   public static final int PATIENCE_MS = 5_000;
 
+  /** As many as clients of {@code dstore_port} have. */
+  private static final int MAX_UNDER_WAY = 512;
+
+  private static final String CROWDED = "the node has too many requests of others";
+  private static final Request READ_NOTHING =
+      new Request.Read(new Step.Branch(List.of()), /* local= */ false);
+
   private final RequestHandler requests;
   private final Access access;
   private final Supplier<ClusterView> view;
   private final LongSupplier appliedIndex;
   private final EventLoopGroup loops;
-  private final UnderWay underWay = new UnderWay();
+  private final UnderWay underWay = new UnderWay(MAX_UNDER_WAY, MemoryShare.bytes());
+
+  /** A lease must not end because its keepalive has waited behind a flood of other requests. */
+  private final UnderWay urgent = new UnderWay(MAX_UNDER_WAY, MemoryShare.bytes() / 4);
+
+  final WatchPlaces watches = new WatchPlaces(this);
+  final Freshness freshness = new Freshness(System::nanoTime);
 
   private final LongAccumulator highestRevision = new LongAccumulator(Math::max, 0);
 
@@ -94,8 +110,37 @@ public final class EtcdNode {
       return;
     }
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-    Runnable start = () -> start(caller, request, end, back);
-    underWay.begin(start, () -> execute(loop, start));
+    UnderWay lane =
+        request instanceof Request.LeaseKeepAlive || request.equals(READ_NOTHING)
+            ? urgent
+            : underWay;
+    Runnable start = () -> start(lane, caller, request, end, back);
+    if (!lane.begin(request, start, () -> execute(loop, start))) {
+      back.accept(Failed.of(ErrorCode.OVERLOADED, CROWDED));
+    }
+  }
+
+  /**
+   * Finds out whether this node has all committed changes, by a linearizable read of nothing.
+   *
+   * @param reply gets a {@link Failed} if that was not shown within two seconds
+   */
+  public void probe(Consumer<Response> reply) {
+    long began = freshness.now();
+    submitAsNode(
+        READ_NOTHING,
+        Freshness.LIMIT_MS,
+        response -> {
+          if (!(response instanceof Failed)) {
+            freshness.confirm(began);
+          }
+          reply.accept(response);
+        });
+  }
+
+  /** Submits a request that needs no right of the current caller. */
+  void submitAsNode(Request request, int timeoutMs, Consumer<Response> reply) {
+    CallerContext.run(Caller.NODE, null, () -> submit(request, timeoutMs, reply));
   }
 
   /** Returns why the current caller may not make the request, or null if it may. */
@@ -113,15 +158,16 @@ public final class EtcdNode {
     return response -> execute(loop, context.wrap(() -> reply.accept(response)));
   }
 
-  private void start(Caller caller, Request request, long end, Consumer<Response> back) {
+  private void start(
+      UnderWay lane, Caller caller, Request request, long end, Consumer<Response> back) {
     long leftMs = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
     Consumer<Response> counted =
         response -> {
-          underWay.end();
+          lane.end();
           back.accept(response);
         };
     if (leftMs <= 0) {
-      counted.accept(Failed.of(ErrorCode.TIMEOUT, "the node has too many requests of others"));
+      counted.accept(Failed.of(ErrorCode.TIMEOUT, CROWDED));
     } else {
       access.submit(caller, requests, request, (int) Math.max(1, leftMs), counted);
     }

@@ -1,13 +1,19 @@
 package org.rale.raled.etcd.service;
 
 import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.dstore.KeyRange;
+import org.rale.dstore.Origin;
+import org.rale.dstore.Step;
+import org.rale.dstore.StoreCommand;
 import org.rale.raled.etcd.proto.Event;
 import org.rale.raled.etcd.proto.KeyValue;
+import org.rale.raled.etcd.proto.ResponseHeader;
 import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchCreateRequest.FilterType;
 import org.rale.raled.etcd.proto.WatchResponse;
@@ -21,8 +27,11 @@ import org.rale.request.Response.Failed;
  * WATCH does. While its client does not read, it does not ask.
  */
 final class KeyWatch {
-  /** How long the node waits for a change before it answers that there was none. */
-  private static final int WAIT_MS = 10_000;
+  /** The length from which a client that asked for fragments gets another one. */
+  private static final int FRAGMENT_BYTES = 1 << 20;
+
+  /** How long changes are kept for a client that does not read. */
+  private static final int UNTOLD_MS = 1_000;
 
   /** When a client that asked for it is told that there was no change. */
   private static final long PROGRESS_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -39,6 +48,9 @@ final class KeyWatch {
 
   /** The revision up to which the client was told everything. */
   private long position;
+
+  /** Changes that wait until the client has read those of other watches. */
+  private Response.@Nullable Events untold;
 
   private long lastMessage = System.nanoTime();
   private boolean asking;
@@ -69,40 +81,54 @@ final class KeyWatch {
     return id;
   }
 
-  long position() {
-    return position;
+  /** Says how far the client was told. A start in the future is no revision of this node. */
+  ResponseHeader header() {
+    return node.header(Math.min(position, node.revision()));
+  }
+
+  /** Whether a client that goes on after this revision gets nothing older than it wanted. */
+  boolean hasStarted(long revision) {
+    return revision >= start - 1;
   }
 
   Request.Watch request() {
     return new Request.Watch(prefix, position, wish.getPrevKv());
   }
 
-  /** Asks for the next changes, unless that is under way. */
-  void ask() {
-    if (!asking && !ended && stream.isReady()) {
+  /** Tells what there is and asks for more, unless that is under way or the client doesn't read. */
+  void proceed() {
+    Response.Events events = untold;
+    if (events != null && !ended && stream.isReady()) {
+      untold = null;
+      tell(events);
+      stream.advanced();
+    }
+    if (untold == null && !asking && !ended && stream.isReady()) {
       asking = true;
-      node.submit(request(), WAIT_MS, this::answered);
+      node.watches.await(request(), this::answered);
     }
   }
 
   void end() {
     ended = true;
-    if (!asking) {
-      stream.released();
-    }
   }
 
   private void answered(Response response) {
     asking = false;
-    if (ended) {
-      stream.released();
-    } else if (response instanceof Response.Events events) {
-      tell(events);
-      ask();
-      stream.advanced();
-    } else {
+    if (response instanceof Response.Events events) {
+      untold = events;
+      proceed();
+      if (untold != null) {
+        node.currentLoop().schedule(this::forget, UNTOLD_MS, TimeUnit.MILLISECONDS);
+      }
+    } else if (!ended) {
       failed((Failed) response);
     }
+  }
+
+  /** The changes are looked up again once the client reads, if the node still has them. */
+  private void forget() {
+    untold = null;
   }
 
   private void failed(Failed failed) {
@@ -117,14 +143,22 @@ final class KeyWatch {
     } else if (failed.revision() < position) {
       // The client waits for a revision that the cluster has not reached.
       position = failed.revision();
-      ask();
+      proceed();
+    } else if (failed.revision() < node.appliedIndex()) {
+      compacted(failed.revision());
     } else {
-      stream.cancel(
-          this,
-          WatchResponse.newBuilder()
-              .setHeader(node.header())
-              .setCompactRevision(failed.revision() + 1));
+      // Patroni watches from the revision that it has read. A node that has just got a snapshot
+      // would refuse that one again and again, so it makes a newer one.
+      asking = true;
+      StoreCommand nothing = new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of()));
+      node.submitAsNode(
+          new Request.Change(nothing), Freshness.LIMIT_MS, done -> compacted(failed.revision()));
     }
+  }
+
+  private void compacted(long upTo) {
+    stream.cancel(
+        this, WatchResponse.newBuilder().setHeader(node.header()).setCompactRevision(upTo + 1));
   }
 
   /** Returns the error as etcd writes it there. Clients compare it with the errors they know. */
@@ -137,15 +171,28 @@ final class KeyWatch {
   private void tell(Response.Events events) {
     position = events.revision();
     WatchResponse.Builder message =
-        WatchResponse.newBuilder().setHeader(node.header(position)).setWatchId(id);
+        WatchResponse.newBuilder()
+            .setHeader(events.changes().isEmpty() ? header() : node.header(position))
+            .setWatchId(id);
+    long bytes = 0;
     for (KeyChange change : events.changes()) {
       if (isWanted(change)) {
-        message.addEvents(event(change));
+        if (wish.getFragment() && bytes >= FRAGMENT_BYTES) {
+          stream.send(message.setFragment(true).build());
+          message.clearFragment().clearEvents();
+          bytes = 0;
+        }
+        Event event = event(change);
+        bytes += event.getSerializedSize();
+        message.addEvents(event);
       }
     }
     long now = System.nanoTime();
-    if (message.getEventsCount() > 0
-        || (wish.getProgressNotify() && now - lastMessage >= PROGRESS_NANOS)) {
+    boolean progressIsDue =
+        wish.getProgressNotify()
+            && now - lastMessage >= PROGRESS_NANOS
+            && hasStarted(message.getHeader().getRevision());
+    if (message.getEventsCount() > 0 || progressIsDue) {
       lastMessage = now;
       stream.send(message.build());
     }

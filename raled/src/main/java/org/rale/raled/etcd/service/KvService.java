@@ -157,16 +157,29 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   /**
    * @param serializable whether a state that is a little old will do. It may not be older than what
-   *     this node has told, nor very old, as it may be while there is no leader
+   *     this node has told, nor older than {@link Freshness} allows
    */
   private <A> void read(
       Step.Branch txn,
       boolean serializable,
       StreamObserver<A> call,
       Function<Response.NestedTxn, A> answer) {
-    boolean local =
-        serializable && node.view().leaderId() >= 0 && node.appliedIndex() == node.revision();
-    node.answer(new Request.Read(txn, local), Response.NestedTxn.class, answer, call);
+    if (serializable
+        && node.view().leaderId() >= 0
+        && node.freshness.isFresh()
+        && node.appliedIndex() == node.revision()) {
+      node.answer(new Request.Read(txn, /* local= */ true), Response.NestedTxn.class, answer, call);
+      return;
+    }
+    long began = node.freshness.now();
+    node.answer(
+        new Request.Read(txn, /* local= */ false),
+        Response.NestedTxn.class,
+        done -> {
+          node.freshness.confirm(began);
+          return answer.apply(done);
+        },
+        call);
   }
 
   /** Ends the call with the error that the work throws, if it does. */

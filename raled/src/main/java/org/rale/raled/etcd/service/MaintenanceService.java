@@ -53,7 +53,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   private StatusResponse status(Map<String, String> fields) {
-    long size = number(fields, "live_bytes");
+    // etcdctl divides by it.
+    long size = Math.max(1, number(fields, "live_bytes"));
     StatusResponse.Builder answer =
         StatusResponse.newBuilder()
             .setHeader(node.header())

@@ -14,16 +14,21 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.clients.FatalErrors;
 import org.rale.raled.etcd.proto.ElectionGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
 import org.rale.raled.etcd.proto.LockGrpc;
 import org.rale.replica.ClusterView;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
 
 /**
  * Stands before all services. It turns calls away while the node can't serve them, and ends those
- * that last when the node stops, or has lost its leader: a client must never wait for news from a
- * node that will hear none.
+ * that last when the node stops, has lost its leader, or has fallen behind: a client must never
+ * wait for news from a node that will hear none.
  */
 public final class OpenCalls implements ServerInterceptor {
   /**
@@ -33,13 +38,19 @@ public final class OpenCalls implements ServerInterceptor {
   private static final Metadata.Key<String> NEEDS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
+  /** The pause between two probes of a node whose clients wait for news, in milliseconds. */
+  private static final int PROBE_PAUSE_MS = 1_000;
+
   private final EtcdNode node;
+  private final EventExecutor timer;
+  private final AtomicBoolean probing = new AtomicBoolean();
   private final LeaderLoss leaderLoss;
   private final Set<LastingCall<?, ?>> lasting = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
   public OpenCalls(EtcdNode node, EventExecutor timer) {
     this.node = node;
+    this.timer = timer;
     this.leaderLoss =
         new LeaderLoss(timer, () -> lasting.forEach(call -> call.end(call.whenLeaderless)));
   }
@@ -79,7 +90,35 @@ public final class OpenCalls implements ServerInterceptor {
     if (view.leaderId() < 0) {
       open.endUnlessLeaderIsFound();
     }
+    if (open.awaitsNews) {
+      probeLater();
+    }
     return listener;
+  }
+
+  private void probeLater() {
+    if (!stopping && probing.compareAndSet(false, true)) {
+      timer.schedule(
+          FatalErrors.guarded(() -> node.probe(this::probed)),
+          PROBE_PAUSE_MS,
+          TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void probed(Response response) {
+    probing.set(false);
+    // Without a leader, calls end in their own time and with their own text.
+    boolean behind =
+        response instanceof Failed failed
+            && failed.code() != ErrorCode.OVERLOADED
+            && node.view().leaderId() >= 0;
+    for (LastingCall<?, ?> call : lasting) {
+      if (call.awaitsNews && behind) {
+        call.end(EtcdError.TIMED_OUT.status());
+      } else if (call.awaitsNews) {
+        probeLater();
+      }
+    }
   }
 
   /** Whether a call may go on for any time. */
@@ -97,6 +136,7 @@ public final class OpenCalls implements ServerInterceptor {
   /** Once it was ended here, it takes nothing more from its service. Confined to its event loop. */
   private final class LastingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final EventExecutor loop;
+    private final boolean awaitsNews;
 
     /**
      * The status to end with; null if the call goes on without a leader, since its requests wait
@@ -110,11 +150,11 @@ public final class OpenCalls implements ServerInterceptor {
     LastingCall(ServerCall<Q, A> call, boolean needsLeader, EventExecutor loop) {
       super(call);
       this.loop = loop;
-      boolean keepsAlive = call.getMethodDescriptor().equals(LeaseGrpc.getLeaseKeepAliveMethod());
+      this.awaitsNews = !call.getMethodDescriptor().equals(LeaseGrpc.getLeaseKeepAliveMethod());
       this.whenLeaderless =
           needsLeader
               ? EtcdError.NO_LEADER.status()
-              : keepsAlive ? null : EtcdError.TIMED_OUT.status();
+              : awaitsNews ? EtcdError.TIMED_OUT.status() : null;
     }
 
     ServerCall.Listener<Q> listen(ServerCall.Listener<Q> listener) {

@@ -86,16 +86,13 @@ final class TxnReader {
   /** Reads as many rows as {@link TxnWriter#range} needs. */
   static Step.Read read(RangeRequest request) {
     KeyRange range = Ranges.of(request.getKey(), request.getRangeEnd());
-    if (request.getRevision() < 0) {
-      throw EtcdError.COMPACTED.exception();
-    }
     long rows = StoreLimits.MAX_READ_ROWS;
     if (request.getCountOnly()) {
       rows = 0;
     } else if (request.getLimit() > 0 && !TxnWriter.needsAll(request)) {
       rows = Math.min(rows, request.getLimit());
     }
-    return new Step.Read(range, (int) rows, request.getRevision());
+    return new Step.Read(range, (int) rows, Math.max(0, request.getRevision()));
   }
 
   static Step.Put put(PutRequest request) {

@@ -13,7 +13,6 @@ import org.rale.request.Response;
  * looked up again, without waiting.
  */
 final class WatchProgress {
-  private static final int WAIT_MS = 1;
 
   private final EtcdNode node;
   private final WatchStream stream;
@@ -24,9 +23,19 @@ final class WatchProgress {
   private boolean wanted;
   private int underWay;
 
+  /** Whether a watch has advanced since the last look began. */
+  private boolean moved;
+
+  /** The newest event of the stream. Progress below it would make a client ask for it again. */
+  private long newest;
+
   WatchProgress(EtcdNode node, WatchStream stream) {
     this.node = node;
     this.stream = stream;
+  }
+
+  void told(long revision) {
+    newest = Math.max(newest, revision);
   }
 
   void request() {
@@ -38,6 +47,7 @@ final class WatchProgress {
 
   /** A watch has told some changes, which may have been the last ones. */
   void check() {
+    moved = true;
     if (wanted && underWay == 0) {
       lookUp();
     }
@@ -45,9 +55,10 @@ final class WatchProgress {
 
   private void lookUp() {
     seen.clear();
+    moved = false;
     for (KeyWatch watch : stream.watches()) {
       underWay++;
-      node.submit(watch.request(), WAIT_MS, response -> found(watch, response));
+      node.watches.look(watch.request(), response -> found(watch, response));
     }
     if (underWay == 0) {
       tell();
@@ -66,11 +77,14 @@ final class WatchProgress {
   }
 
   private void tell() {
-    long revision = node.appliedIndex();
+    long revision = node.revision();
     for (KeyWatch watch : stream.watches()) {
       Long upTo = seen.get(watch);
-      if (upTo == null) {
-        // It has changes to tell, and calls check() then.
+      if (upTo == null || upTo < newest || !watch.hasStarted(Math.min(upTo, node.revision()))) {
+        // It has changes to tell, and calls check() then, unless it has done so meanwhile.
+        if (moved) {
+          lookUp();
+        }
         return;
       }
       revision = Math.min(revision, upTo);

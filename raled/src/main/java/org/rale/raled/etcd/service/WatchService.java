@@ -2,7 +2,6 @@ package org.rale.raled.etcd.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.rale.raled.etcd.proto.WatchGrpc;
 import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
@@ -11,8 +10,7 @@ import org.rale.raled.etcd.proto.WatchResponse;
 public final class WatchService extends WatchGrpc.WatchImplBase {
   private final EtcdNode node;
 
-  /** How many watches there are on all connections. */
-  private final AtomicInteger watches = new AtomicInteger();
+  private final WatchCount watches = new WatchCount();
 
   public WatchService(EtcdNode node) {
     this.node = node;

@@ -1,15 +1,19 @@
 package org.rale.raled.etcd.service;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.rale.dstore.KeyRange;
 import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
+import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
 /**
@@ -19,13 +23,11 @@ import org.rale.request.Response.Failed;
  * was cancelled. So a stream whose client can't create another watch ends with its last one.
  */
 final class WatchStream implements StreamObserver<WatchRequest> {
-  /** The maximum number of watches on all streams of the node. */
-  private static final int MAX_WATCHES = 900;
-
   private static final long NONE = -1;
 
   private final EtcdNode node;
-  private final AtomicInteger total;
+  private final WatchCount count;
+  private final SocketAddress client = CallerContext.from();
   private final ServerCallStreamObserver<WatchResponse> call;
   private final Map<Long, KeyWatch> watches = new HashMap<>();
   private final WatchProgress progress;
@@ -33,23 +35,26 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private boolean clientIsDone;
   private boolean ended;
 
-  WatchStream(EtcdNode node, AtomicInteger total, ServerCallStreamObserver<WatchResponse> call) {
+  WatchStream(EtcdNode node, WatchCount count, ServerCallStreamObserver<WatchResponse> call) {
     this.node = node;
-    this.total = total;
+    this.count = count;
     this.call = call;
     this.progress = new WatchProgress(node, this);
     call.setOnCancelHandler(this::end);
-    call.setOnReadyHandler(() -> List.copyOf(watches.values()).forEach(KeyWatch::ask));
+    call.setOnReadyHandler(() -> List.copyOf(watches.values()).forEach(KeyWatch::proceed));
   }
 
   @Override
   public void onNext(WatchRequest request) {
+    if (ended) {
+      return;
+    }
     if (request.hasCreateRequest()) {
       create(request.getCreateRequest());
     } else if (request.hasCancelRequest()) {
       KeyWatch watch = watches.get(request.getCancelRequest().getWatchId());
       if (watch != null) {
-        cancel(watch, WatchResponse.newBuilder().setHeader(node.header(watch.position())));
+        cancel(watch, WatchResponse.newBuilder().setHeader(watch.header()));
       }
     } else if (request.hasProgressRequest()) {
       progress.request();
@@ -58,33 +63,24 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private void create(WatchCreateRequest request) {
     long id = request.getWatchId() == 0 ? freeId() : request.getWatchId();
-    String refusal = null;
-    if (watches.containsKey(id) || id < 0) {
-      refusal = "etcdserver: mvcc: duplicate watch ID";
-    } else if (KeyWatch.range(request).isEmpty()) {
-      refusal = "mvcc: watcher range is empty";
-    } else if (total.get() >= MAX_WATCHES) {
-      refusal = "etcdserver: too many requests";
+    String refusal = refusal(id, request);
+    if (refusal == null && !count.add(client)) {
+      refusal = EtcdError.TOO_MANY_REQUESTS.status().getDescription();
     }
-    long revision = node.revision();
-    KeyWatch watch = refusal == null ? new KeyWatch(node, this, id, request, revision) : null;
-    Failed forbidden = watch == null ? null : node.refusal(watch.request());
-    if (forbidden != null) {
-      refusal = KeyWatch.reason(EtcdError.of(forbidden));
-    }
-    if (watch == null || refusal != null) {
+    if (refusal != null) {
       call.onNext(
           WatchResponse.newBuilder()
               .setHeader(node.header())
               .setWatchId(NONE)
               .setCreated(true)
               .setCanceled(true)
-              .setCancelReason(String.valueOf(refusal))
+              .setCancelReason(refusal)
               .build());
       endIfIdle();
       return;
     }
-    total.incrementAndGet();
+    long revision = node.revision();
+    KeyWatch watch = new KeyWatch(node, this, id, request, revision);
     watches.put(id, watch);
     call.onNext(
         WatchResponse.newBuilder()
@@ -92,7 +88,25 @@ final class WatchStream implements StreamObserver<WatchRequest> {
             .setWatchId(id)
             .setCreated(true)
             .build());
-    watch.ask();
+    watch.proceed();
+  }
+
+  /** Returns why there can't be such a watch, or null. */
+  private @Nullable String refusal(long id, WatchCreateRequest request) {
+    if (watches.containsKey(id) || id < 0) {
+      return "etcdserver: mvcc: duplicate watch ID";
+    }
+    KeyRange range;
+    try {
+      range = KeyWatch.range(request);
+    } catch (StatusRuntimeException e) {
+      return KeyWatch.reason(e.getStatus());
+    }
+    if (range.isEmpty()) {
+      return "mvcc: watcher range is empty";
+    }
+    Failed forbidden = node.refusal(new Request.Watch(Ranges.commonPrefix(range)));
+    return forbidden == null ? null : KeyWatch.reason(EtcdError.of(forbidden));
   }
 
   private long freeId() {
@@ -113,6 +127,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   void send(WatchResponse message) {
     if (!ended) {
+      if (message.getEventsCount() > 0) {
+        progress.told(message.getEvents(message.getEventsCount() - 1).getKv().getModRevision());
+      }
       call.onNext(message);
     }
   }
@@ -129,15 +146,15 @@ final class WatchStream implements StreamObserver<WatchRequest> {
    */
   void cancel(KeyWatch watch, WatchResponse.Builder message) {
     if (!ended && watches.remove(watch.id(), watch)) {
-      watch.end();
+      drop(watch);
       call.onNext(message.setWatchId(watch.id()).setCanceled(true).build());
       endIfIdle();
     }
   }
 
-  /** The node has no request of this watch any more. */
-  void released() {
-    total.decrementAndGet();
+  private void drop(KeyWatch watch) {
+    count.remove(client);
+    watch.end();
   }
 
   private void endIfIdle() {
@@ -157,7 +174,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private void end() {
     ended = true;
-    watches.values().forEach(KeyWatch::end);
+    watches.values().forEach(this::drop);
     watches.clear();
   }
 

@@ -21,10 +21,11 @@
  *       another node may do better. The connection of a JSON client is then closed without an
  *       answer.
  *   <li><b>Streams.</b> {@link org.rale.raled.etcd.service.OpenCalls} ends a stream when the node
- *       stops, and when there was no leader for two seconds. The service is told as if the client
- *       had gone, so it sets {@code setOnCancelHandler}. A client in JSON has sent all that it will
- *       when the call begins: {@code onCompleted} of the requests must not end a watch. {@code
- *       isReady} and {@code setOnReadyHandler} tell whether a client reads what it gets.
+ *       stops, and when it had no leader, or was behind, for two seconds. The service is told as if
+ *       the client had gone, so it sets {@code setOnCancelHandler}. A client in JSON has sent all
+ *       that it will when the call begins: {@code onCompleted} of the requests must not end a
+ *       watch. {@code isReady} and {@code setOnReadyHandler} tell whether a client reads what it
+ *       gets.
  * </ul>
  *
  * <p>What RALE does not have is refused by {@link org.rale.raled.etcd.service.Refusals}.

@@ -1,0 +1,211 @@
+package org.rale.raled.etcd.grpc;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.util.Objects;
+
+/**
+ * A call that counts itself and its unread answers in the memory of its {@link GrpcConnection}. It
+ * takes no requests while its client doesn't read, and ends when there is no room.
+ */
+final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+  /** What a client may send on a call without being asked. */
+  static final int WINDOW_BYTES = 1 << 20;
+
+  /** About what grpc and the services keep of a call. */
+  private static final int CALL_BYTES = 1 << 10;
+
+  /** An only answer up to this length is counted with its call, and so is never refused. */
+  private static final int SHORT_ANSWER_BYTES = 1 << 10;
+
+  /** The same for the unread answers of a stream, which counts as not ready from here on. */
+  private static final int READY_BYTES = 4 << 10;
+
+  private static final Status UNREAD =
+      Status.UNAVAILABLE.withDescription(
+          "the node has no room for this answer until clients have read others; a change may have"
+              + " been made");
+
+  private final GrpcConnection connection;
+  private final boolean streams;
+  private ServerCall.Listener<Q> service = new ServerCall.Listener<>() {};
+  private long ownBytes;
+  private long unreadBytes;
+
+  /** How many requests grpc may still deliver. */
+  private long wanted;
+
+  /** How many more the service wants once the client reads. */
+  private int deferred;
+
+  private boolean closed;
+
+  /** Whether the call was ended here, and the service is told as if its client had gone. */
+  private boolean aborted;
+
+  private BoundedCall(ServerCall<Q, A> call) {
+    super(call);
+    this.connection = Objects.requireNonNull(call.getAttributes().get(GrpcConnection.KEY));
+    this.streams = call.getMethodDescriptor().getType() != MethodType.UNARY;
+  }
+
+  /** Serves as a {@link io.grpc.ServerInterceptor}. */
+  static <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    BoundedCall<Q, A> bounded = new BoundedCall<>(call);
+    if (!bounded.hold(0)) {
+      bounded.close(noRoom(bounded.streams), new Metadata());
+      return bounded.service;
+    }
+    if (bounded.streams) {
+      call.setOnReadyThreshold(READY_BYTES);
+    }
+    try {
+      bounded.service = next.startCall(bounded, headers);
+    } catch (RuntimeException e) {
+      bounded.release();
+      throw e;
+    }
+    return bounded.new Events();
+  }
+
+  /** Clients give up a lease or a watch after any other code than UNAVAILABLE. */
+  static Status noRoom(boolean streams) {
+    return streams
+        ? Status.UNAVAILABLE.withDescription("the node has too many requests")
+        : Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
+  }
+
+  /** Holds the memory of the call, and so much of input that grpc may keep for it. */
+  private boolean hold(long inputBytes) {
+    long bytes = inputBytes + CALL_BYTES + (streams ? READY_BYTES : SHORT_ANSWER_BYTES);
+    boolean hasRoom = connection.holdRequest(bytes - ownBytes);
+    if (hasRoom) {
+      ownBytes = bytes;
+    }
+    return hasRoom;
+  }
+
+  @Override
+  public void request(int count) {
+    if (unreadBytes > 0) {
+      deferred += count;
+    } else if (!closed) {
+      wanted += count;
+      hold(0);
+      super.request(count);
+    }
+  }
+
+  @Override
+  public void sendHeaders(Metadata headers) {
+    if (!closed) {
+      super.sendHeaders(headers);
+    }
+  }
+
+  @Override
+  public void sendMessage(A message) {
+    if (closed) {
+      return;
+    }
+    int bytes = ((MessageLite) message).getSerializedSize();
+    if (bytes > SHORT_ANSWER_BYTES || (streams && !super.isReady())) {
+      if (!connection.holdAnswer(bytes)) {
+        abort(UNREAD);
+        return;
+      }
+      unreadBytes += bytes;
+    }
+    super.sendMessage(message);
+    if (streams && super.isReady()) {
+      answersRead();
+    }
+  }
+
+  private void answersRead() {
+    connection.releaseAnswers(unreadBytes);
+    unreadBytes = 0;
+    int count = deferred;
+    deferred = 0;
+    if (count > 0) {
+      request(count);
+    }
+  }
+
+  private void abort(Status status) {
+    aborted = true;
+    close(status, new Metadata());
+    // The service is in the midst of its work.
+    connection.channel.eventLoop().execute(() -> service.onCancel());
+  }
+
+  @Override
+  public void close(Status status, Metadata trailers) {
+    if (!closed) {
+      closed = true;
+      if (streams || unreadBytes > 0) {
+        // The end may wait behind unread answers, and grpc would keep what comes until then.
+        super.request(Integer.MAX_VALUE);
+      }
+      super.close(status, trailers);
+    }
+  }
+
+  private void release() {
+    closed = true;
+    answersRead();
+    connection.holdRequest(-ownBytes);
+    ownBytes = 0;
+  }
+
+  private final class Events extends ServerCall.Listener<Q> {
+    @Override
+    public void onMessage(Q message) {
+      if (closed) {
+        return;
+      }
+      wanted--;
+      service.onMessage(message);
+      if (wanted == 0 && !closed && !hold(WINDOW_BYTES)) {
+        abort(noRoom(streams));
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!closed) {
+        service.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (!closed && isReady()) {
+        answersRead();
+        service.onReady();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      release();
+      if (!aborted) {
+        service.onCancel();
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      release();
+      if (!aborted) {
+        service.onComplete();
+      }
+    }
+  }
+}

@@ -1,0 +1,127 @@
+package org.rale.raled.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.raled.etcd.proto.KVGrpc;
+import org.rale.raled.etcd.proto.LeaseGrantRequest;
+import org.rale.raled.etcd.proto.LeaseGrpc;
+import org.rale.raled.etcd.proto.LockGrpc;
+import org.rale.raled.etcd.proto.LockRequest;
+import org.rale.raled.etcd.proto.LockResponse;
+import org.rale.raled.etcd.proto.RangeRequest;
+import org.rale.replica.node.Failures;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+
+/** A node that hears its leader, while some of its requests fail or come late. */
+@Timeout(60)
+class LaggingNodeTest {
+  private static final ByteString NAME = ByteString.copyFromUtf8("name");
+
+  @TempDir Path directory;
+  private LiveNode node;
+
+  @BeforeEach
+  void start() throws Exception {
+    node = new LiveNode(directory);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    node.close();
+  }
+
+  /** As behind a disk that hangs: what is committed is not applied. */
+  private void fallBehind() {
+    node.divert(
+        request -> request instanceof Request.Read read && !read.local(),
+        (request, ms, reply) -> reply.accept(Failed.of(ErrorCode.TIMEOUT, "not applied")));
+  }
+
+  private long lease() {
+    return LeaseGrpc.newBlockingStub(node.channel)
+        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
+        .getID();
+  }
+
+  private ListenableFuture<LockResponse> lock(long lease) {
+    return LockGrpc.newFutureStub(node.channel)
+        .lock(LockRequest.newBuilder().setName(NAME).setLease(lease).build());
+  }
+
+  @Test
+  void aWatchEndsInsteadOfStayingSilent() throws Exception {
+    fallBehind();
+
+    assertThat(node.server.post("/v3/watch", "{\"create_request\":{\"key\":\"aw==\"}}"))
+        .containsSubsequence("\"created\":true", "etcdserver: request timed out");
+  }
+
+  @Test
+  void aSerializableReadNeedsARecentLinearizableOne() {
+    RangeRequest read = RangeRequest.newBuilder().setKey(NAME).setSerializable(true).build();
+    fallBehind();
+
+    assertThatThrownBy(() -> KVGrpc.newBlockingStub(node.channel).range(read))
+        .hasMessageContaining("request timed out");
+  }
+
+  @Test
+  void aLockThatFailsHoldsUpNobody() throws Exception {
+    fallBehind();
+    assertThatThrownBy(lock(lease())::get).hasMessageContaining("request timed out");
+    node.divertNothing();
+
+    assertThat(lock(lease()).get().getKey().toStringUtf8()).startsWith("name/");
+  }
+
+  @Test
+  void theLateEndOfAnAttemptDoesNotTakeTheLockFromTheNextOne() throws Exception {
+    ByteString held = lock(lease()).get().getKey();
+    long lease = lease();
+    String key = "name/" + Long.toHexString(lease);
+    ListenableFuture<LockResponse> first = lock(lease);
+    assertThat(node.command("WAIT " + key + " 0 20000")).startsWith("OK");
+    CompletableFuture<Request> late = new CompletableFuture<>();
+    node.divert(Request.Change.class::isInstance, (request, ms, reply) -> late.complete(request));
+    first.cancel(true);
+    Request deletion = late.get();
+    node.divertNothing();
+    node.command("DELETE " + held.toStringUtf8());
+    lock(lease).get();
+
+    assertThat(node.carryOut(deletion)).isInstanceOf(Response.NestedTxn.class);
+
+    assertThat(node.command("GET " + key)).startsWith("OK");
+  }
+
+  @Test
+  void aNodeWithoutHistoryMakesARevisionThatCanBeWatched() throws Exception {
+    RangeRequest read = RangeRequest.newBuilder().setKey(NAME).build();
+    long floor = KVGrpc.newBlockingStub(node.channel).range(read).getHeader().getRevision();
+    node.divert(
+        Request.Watch.class::isInstance,
+        (request, ms, reply) -> reply.accept(Failures.revisionTooOld(floor - 1, floor)));
+
+    assertThat(
+            node.server.post(
+                "/v3/watch",
+                "{\"create_request\":{\"key\":\"aw==\",\"start_revision\":" + floor + "}}"))
+        .contains("compact_revision");
+
+    assertThat(KVGrpc.newBlockingStub(node.channel).range(read).getHeader().getRevision())
+        .isGreaterThan(floor);
+  }
+}
