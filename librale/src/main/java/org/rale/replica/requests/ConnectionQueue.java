@@ -247,12 +247,19 @@ public final class ConnectionQueue {
    * reads, so there are no earlier ones.
    */
   public List<Operation> confirmedBy(Operation read, boolean leads) {
-    return leads && !askedAgain
-        ? List.of(read)
-        : underWay.stream()
-            .filter(each -> each.id <= read.id && each.phase() == Operation.Phase.ASKED)
-            .filter(each -> !isChange(each))
-            .toList();
+    if (leads && !askedAgain) {
+      return List.of(read);
+    }
+    List<Operation> confirmed = new ArrayList<>(1);
+    for (Operation each : underWay) {
+      if (each.id > read.id) {
+        break;
+      }
+      if (each.phase() == Operation.Phase.ASKED && !isChange(each)) {
+        confirmed.add(each);
+      }
+    }
+    return confirmed;
   }
 
   /**
