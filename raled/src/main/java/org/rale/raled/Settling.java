@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Does some work in the first seconds after the node is ready, on a thread of its own. The work is
  * delayed because the first election, and other nodes that start on the same machine, need the
- * processors first.
+ * processors first. Then the thread goes on with {@link HeapRoom}.
  */
 final class Settling {
   private static final Logger log = LoggerFactory.getLogger(Settling.class);
@@ -42,6 +42,8 @@ final class Settling {
         Thread.sleep(COLLECTION_DELAY_MS - REHEARSAL_DELAY_MS);
         collectGarbage();
       }
+      Thread.currentThread().setName("rale-heap");
+      HeapRoom.follow();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
