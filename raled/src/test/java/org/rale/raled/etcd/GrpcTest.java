@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.rale.MemoryShare;
+import org.rale.dstore.StepResult;
 import org.rale.raled.etcd.proto.ClusterGrpc;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrantRequest;
@@ -33,6 +34,8 @@ import org.rale.raled.etcd.proto.LeaseKeepAliveResponse;
 import org.rale.raled.etcd.proto.MemberListRequest;
 import org.rale.raled.etcd.proto.PutRequest;
 import org.rale.raled.etcd.proto.PutResponse;
+import org.rale.raled.etcd.proto.RangeRequest;
+import org.rale.raled.etcd.proto.RangeResponse;
 import org.rale.raled.etcd.proto.Refused;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -255,5 +258,35 @@ class GrpcTest {
     }
 
     assertThat(answers.next()).isEqualTo("UNAVAILABLE the node has too many requests");
+  }
+
+  private boolean serializableReadIsLocal() throws Exception {
+    Future<RangeResponse> call =
+        KVGrpc.newFutureStub(channel)
+            .range(
+                RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("k"))
+                    .setSerializable(true)
+                    .build());
+    Asked read = next();
+    read.reply()
+        .accept(
+            new Response.NestedTxn(
+                17,
+                new StepResult.Branch(
+                    /* succeeded= */ true, List.of(new StepResult.Found(List.of(), 0)))));
+    call.get(PATIENCE_S, TimeUnit.SECONDS);
+    return ((Request.Read) read.request()).local();
+  }
+
+  @Test
+  void onlyALeaderThatWasJustConfirmedReadsAlone() throws Exception {
+    assertThat(serializableReadIsLocal()).isFalse();
+    // The first call of a process may take longer than a confirmation counts.
+    assertThat(serializableReadIsLocal() || serializableReadIsLocal()).isTrue();
+
+    server.leader(2);
+
+    assertThat(serializableReadIsLocal()).isFalse();
   }
 }

@@ -157,7 +157,8 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   /**
    * @param serializable whether a state that is a little old will do. It may not be older than what
-   *     this node has told, nor older than {@link Freshness} allows
+   *     this node has told, nor older than {@link Freshness} allows. A follower always asks the
+   *     leader, since it would learn of the last commit only with the next heartbeat
    */
   private <A> void read(
       Step.Branch txn,
@@ -165,7 +166,7 @@ public final class KvService extends KVGrpc.KVImplBase {
       StreamObserver<A> call,
       Function<Response.NestedTxn, A> answer) {
     if (serializable
-        && node.view().leaderId() >= 0
+        && node.view().leaderId() == node.view().self().nodeId()
         && node.freshness.isFresh()
         && node.appliedIndex() == node.revision()) {
       node.answer(new Request.Read(txn, /* local= */ true), Response.NestedTxn.class, answer, call);
