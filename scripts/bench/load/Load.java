@@ -112,13 +112,15 @@ final class Load implements Driver.Ended {
     sample = "";
     long start = System.nanoTime();
     Duration before = processorTime();
+    Duration ownBefore = processorTime(ProcessHandle.current());
     Thread.sleep((long) (Double.parseDouble(System.getProperty("seconds")) * 1000));
     stop = true;
     if (!slots.await(PATIENCE_S, TimeUnit.SECONDS)) {
       throw new IllegalStateException(slots.getCount() + " operations have not ended");
     }
     Duration used = processorTime().minus(before);
-    print((System.nanoTime() - start) / 1e9, used, recorder.getIntervalHistogram());
+    Duration own = processorTime(ProcessHandle.current()).minus(ownBefore);
+    print((System.nanoTime() - start) / 1e9, used, own, recorder.getIntervalHistogram());
   }
 
   /** Of the nodes and of the processes that they have started. */
@@ -126,22 +128,27 @@ final class Load implements Driver.Ended {
     return Stream.of(System.getProperty("nodes").split(","))
         .map(id -> ProcessHandle.of(Long.parseLong(id)).orElseThrow())
         .flatMap(node -> Stream.concat(Stream.of(node), node.descendants()))
-        .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))
+        .map(Load::processorTime)
         .reduce(Duration.ZERO, Duration::plus);
   }
 
-  private void print(double seconds, Duration used, Histogram latencies) {
+  private static Duration processorTime(ProcessHandle process) {
+    return process.info().totalCpuDuration().orElse(Duration.ZERO);
+  }
+
+  private void print(double seconds, Duration used, Duration own, Histogram latencies) {
     long operations = latencies.getTotalCount();
     System.out.printf(
         Locale.ROOT,
         "{\"errors\":%d,\"sample\":\"%s\",\"operations_per_second\":%.1f,\"p50_ms\":%.3f,"
-            + "\"p99_ms\":%.3f,\"processor_ms\":%.4f}%n",
+            + "\"p99_ms\":%.3f,\"processor_ms\":%.4f,\"client_ms\":%.4f}%n",
         errors.sum(),
         sample.replaceAll("[^ -~]|[\"\\\\]", "?"),
         operations / seconds,
         latencies.getValueAtPercentile(50) / 1e6,
         latencies.getValueAtPercentile(99) / 1e6,
-        used.toNanos() / 1e6 / Math.max(1, operations));
+        used.toNanos() / 1e6 / Math.max(1, operations),
+        own.toNanos() / 1e6 / Math.max(1, operations));
   }
 
   private static int random(int bound) {

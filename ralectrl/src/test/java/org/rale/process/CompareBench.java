@@ -34,6 +34,7 @@ final class CompareBench {
   private final int seconds = Integer.getInteger("seconds");
   private final int warmUp = Integer.getInteger("warm_up");
   private final Duration rest = Duration.ofSeconds(Integer.getInteger("rest"));
+  private final Duration age = Duration.ofSeconds(Integer.getInteger("age"));
   private final List<Contender> contenders = new ArrayList<>();
   private final Map<String, LoadProcess> clients = new HashMap<>();
 
@@ -62,9 +63,9 @@ final class CompareBench {
 
   /**
    * It reads system properties: case (idle, names of {@link CompareCase}, or all; with commas),
-   * keys, seconds and warm_up of each case, rest (seconds before idle nodes are measured, and while
-   * they are), output (text or json), protocol (rale or etcd), and beside: tls, etcd, zookeeper,
-   * sofajraft, with commas.
+   * keys, seconds and warm_up of each case, age and rest (seconds before idle nodes are measured,
+   * and while they are), output (text or json), protocol (rale or etcd), and beside: tls, etcd,
+   * zookeeper, sofajraft, with commas.
    */
   public static void main(String[] args) throws Exception {
     List<String> wanted = List.of(System.getProperty("case").split(","));
@@ -202,8 +203,8 @@ final class CompareBench {
 
   /** Before there are keys: nodes of the same size are compared. */
   private List<Resting> rest() throws Exception {
-    say("all nodes rest for " + rest.toSeconds() + " s, and as long are measured");
-    Thread.sleep(rest.toMillis());
+    say("all nodes rest for " + age.toSeconds() + " s, and then are measured");
+    Thread.sleep(age.toMillis());
     return Resting.measure(contenders.stream().map(Contender::nodes).toList(), rest);
   }
 
@@ -236,7 +237,8 @@ final class CompareBench {
         reply.get("operations_per_second").doubleValue(),
         reply.get("p50_ms").doubleValue(),
         reply.get("p99_ms").doubleValue(),
-        reply.get("processor_ms").doubleValue());
+        reply.get("processor_ms").doubleValue(),
+        reply.get("client_ms").doubleValue());
   }
 
   /** The address is asked for anew each time: leadership may have moved. */

@@ -30,8 +30,9 @@ record CompareTable(
    * @param rate operations a second
    * @param p50 milliseconds, and so is p99
    * @param processor what the nodes together took for one operation, in milliseconds
+   * @param client what the client's process took for it
    */
-  record Turn(double rate, double p50, double p99, double processor) {}
+  record Turn(double rate, double p50, double p99, double processor, double client) {}
 
   String text() {
     StringBuilder text = new StringBuilder(4096);
@@ -69,12 +70,13 @@ record CompareTable(
       line(text, "");
       line(
           text,
-          "%-34s %9s %9s %9s %9s %9s %9s",
+          "%-34s %9s %9s %9s %9s %9s %9s %9s",
           "under way",
           "op/s",
           "p50 ms",
           "p99 ms",
           "CPU ms/op",
+          "client's",
           "of limit",
           "RALE is");
       rows.forEach(row -> rows(text, row));
@@ -87,13 +89,14 @@ record CompareTable(
       Turn turn = row.turns().get(index);
       line(
           text,
-          "%-16s %-17s %9.0f %9.3f %9.3f %9.3f %9s %9s",
+          "%-16s %-17s %9.0f %9.3f %9.3f %9.3f %9.3f %9s %9s",
           index == 0 ? row.one().name() : "",
           names.get(index).label(),
           turn.rate(),
           turn.p50(),
           turn.p99(),
           turn.processor(),
+          turn.client(),
           row.one().hasLimit() ? decimal("%.3f", turn.rate() / limit(row)) : "",
           index == 0 ? "" : decimal("%.2f x", ratio(row, turn)));
     }
@@ -143,6 +146,7 @@ record CompareTable(
         ObjectNode side = one.putObject(names.get(index).key());
         side.put("operations_per_second", turn.rate()).put("p50_ms", turn.p50());
         side.put("p99_ms", turn.p99()).put("processor_ms", turn.processor());
+        side.put("client_ms", turn.client());
         if (index > 0) {
           side.put("ratio", ratio(row, turn));
         }
