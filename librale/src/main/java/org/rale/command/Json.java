@@ -14,6 +14,9 @@ final class Json {
 
   private static final int MAX_NUMBER_CHARS = 64;
 
+  /** Twice what the longest transaction has. Parsing more would hold up the node. */
+  static final int MAX_REQUEST_TOKENS = 20_000;
+
   private Json() {}
 
   /**
@@ -21,14 +24,22 @@ final class Json {
    * that it has read.
    */
   static JsonFactory factory() {
+    return factory(StreamReadConstraints.builder().maxNameLength(Limits.MAX_LINE_BYTES));
+  }
+
+  private static JsonFactory factory(StreamReadConstraints.Builder limits) {
     return JsonFactory.builder()
         .configure(JsonFactory.Feature.INTERN_FIELD_NAMES, false)
         .streamReadConstraints(
-            StreamReadConstraints.builder()
-                .maxNestingDepth(MAX_DEPTH)
-                .maxNumberLength(MAX_NUMBER_CHARS)
-                .maxNameLength(Limits.MAX_LINE_BYTES)
-                .build())
+            limits.maxNestingDepth(MAX_DEPTH).maxNumberLength(MAX_NUMBER_CHARS).build())
         .build();
+  }
+
+  /** Does the same for requests. Their longest names are within an {@code id}. */
+  static JsonFactory factoryForRequests() {
+    return factory(
+        StreamReadConstraints.builder()
+            .maxNameLength(JsonFields.MAX_ID_BYTES)
+            .maxTokenCount(MAX_REQUEST_TOKENS));
   }
 }

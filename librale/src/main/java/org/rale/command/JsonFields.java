@@ -51,6 +51,10 @@ final class JsonFields {
     JsonMember member = JsonMember.find(name);
     if (member == null) {
       parser.skipChildren();
+      if (fault != null) {
+        // The search for the nearest name takes time, and only the first mistake is told.
+        return;
+      }
       fault(
           "unknown member '" + Arguments.shown(name) + "'",
           Nearest.to(name, JsonMember.names())

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import java.io.IOException;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -36,7 +37,7 @@ import org.rale.request.Request;
 final class JsonRequests {
   private final Arguments arguments;
   private final JsonTransactions transactions;
-  private final JsonFactory factory = Json.factory();
+  private final JsonFactory factory = Json.factoryForRequests();
 
   JsonRequests(Arguments arguments) {
     this.arguments = arguments;
@@ -92,6 +93,9 @@ final class JsonRequests {
         fields.fault("more follows the JSON object", "send one object a line");
       }
     } catch (JsonProcessingException e) {
+      if (e instanceof StreamConstraintsException) {
+        fields.throwFault();
+      }
       JsonLocation location = e.getLocation();
       String where = location == null ? "" : " at column " + location.getColumnNr();
       throw badRequest("malformed JSON" + where + ": " + fault(e), "send one JSON object a line");

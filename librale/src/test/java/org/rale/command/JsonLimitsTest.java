@@ -1,0 +1,29 @@
+package org.rale.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+import org.rale.request.Limits;
+
+class JsonLimitsTest {
+  private static String reply(String line) {
+    ParsedLine parsed =
+        new CommandParser(Limits.MAX_VALUE_BYTES)
+            .parse(line.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+    return new String(ReplyRenderer.render((ParsedLine.Rejected) parsed), StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void S_17_aRequestOfCountlessMembersIsNotReadToItsEnd() {
+    assertThat(reply("{'x':1,'y':1,'id':'last'}")).contains("unknown member 'x'", "last");
+    assertThat(reply("{" + "'x':1,".repeat(Json.MAX_REQUEST_TOKENS) + "'id':'last'}"))
+        .contains("unknown member 'x'")
+        .doesNotContain("last");
+  }
+
+  @Test
+  void S_17_aLongNameIsRefusedBeforeTheParserRemembersIt() {
+    assertThat(reply("{'" + "x".repeat(2_000) + "':1}")).contains("BAD_REQUEST", "Name length");
+  }
+}
