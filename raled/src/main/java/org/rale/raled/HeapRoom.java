@@ -43,7 +43,7 @@ final class HeapRoom {
   static void follow() throws InterruptedException {
     try {
       follow(HeapRoom::awaitCollection);
-    } catch (IllegalArgumentException | LinkageError e) {
+    } catch (RuntimeException | LinkageError e) {
       log.debug("this Java does not let {} be changed", OPTION, e);
     }
   }
