@@ -23,6 +23,7 @@ import org.rale.raled.access.Access;
 import org.rale.raled.access.Caller;
 import org.rale.raled.clients.ClientLimits;
 import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.clients.Strangers;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.hooks.Hooks;
 import org.rale.raled.http.HttpPort;
@@ -278,7 +279,8 @@ final class RaleNode implements Node {
     return access.session(
         (request, timeoutMs, reply) -> submit(connection, request, timeoutMs, reply),
         Caller.of(channel),
-        channel.remoteAddress());
+        channel.remoteAddress(),
+        () -> Strangers.recognise(channel));
   }
 
   private void submit(long connection, Request request, int timeoutMs, Consumer<Response> reply) {

@@ -169,24 +169,28 @@ public final class Access implements AutoCloseable {
    * @param node carries out what is allowed
    * @param caller who is at its other end at first. A login changes that
    * @param from its address; null if it has none
+   * @param loggedIn runs after each login, on any thread
    */
-  public RequestHandler session(RequestHandler node, Caller caller, @Nullable SocketAddress from) {
-    return new ConnectionAccess(node, caller, from == null ? LocalAddress.ANY : from);
+  public RequestHandler session(
+      RequestHandler node, Caller caller, @Nullable SocketAddress from, Runnable loggedIn) {
+    return new ConnectionAccess(node, caller, from == null ? LocalAddress.ANY : from, loggedIn);
   }
 
   private final class ConnectionAccess implements RequestHandler {
     private final RequestHandler node;
     private final SocketAddress from;
+    private final Runnable loggedIn;
 
     private volatile Caller caller;
 
     /** The latest login. It counts, even if an earlier one takes longer. */
     private volatile AccessRequest.@Nullable Login latest;
 
-    ConnectionAccess(RequestHandler node, Caller caller, SocketAddress from) {
+    ConnectionAccess(RequestHandler node, Caller caller, SocketAddress from, Runnable loggedIn) {
       this.node = node;
       this.caller = caller;
       this.from = from;
+      this.loggedIn = loggedIn;
     }
 
     @Override
@@ -207,6 +211,7 @@ public final class Access implements AutoCloseable {
                 if (login.equals(latest) && !(caller instanceof Caller.Administrator)) {
                   caller = in.caller();
                 }
+                loggedIn.run();
                 reply.accept(new AccessResponse.Done("logged in as " + login.user()));
               } else {
                 reply.accept(new AccessResponse.Refused(((Login.Refused) response).failure()));

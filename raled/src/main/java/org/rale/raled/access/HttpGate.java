@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.MemoryShare;
 import org.rale.access.Need;
 import org.rale.raled.clients.MemoryBudget;
+import org.rale.raled.clients.Strangers;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
 import org.rale.request.AccessRequest;
@@ -87,7 +88,14 @@ public final class HttpGate {
 
   /** Returns the route with an endpoint that is told who asks. */
   public Route identify(Route route, Endpoint endpoint) {
-    return new Route(route.methods(), (request, answer) -> identify(request, answer, endpoint));
+    Endpoint recognising =
+        (caller, request, answer) -> {
+          if (!caller.equals(Caller.NOBODY)) {
+            Strangers.recognise(answer.connection());
+          }
+          endpoint.serve(caller, request, answer);
+        };
+    return new Route(route.methods(), (request, answer) -> identify(request, answer, recognising));
   }
 
   private void identify(FullHttpRequest request, Answer answer, Endpoint endpoint) {
@@ -146,7 +154,7 @@ public final class HttpGate {
       endpoint.serve(caller == null ? Caller.NOBODY : caller, request, answer);
       return;
     }
-    MemoryBudget.Share memory = new MemoryBudget.Share(budget);
+    MemoryBudget.Share memory = budget.shareOf(connection);
     if (!memory.hold(request.content().readableBytes())) {
       refuse(answer, Caller.NOBODY, Access.BUSY);
       return;

@@ -6,12 +6,10 @@ import java.net.SocketAddress;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -19,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.access.StoredPassword;
 import org.rale.access.Users.User;
 import org.rale.bytes.Bytes;
+import org.rale.raled.clients.FairQueue;
 import org.rale.raled.clients.FatalErrors;
 import org.rale.raled.clients.StrangerLog;
 import org.rale.request.AccessRequest.Login;
@@ -34,12 +33,15 @@ import org.slf4j.LoggerFactory;
 final class Logins implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Logins.class);
 
-  /** About half a minute of work. */
-  private static final int MAX_WAITING = 256;
+  /** A turn of all takes about half a minute. */
+  private static final int MAX_WAITING_HOSTS = 256;
+
+  /** Each takes a place among the node's requests, which the users need. */
+  private static final int MAX_REFRESHES = 64;
 
   /**
-   * Three seconds of work, so that others get their turn. Many clients of a host with the same
-   * password are no problem: the first one does the work for all.
+   * Three seconds of work. Many clients of a host with the same password are no problem: the first
+   * one does the work for all.
    */
   private static final int MAX_WAITING_OF_HOST = 32;
 
@@ -87,11 +89,12 @@ final class Logins implements AutoCloseable {
           1,
           IDLE_S,
           TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(MAX_WAITING),
-          new DefaultThreadFactory("rale-logins", /* daemon= */ true));
+          new LinkedBlockingQueue<>(),
+          new DefaultThreadFactory("rale-logins", /* daemon= */ true),
+          new ThreadPoolExecutor.DiscardPolicy());
 
-  /** How many logins of a host wait. */
-  private final Map<String, Integer> waiting = new HashMap<>();
+  private final FairQueue waiting = new FairQueue(hasher, MAX_WAITING_HOSTS, MAX_WAITING_OF_HOST);
+  private final Semaphore refreshes = new Semaphore(MAX_REFRESHES);
 
   Logins(
       CurrentUsers users,
@@ -124,60 +127,41 @@ final class Logins implements AutoCloseable {
       refreshed(login, from, reply);
       return;
     }
-    String host = host(from);
-    if (!enter(host)) {
-      refuse(new Outcome.Busy(), reply);
-      return;
-    }
-    try {
-      hasher.execute(
-          FatalErrors.guarded(
-              () -> {
-                leave(host);
-                check(login, from, reply);
-              }));
-    } catch (RejectedExecutionException e) {
-      leave(host);
-      refuse(new Outcome.Busy(), reply);
-    }
+    check(login, from, reply, () -> refreshed(login, from, reply));
   }
 
-  private void check(Login login, SocketAddress from, Consumer<Outcome> reply) {
-    Caller.User caller = hashed(login);
-    if (caller != null) {
-      reply.accept(new Outcome.In(caller));
-    } else {
-      refreshed(login, from, reply);
+  private void check(Login login, SocketAddress from, Consumer<Outcome> reply, Runnable ifWrong) {
+    Runnable work =
+        () -> {
+          Caller.User caller = hashed(login);
+          if (caller == null) {
+            ifWrong.run();
+          } else {
+            reply.accept(new Outcome.In(caller));
+          }
+        };
+    if (!waiting.offer(from, FatalErrors.guarded(work))) {
+      refuse(new Outcome.Busy(), reply);
     }
   }
 
   /** Another node may have learnt of this password a moment ago. */
   private void refreshed(Login login, SocketAddress from, Consumer<Outcome> reply) {
+    if (!refreshes.tryAcquire()) {
+      refuse(new Outcome.Busy(), reply);
+      return;
+    }
     long before = revision();
     users.refresh(
         REFRESH_MS,
         response -> {
+          refreshes.release();
           if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
             refuse(new Outcome.Unknown(failed), reply);
-            return;
-          }
-          if (revision() == before) {
+          } else if (revision() == before) {
             fail(login, from, reply);
-            return;
-          }
-          try {
-            hasher.execute(
-                FatalErrors.guarded(
-                    () -> {
-                      Caller.User caller = hashed(login);
-                      if (caller == null) {
-                        fail(login, from, reply);
-                      } else {
-                        reply.accept(new Outcome.In(caller));
-                      }
-                    }));
-          } catch (RejectedExecutionException e) {
-            refuse(new Outcome.Busy(), reply);
+          } else {
+            check(login, from, reply, () -> fail(login, from, reply));
           }
         });
   }
@@ -261,35 +245,16 @@ final class Logins implements AutoCloseable {
   void hash(Login login, Consumer<@Nullable StoredPassword> reply) {
     byte[] salt = new byte[StoredPassword.SALT_BYTES];
     random.nextBytes(salt);
-    try {
-      hasher.execute(
-          FatalErrors.guarded(
-              () -> {
-                Caller.User present = user(login.user()) == null ? null : hashed(login);
-                reply.accept(
-                    present != null && present.proof() instanceof StoredPassword stored
-                        ? stored
-                        : StoredPassword.of(login.password(), Bytes.wrap(salt)));
-              }));
-    } catch (RejectedExecutionException e) {
+    Runnable work =
+        () -> {
+          Caller.User present = user(login.user()) == null ? null : hashed(login);
+          reply.accept(
+              present != null && present.proof() instanceof StoredPassword stored
+                  ? stored
+                  : StoredPassword.of(login.password(), Bytes.wrap(salt)));
+        };
+    if (!waiting.offer(null, FatalErrors.guarded(work))) {
       reply.accept(null);
-    }
-  }
-
-  private boolean enter(String host) {
-    synchronized (waiting) {
-      int count = waiting.getOrDefault(host, 0);
-      if (count == MAX_WAITING_OF_HOST) {
-        return false;
-      }
-      waiting.put(host, count + 1);
-      return true;
-    }
-  }
-
-  private void leave(String host) {
-    synchronized (waiting) {
-      waiting.computeIfPresent(host, (name, count) -> count == 1 ? null : count - 1);
     }
   }
 

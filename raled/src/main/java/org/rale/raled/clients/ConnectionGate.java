@@ -69,6 +69,15 @@ public final class ConnectionGate {
     }
   }
 
+  /** Whether one more connection would be served. */
+  boolean hasRoom() {
+    return !isAtOwnLimit() && sharedPlaces.availablePermits() > 0;
+  }
+
+  boolean isAtOwnLimit() {
+    return served.get() >= max;
+  }
+
   /** The connections that are served. */
   public int served() {
     return served.get();

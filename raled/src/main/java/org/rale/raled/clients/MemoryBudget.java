@@ -1,13 +1,15 @@
 package org.rale.raled.clients;
 
+import io.netty.channel.Channel;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The memory that all clients share for long lines and long replies. Each connection also has
  * {@link ClientLimits#OWN_BYTES} of its own, so clients with short lines and replies are not
- * affected when the shared memory is used up.
+ * affected when the shared memory is used up. Half of it is kept from {@link Strangers}.
  */
 public final class MemoryBudget {
   private final long bytes;
@@ -28,8 +30,13 @@ public final class MemoryBudget {
     return left.get();
   }
 
-  private boolean tryTake(long bytes) {
-    if (left.addAndGet(-bytes) >= 0) {
+  /** Returns a new share, which holds nothing yet. */
+  public Share shareOf(Channel connection) {
+    return new Share(this, () -> Strangers.include(connection));
+  }
+
+  private boolean tryTake(long bytes, long reserved) {
+    if (left.addAndGet(-bytes) >= reserved) {
       return true;
     }
     left.addAndGet(bytes);
@@ -41,10 +48,16 @@ public final class MemoryBudget {
    */
   public static final class Share {
     private final MemoryBudget budget;
+    private final BooleanSupplier ofStranger;
     private long held;
 
-    public Share(MemoryBudget budget) {
+    Share(MemoryBudget budget, BooleanSupplier ofStranger) {
       this.budget = budget;
+      this.ofStranger = ofStranger;
+    }
+
+    private long reservedForOthers() {
+      return ofStranger.getAsBoolean() ? budget.bytes / 2 : 0;
     }
 
     /**
@@ -53,7 +66,7 @@ public final class MemoryBudget {
      */
     public boolean hold(long bytes) {
       long more = sharedPart(bytes) - sharedPart(held);
-      if (more > 0 && !budget.tryTake(more)) {
+      if (more > 0 && !budget.tryTake(more, reservedForOthers())) {
         return false;
       }
       if (more < 0) {
@@ -73,7 +86,7 @@ public final class MemoryBudget {
       if (hold(bytes)) {
         return true;
       }
-      if (!budget.exceedingShare.compareAndSet(null, this)) {
+      if (ofStranger.getAsBoolean() || !budget.exceedingShare.compareAndSet(null, this)) {
         return false;
       }
       take(bytes - held);
@@ -99,7 +112,7 @@ public final class MemoryBudget {
 
     /** Whether this connection uses shared memory and none is left. */
     boolean exhausted() {
-      return isShared() && budget.left.get() <= 0;
+      return isShared() && budget.left.get() <= reservedForOthers();
     }
 
     /** Whether this connection uses memory that others may need. */
@@ -107,9 +120,9 @@ public final class MemoryBudget {
       return sharedPart(held) > 0;
     }
 
-    /** Whether less than half of the shared memory is left. */
+    /** Whether less than half of the shared memory is left for this connection. */
     public boolean isScarce() {
-      return budget.left() < budget.bytes / 2;
+      return budget.left() - reservedForOthers() < budget.bytes / 2;
     }
 
     /** How many bytes are held. */

@@ -110,8 +110,12 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     this.inFlight = inFlight.new Part();
     this.local = local;
     this.refusal = refusal;
-    this.lines = new LineBuffer(new MemoryBudget.Share(budget));
-    this.replies = new ReplyQueue(this::answered, new MemoryBudget.Share(budget));
+    this.lines = new LineBuffer(share());
+    this.replies = new ReplyQueue(this::answered, share());
+  }
+
+  private MemoryBudget.Share share() {
+    return new MemoryBudget.Share(budget, () -> Strangers.include(context().channel()));
   }
 
   /** The error for a client that connects when {@code max} others are served. */
@@ -146,7 +150,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
-    writer = new ReplyWriter(ctx, new MemoryBudget.Share(budget));
+    writer = new ReplyWriter(ctx, share());
     if (ctx.channel().isActive()) {
       begin(ctx);
     }
@@ -168,7 +172,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
       drain();
       return;
     }
-    ctx.executor().schedule(this::checkStall, ClientLimits.STALL_CHECK_MS, TimeUnit.MILLISECONDS);
+    WhileOpen.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, this::checkStall);
   }
 
   @Override
@@ -386,9 +390,6 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   /** Closes the connection if it has stalled, see {@link ClientLimits#STALL_CHECK_MS}. */
   private void checkStall() {
     ChannelHandlerContext ctx = context();
-    if (!ctx.channel().isOpen()) {
-      return;
-    }
     // Nothing wakes this connection when other clients free shared room. So take the lines now that
     // waited for it: they have not stalled.
     drain();
@@ -405,7 +406,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     linesAtLastCheck = lineWaits ? linesTaken : -1;
     writesAtLastCheck = writer().completedWrites();
     lines.releaseIfEmpty();
-    ctx.executor().schedule(this::checkStall, ClientLimits.STALL_CHECK_MS, TimeUnit.MILLISECONDS);
+    WhileOpen.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, this::checkStall);
   }
 
   @Override

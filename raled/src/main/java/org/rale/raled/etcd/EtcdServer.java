@@ -87,7 +87,8 @@ public final class EtcdServer {
             new ClusterService(node, urls),
             new MaintenanceService(node),
             new AuthService(node, access));
-    Authentication authentication = new Authentication(access, GrpcServer::caller);
+    Authentication authentication =
+        new Authentication(access, GrpcServer::caller, GrpcServer::recognise);
     List<ServerServiceDefinition> guarded =
         services.stream()
             .map(
@@ -105,7 +106,7 @@ public final class EtcdServer {
 
   /** The node is healthy if it can serve a linearizable read. */
   private static void askHealth(EtcdNode node, Answer answer) {
-    node.probe(
+    node.probeForCaller(
         response -> {
           boolean healthy = !(response instanceof Failed);
           answer.whole(

@@ -3,8 +3,8 @@ package org.rale.raled.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.util.concurrent.TimeUnit;
 import org.rale.raled.clients.FatalErrors;
+import org.rale.raled.clients.WhileOpen;
 
 /**
  * Tells by its first bytes which protocol a connection speaks, and then removes itself. Everything
@@ -14,7 +14,7 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
   /** How HTTP/2 begins. No method of HTTP/1.1 does. */
   private static final byte[] HTTP_2 = {'P', 'R', 'I'};
 
-  private static final int TIMEOUT_S = 30;
+  private static final int TIMEOUT_MS = 30_000;
 
   /** Gets the connection, with what was read from it and a pipeline without this handler. */
   interface Decision {
@@ -37,15 +37,14 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    ctx.executor()
-        .schedule(
-            () -> {
-              if (!decided) {
-                ctx.close();
-              }
-            },
-            TIMEOUT_S,
-            TimeUnit.SECONDS);
+    WhileOpen.schedule(
+        ctx.channel(),
+        TIMEOUT_MS,
+        () -> {
+          if (!decided) {
+            ctx.close();
+          }
+        });
   }
 
   @Override

@@ -81,14 +81,14 @@ public final class HttpPort {
 
   private void http1(Channel connection, ByteBuf received) {
     connections.add(connection);
-    PartialRequest first = new PartialRequest(requests);
+    PartialRequest first = new PartialRequest(requests.shareOf(connection));
     connection
         .pipeline()
         .addLast(
             first,
             new WriteTimeoutHandler(WRITE_TIMEOUT_S),
             new HttpServerCodec(MAX_FIRST_LINE, MAX_HEADERS, MAX_PIECE),
-            new UnreadAnswers(answers),
+            new UnreadAnswers(answers.shareOf(connection)),
             new Bodies(limit),
             new HttpConnection(this, first));
     first.channelRead(connection.pipeline().context(first), received);

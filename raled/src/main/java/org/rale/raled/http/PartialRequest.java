@@ -3,8 +3,9 @@ package org.rale.raled.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import java.util.concurrent.TimeUnit;
+import org.rale.raled.clients.ClientLimits;
 import org.rale.raled.clients.MemoryBudget;
+import org.rale.raled.clients.WhileOpen;
 
 /**
  * Watches over a request until it is complete. The connection is closed if the request stands
@@ -12,15 +13,13 @@ import org.rale.raled.clients.MemoryBudget;
  * time and costs nothing.
  */
 final class PartialRequest extends ChannelInboundHandlerAdapter {
-  private static final int CHECK_S = 30;
-
   private final MemoryBudget.Share memory;
   private long bytes;
   private boolean moved;
   private boolean scheduled;
 
-  PartialRequest(MemoryBudget budget) {
-    this.memory = new MemoryBudget.Share(budget);
+  PartialRequest(MemoryBudget.Share memory) {
+    this.memory = memory;
   }
 
   /** Called when the request is complete. */
@@ -52,12 +51,12 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
   private void schedule(ChannelHandlerContext ctx) {
     scheduled = true;
     moved = false;
-    ctx.executor().schedule(() -> check(ctx), CHECK_S, TimeUnit.SECONDS);
+    WhileOpen.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, () -> check(ctx));
   }
 
   private void check(ChannelHandlerContext ctx) {
     scheduled = false;
-    if (bytes == 0 || !ctx.channel().isActive()) {
+    if (bytes == 0) {
       return;
     }
     if (moved) {

@@ -14,8 +14,8 @@ import org.rale.raled.clients.MemoryBudget;
 final class UnreadAnswers extends ChannelOutboundHandlerAdapter {
   private final MemoryBudget.Share memory;
 
-  UnreadAnswers(MemoryBudget budget) {
-    this.memory = new MemoryBudget.Share(budget);
+  UnreadAnswers(MemoryBudget.Share memory) {
+    this.memory = memory;
   }
 
   @Override

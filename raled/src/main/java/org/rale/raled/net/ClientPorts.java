@@ -21,6 +21,7 @@ import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -38,6 +39,7 @@ import org.rale.raled.clients.Linger;
 import org.rale.raled.clients.MemoryBudget;
 import org.rale.raled.clients.RequestHandler;
 import org.rale.raled.clients.StrangerLog;
+import org.rale.raled.clients.Strangers;
 import org.rale.raled.clients.TextConnection;
 import org.rale.raled.security.Tls;
 import org.slf4j.Logger;
@@ -76,7 +78,8 @@ final class ClientPorts {
   private final ConnectionGate controlGate;
   private final ConnectionGate httpGate;
   private final AtomicInteger plain = new AtomicInteger();
-  private final StrangerLog strangers = new StrangerLog(log);
+  private final StrangerLog failures = new StrangerLog(log);
+  private final Strangers strangers;
   private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
   private volatile @Nullable Function<Channel, RequestHandler> handlerSupplier;
   private volatile @Nullable Consumer<Channel> httpConnections;
@@ -86,6 +89,7 @@ final class ClientPorts {
     this.transport = transport;
     this.layers = layers;
     this.parser = new CommandParser(limits.maxValueBytes());
+    this.strangers = new Strangers(() -> layers.protection().security().requireAuth());
     int files = OpenFiles.limit();
     ClientPlaces places = ClientPlaces.within(files);
     ClientPlaces.warning(files, limits.maxConnections()).ifPresent(log::warn);
@@ -233,7 +237,7 @@ final class ClientPorts {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
       Channel channel = (Channel) message;
-      ConnectionGate.Verdict verdict = gate.enter();
+      ConnectionGate.Verdict verdict = strangers.enter(gate);
       if (verdict == ConnectionGate.Verdict.CLOSE) {
         channel.unsafe().closeForcibly();
       } else {
@@ -263,14 +267,13 @@ final class ClientPorts {
   }
 
   /**
-   * A connection that counts against the client limits until it closes or turns out to be a link
-   * from another node. Confined to the connection's event loop.
+   * A connection that counts against the client limits until it closes or is admitted as a link
+   * from another node. Confined to the connection's event loop, except for {@link #leave}.
    */
   private final class CountedConnection implements FirstBytes.Decision, LateClient.Decision {
     private final ConnectionGate gate;
     private final ConnectionGate.Verdict verdict;
-    private boolean counted = true;
-    private boolean countedAsPlain;
+    private final AtomicBoolean counted = new AtomicBoolean(true);
 
     CountedConnection(Channel channel, ConnectionGate gate, ConnectionGate.Verdict verdict) {
       this.gate = gate;
@@ -289,6 +292,7 @@ final class ClientPorts {
       if (isLocal()) {
         enter(channel.pipeline());
       } else {
+        strangers.add(channel, gate, verdict, this::leave);
         channel.pipeline().addLast(new FirstBytes(this, layers.patienceMs()));
       }
     }
@@ -304,9 +308,9 @@ final class ClientPorts {
       String port = gate == httpGate ? "http_port" : "dstore_port";
       String message = "a connection of " + from + " to " + port + " has failed: " + reason;
       if (from instanceof InetSocketAddress host && transport.isMembersHost(host.getAddress())) {
-        strangers.warnOfMember(from, reason, message);
+        failures.warnOfMember(from, reason, message);
       } else {
-        strangers.warn(from, message);
+        failures.warn(from, message);
       }
     }
 
@@ -316,18 +320,24 @@ final class ClientPorts {
         client(ctx, false);
         return;
       }
+      recogniseByLayers(ctx.channel());
       // Links have limits of their own, so clients can't keep other nodes out.
-      leave();
-      transport.acceptLink(ctx.channel());
+      transport.acceptLink(
+          ctx.channel(),
+          () -> {
+            Strangers.recognise(ctx.channel());
+            leave();
+          });
     }
 
     @Override
     public void client(ChannelHandlerContext ctx, boolean json) {
       Channel channel = ctx.channel();
-      countedAsPlain = !Tls.isUsedOn(channel);
-      if (countedAsPlain) {
+      if (!Tls.isUsedOn(channel)) {
         plain.incrementAndGet();
+        channel.closeFuture().addListener(closed -> plain.decrementAndGet());
       }
+      recogniseByLayers(channel);
       boolean refused = layers.refusesClient(channel);
       if (gate == httpGate && refused) {
         ctx.writeAndFlush(PlainText.httpRefusal()).addListener(written -> Linger.begin(channel));
@@ -337,6 +347,12 @@ final class ClientPorts {
         add(ctx.pipeline(), PlainText.refusal(json));
       } else {
         enter(ctx.pipeline());
+      }
+    }
+
+    private void recogniseByLayers(Channel channel) {
+      if (layers.isNode(channel) || Tls.certificate(channel).isPresent()) {
+        Strangers.recognise(channel);
       }
     }
 
@@ -379,12 +395,8 @@ final class ClientPorts {
     }
 
     private void leave() {
-      if (counted) {
-        counted = false;
+      if (counted.getAndSet(false)) {
         gate.leave(verdict);
-        if (countedAsPlain) {
-          plain.decrementAndGet();
-        }
       }
     }
   }

@@ -6,9 +6,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.clients.FatalErrors;
+import org.rale.raled.clients.WhileOpen;
 import org.rale.raled.security.Tls;
 import org.rale.wire.HandshakeCodec;
 
@@ -85,18 +85,17 @@ final class FirstBytes extends ChannelInboundHandlerAdapter {
       return;
     }
     begun = true;
-    ctx.executor()
-        .schedule(
-            () -> {
-              if (inputEnded && !decided) {
-                ctx.close();
-              } else if (!decided && ctx.channel().isActive()) {
-                decide(ctx, (byte) 0);
-                ctx.pipeline().remove(this);
-              }
-            },
-            patienceMs,
-            TimeUnit.MILLISECONDS);
+    WhileOpen.schedule(
+        ctx.channel(),
+        patienceMs,
+        () -> {
+          if (inputEnded && !decided) {
+            ctx.close();
+          } else if (!decided && ctx.channel().isActive()) {
+            decide(ctx, (byte) 0);
+            ctx.pipeline().remove(this);
+          }
+        });
   }
 
   @Override

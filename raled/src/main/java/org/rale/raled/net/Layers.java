@@ -53,10 +53,10 @@ final class Layers {
    */
   @Nullable ChannelHandler accepting(Channel channel, byte first, boolean http) {
     if (first == Tls.FIRST_BYTE && !Tls.isUsedOn(channel) && session(channel) == null) {
-      return protection.acceptTls(channel.alloc(), http);
+      return protection.acceptTls(channel, http);
     }
     return SealedHandler.begins(first) && !http && session(channel) == null
-        ? SealedHandler.accepting(protection.secrets(), HandshakeThread.executor())
+        ? SealedHandler.accepting(protection.secrets(), HandshakeThread.executor(channel))
         : null;
   }
 

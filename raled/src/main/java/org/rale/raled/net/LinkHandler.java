@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.raled.clients.FatalErrors;
+import org.rale.raled.clients.WhileOpen;
 import org.rale.wire.Handshake;
 import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.KeepAlive;
@@ -52,6 +53,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   private final LinkOwner owner;
   private final LinkTiming timing;
   private final Handshake.@Nullable Hello hello;
+  private final Runnable opened;
   private final LinkWriter writer = new LinkWriter();
 
   /**
@@ -69,18 +71,20 @@ final class LinkHandler extends ChannelDuplexHandler {
   /** Whether the peer was asked for a sign of life and has sent nothing since. */
   private boolean asked;
 
-  private LinkHandler(LinkOwner owner, LinkTiming timing, Handshake.@Nullable Hello hello) {
+  private LinkHandler(
+      LinkOwner owner, LinkTiming timing, Handshake.@Nullable Hello hello, Runnable opened) {
     this.owner = owner;
     this.timing = timing;
     this.hello = hello;
+    this.opened = opened;
   }
 
   static LinkHandler dialling(LinkOwner owner, LinkTiming timing, Handshake.Hello hello) {
-    return new LinkHandler(owner, timing, hello);
+    return new LinkHandler(owner, timing, hello, () -> {});
   }
 
-  static LinkHandler accepting(LinkOwner owner, LinkTiming timing) {
-    return new LinkHandler(owner, timing, null);
+  static LinkHandler accepting(LinkOwner owner, LinkTiming timing, Runnable opened) {
+    return new LinkHandler(owner, timing, null, opened);
   }
 
   Channel channel() {
@@ -100,6 +104,7 @@ final class LinkHandler extends ChannelDuplexHandler {
           }
           state = State.OPEN;
           link = openLink;
+          opened.run();
           if (welcome != null) {
             context().write(writer.encode(context().alloc(), welcome));
           }
@@ -369,16 +374,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   }
 
   private void runAfter(long delayMs, Runnable work) {
-    context()
-        .executor()
-        .schedule(
-            () -> {
-              if (context().channel().isOpen()) {
-                work.run();
-              }
-            },
-            delayMs,
-            TimeUnit.MILLISECONDS);
+    WhileOpen.schedule(channel(), delayMs, work);
   }
 
   private void runInLoop(Runnable work) {

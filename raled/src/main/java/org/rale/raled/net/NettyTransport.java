@@ -355,8 +355,10 @@ public final class NettyTransport implements Transport {
   /**
    * Takes over a connection to {@code dstore_port} that has turned out to be a link. Called on the
    * channel's event loop.
+   *
+   * @param opened runs if the other node is admitted
    */
-  void acceptLink(Channel channel) {
+  void acceptLink(Channel channel, Runnable opened) {
     PeerLinks peerLinks = links;
     if (peerLinks == null) {
       channel.close();
@@ -365,7 +367,7 @@ public final class NettyTransport implements Transport {
     LinkChannels.configure(channel);
     channel
         .pipeline()
-        .addLast(new LinkDecoder(), LinkHandler.accepting(peerLinks.handshakes(), timing));
+        .addLast(new LinkDecoder(), LinkHandler.accepting(peerLinks.handshakes(), timing, opened));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package org.rale.raled.security;
 
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslHandler;
@@ -61,17 +60,17 @@ public final class Protection {
    *
    * @param http whether it came to {@code http_port}
    */
-  public ChannelHandler acceptTls(ByteBufAllocator allocator, boolean http) {
+  public ChannelHandler acceptTls(Channel connection, boolean http) {
     Optional<Tls> tls = state.tls;
     if (tls.isEmpty()) {
       return new NoTls();
     }
-    SslHandler handler = tls.get().accepting(allocator, http);
+    SslHandler handler = tls.get().accepting(connection, http);
     handler
         .handshakeFuture()
         .addListener(
             done -> {
-              if (done.getNow() instanceof Channel connection) {
+              if (done.isSuccess()) {
                 shown.connected(connection);
               }
             });

@@ -181,9 +181,10 @@ public final class Tls {
   }
 
   /** See {@link Protection#acceptTls}. */
-  SslHandler accepting(ByteBufAllocator allocator, boolean http) {
+  SslHandler accepting(Channel connection, boolean http) {
     return new StrangersTls(
-        (http ? forHttp : forText).newEngine(allocator), HandshakeThread.executor());
+        (http ? forHttp : forText).newEngine(connection.alloc()),
+        HandshakeThread.executor(connection));
   }
 
   /**

@@ -39,7 +39,7 @@ final class GuardedNode implements AutoCloseable {
 
   /** A connection of a client. */
   Client client(Caller caller) {
-    return new Client(access.session(rale::submit, caller, FROM));
+    return new Client(access.session(rale::submit, caller, FROM, () -> {}));
   }
 
   /** A connection that has logged in. */

@@ -37,6 +37,7 @@ import org.rale.raled.etcd.proto.PutResponse;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RangeResponse;
 import org.rale.raled.etcd.proto.Refused;
+import org.rale.raled.etcd.proto.TxnRequest;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -288,5 +289,24 @@ class GrpcTest {
     server.leader(2);
 
     assertThat(serializableReadIsLocal()).isFalse();
+  }
+
+  @Test
+  void compressedRequestsAreRefused() {
+    assertThatThrownBy(
+            () ->
+                ClusterGrpc.newBlockingStub(channel)
+                    .withCompression("gzip")
+                    .memberList(MemberListRequest.getDefaultInstance()))
+        .hasMessageContaining("UNIMPLEMENTED")
+        .hasMessageContaining("gzip");
+  }
+
+  @Test
+  void aTransactionOfConditionsAloneIsLinearizable() throws Exception {
+    assertThat(serializableReadIsLocal() || serializableReadIsLocal() || serializableReadIsLocal())
+        .isTrue();
+    KVGrpc.newFutureStub(channel).txn(TxnRequest.getDefaultInstance());
+    assertThat(((Request.Read) next().request()).local()).isFalse();
   }
 }

@@ -45,7 +45,7 @@ final class LinkHandlerTest {
   }
 
   private void accept() {
-    open(LinkHandler.accepting(owner, timing));
+    open(LinkHandler.accepting(owner, timing, () -> {}));
   }
 
   private void open(LinkHandler handler) {

@@ -33,7 +33,7 @@ class StrangersTlsTest {
                 TestCertificates.make(directory.resolve("ca"), "n1=127.0.0.1").security("n1"))
             .tls()
             .orElseThrow();
-    SslHandler template = tls.accepting(ByteBufAllocator.DEFAULT, false);
+    SslHandler template = tls.accepting(new EmbeddedChannel(), false);
     EmbeddedChannel stranger =
         new EmbeddedChannel(tls.dialling(ByteBufAllocator.DEFAULT, "127.0.0.1", 1));
     EmbeddedChannel channel =

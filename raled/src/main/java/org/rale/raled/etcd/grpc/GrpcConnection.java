@@ -4,11 +4,13 @@ import io.grpc.Attributes;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import java.util.concurrent.TimeUnit;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import org.rale.MemoryShare;
 import org.rale.raled.access.Caller;
 import org.rale.raled.clients.ClientLimits;
 import org.rale.raled.clients.MemoryBudget;
+import org.rale.raled.clients.Strangers;
+import org.rale.raled.clients.WhileOpen;
 
 /**
  * What one connection costs. Flow control does not bound that: a connection may have thousands of
@@ -20,9 +22,13 @@ final class GrpcConnection extends ChannelDuplexHandler {
   /** Open calls may last for ever, so one connection must leave room for the others. */
   private static final long MAX_REQUEST_BYTES = MemoryShare.bytes() / 4 * 3;
 
+  /** About what is kept of a stream that its client has not ended, even if its call was refused. */
+  private static final long STREAM_BYTES = 4 << 10;
+
   final Channel channel;
   final Caller caller;
   private final MemoryBudget.Share requests;
+  private final MemoryBudget.Share streams;
   private final MemoryBudget.Share answers;
 
   /** Whether the client has read an answer since the last check. */
@@ -37,8 +43,9 @@ final class GrpcConnection extends ChannelDuplexHandler {
   GrpcConnection(Channel channel, MemoryBudget requests, MemoryBudget answers) {
     this.channel = channel;
     this.caller = Caller.of(channel);
-    this.requests = new MemoryBudget.Share(requests);
-    this.answers = new MemoryBudget.Share(answers);
+    this.requests = requests.shareOf(channel);
+    this.streams = requests.shareOf(channel);
+    this.answers = answers.shareOf(channel);
   }
 
   /** Returns false if there is no room for {@code more} bytes, which may be negative. */
@@ -64,7 +71,7 @@ final class GrpcConnection extends ChannelDuplexHandler {
     if (!checking && answers.isShared()) {
       checking = true;
       moved = false;
-      channel.eventLoop().schedule(this::check, ClientLimits.STALL_CHECK_MS, TimeUnit.MILLISECONDS);
+      WhileOpen.schedule(channel, ClientLimits.STALL_CHECK_MS, this::check);
     }
   }
 
@@ -77,6 +84,21 @@ final class GrpcConnection extends ChannelDuplexHandler {
       // Below grpc's handler, which would wait for the calls.
       ctx.close();
     }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    ctx.fireChannelRead(message);
+    Http2ConnectionHandler http2 =
+        Strangers.include(channel) ? ctx.pipeline().get(Http2ConnectionHandler.class) : null;
+    if (!streams.hold(http2 == null ? 0 : http2.connection().numActiveStreams() * STREAM_BYTES)) {
+      ctx.close();
+    }
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+    streams.hold(0);
   }
 
   /** Headers and refusals are not under flow control, so a client that reads none gets no more. */

@@ -1,6 +1,8 @@
 package org.rale.raled.etcd.grpc;
 
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
+import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
@@ -24,7 +26,23 @@ final class GrpcLog {
     MESSAGES.setLevel(Level.SEVERE);
     GRPC.setUseParentHandlers(false);
     if (GRPC.getHandlers().length == 0) {
-      GRPC.addHandler(new SLF4JBridgeHandler());
+      GRPC.addHandler(new Sparing());
+    }
+  }
+
+  /** Any client can make grpc warn, with each call. All but one a minute go to level debug. */
+  private static final class Sparing extends SLF4JBridgeHandler {
+    private long nextNanos = System.nanoTime();
+
+    @Override
+    public synchronized void publish(LogRecord warning) {
+      long now = System.nanoTime();
+      if (now - nextNanos < 0) {
+        warning.setLevel(Level.FINE);
+      } else {
+        nextNanos = now + TimeUnit.MINUTES.toNanos(1);
+      }
+      super.publish(warning);
     }
   }
 }

@@ -1,6 +1,8 @@
 package org.rale.raled.etcd.grpc;
 
 import io.grpc.Attributes;
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Grpc;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.MemoryShare;
 import org.rale.raled.access.Caller;
 import org.rale.raled.clients.MemoryBudget;
+import org.rale.raled.clients.Strangers;
 
 /** Serves gRPC on connections that somebody else has accepted. */
 public final class GrpcServer {
@@ -69,6 +72,9 @@ public final class GrpcServer {
             .keepAliveTime(PING_INTERVAL_S, TimeUnit.SECONDS)
             .permitKeepAliveTime(SHORTEST_PING_INTERVAL_S, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
+            // As with etcd. A few compressed bytes would cost as much as the longest request.
+            .decompressorRegistry(
+                DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
             .maxInboundMessageSize(maxMessageBytes)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
             .addTransportFilter(new Identifying())
@@ -90,6 +96,14 @@ public final class GrpcServer {
   public static Caller caller(Attributes call) {
     GrpcConnection connection = call.get(GrpcConnection.KEY);
     return connection == null ? Caller.NOBODY : connection.caller;
+  }
+
+  /** Called when a call with these attributes has shown a valid token. */
+  public static void recognise(Attributes call) {
+    GrpcConnection connection = call.get(GrpcConnection.KEY);
+    if (connection != null) {
+      Strangers.recognise(connection.channel);
+    }
   }
 
   /**

@@ -17,7 +17,7 @@ final class HandedOver extends AbstractServerChannel {
 
   /** Passes a connection to the server, or closes it if the server has stopped. */
   void accept(Channel connection) {
-    if (isActive()) {
+    if (isActive() && connection.isActive()) {
       pipeline().fireChannelRead(connection);
     } else {
       connection.close();

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.clients.Strangers;
 
 /**
  * Counts what one call has received and not passed on. A request without room ends its call, and
@@ -33,6 +34,11 @@ final class RequestMemory extends ServerStreamTracer {
   public void inboundWireSize(long more) {
     if (connection == null) {
       return;
+    }
+    if (bytes + more > Strangers.MAX_MESSAGE_BYTES && Strangers.include(connection.channel)) {
+      throw Status.UNAUTHENTICATED
+          .withDescription("log in before a request of this length")
+          .asRuntimeException();
     }
     if (!connection.holdRequest(more)) {
       // grpc ends a call in this way too if its message is too long.

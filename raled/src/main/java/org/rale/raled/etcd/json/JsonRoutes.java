@@ -14,6 +14,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.clients.Strangers;
+import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.etcd.service.MaintenanceService;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
@@ -56,6 +58,13 @@ public final class JsonRoutes {
 
   private static void call(
       ServerMethodDefinition<?, ?> method, FullHttpRequest request, Answer answer) {
+    String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    if (request.content().readableBytes() > Strangers.MAX_MESSAGE_BYTES
+        && Strangers.include(answer.connection())) {
+      Status status = (token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN).status();
+      answer.whole(JsonText.httpStatus(status), Answer.JSON, JsonText.error(status));
+      return;
+    }
     Message prototype =
         (Message)
             ((PrototypeMarshaller<?>) method.getMethodDescriptor().getRequestMarshaller())
@@ -76,7 +85,6 @@ public final class JsonRoutes {
       return;
     }
     Metadata headers = new Metadata();
-    String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (token != null) {
       headers.put(TOKEN, token);
     }

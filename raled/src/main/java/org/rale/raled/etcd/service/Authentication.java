@@ -4,15 +4,21 @@ import io.grpc.Attributes;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.net.SocketAddress;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import org.rale.access.Need;
 import org.rale.raled.access.Access;
 import org.rale.raled.access.Caller;
 import org.rale.raled.etcd.proto.AuthGrpc;
+import org.rale.raled.etcd.proto.ClusterGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
+import org.rale.raled.etcd.proto.WatchGrpc;
 
 /** Finds out who sends a call, by its token or the certificate of its connection. */
 public final class Authentication implements ServerInterceptor {
@@ -21,16 +27,29 @@ public final class Authentication implements ServerInterceptor {
 
   private static final String BEARER = "Bearer ";
 
+  /** What clients ask before they log in, and the streams that have refusals of their own. */
+  private static final Set<MethodDescriptor<?, ?>> OPEN =
+      Set.of(
+          AuthGrpc.getAuthenticateMethod(),
+          AuthGrpc.getAuthStatusMethod(),
+          ClusterGrpc.getMemberListMethod(),
+          LeaseGrpc.getLeaseKeepAliveMethod(),
+          WatchGrpc.getWatchMethod());
+
   private final Access access;
   private final Function<Attributes, Caller> certificates;
+  private final Consumer<Attributes> loggedIn;
 
   /**
    * @param certificates who is behind a call with these attributes, as far as its certificate says
    *     so
+   * @param loggedIn gets the attributes of each call whose token is valid
    */
-  public Authentication(Access access, Function<Attributes, Caller> certificates) {
+  public Authentication(
+      Access access, Function<Attributes, Caller> certificates, Consumer<Attributes> loggedIn) {
     this.access = access;
     this.certificates = certificates;
+    this.loggedIn = loggedIn;
   }
 
   @Override
@@ -49,14 +68,21 @@ public final class Authentication implements ServerInterceptor {
       Caller ofToken = keepsAlive ? access.callerOnce(bare) : access.caller(bare);
       if (ofToken != null) {
         caller = ofToken;
+        loggedIn.accept(call.getAttributes());
       } else if (access.isRequired()
           && !(keepsAlive && access.isInGrace())
           && !call.getMethodDescriptor().equals(AuthGrpc.getAuthenticateMethod())) {
         // A node that knows no users yet can't judge. Clients ask another one then.
         boolean judges = !access.users().users().isEmpty();
-        call.close((judges ? EtcdError.INVALID_TOKEN : EtcdError.STOPPED).status(), new Metadata());
-        return new ServerCall.Listener<>() {};
+        return (judges ? EtcdError.INVALID_TOKEN : EtcdError.STOPPED).refuse(call);
       }
+    }
+    if (access.isRequired()
+        && caller.equals(Caller.NOBODY)
+        && !OPEN.contains(call.getMethodDescriptor())
+        && access.refusal(caller, new Need.Login()) != null) {
+      // Before its request is read.
+      return EtcdError.USER_EMPTY.refuse(call);
     }
     return Contexts.interceptCall(CallerContext.with(caller, from), call, headers, next);
   }

@@ -29,22 +29,18 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       return;
     }
     // A read of whatever key: after it, this node knows all changes from before the request.
-    // Clients
-    // look for the members before they log in.
-    CallerContext.run(
+    // Clients look for the members before they log in.
+    node.submit(
         Caller.NODE,
-        CallerContext.from(),
-        () ->
-            node.submit(
-                new Request.Get(Bytes.utf8("members"), /* local= */ false),
-                response -> {
-                  if (response instanceof Failed failed
-                      && failed.code() != ErrorCode.KEY_NOT_FOUND) {
-                    call.onError(EtcdError.of(failed).asRuntimeException());
-                  } else {
-                    EtcdNode.answer(members(), call);
-                  }
-                }));
+        new Request.Get(Bytes.utf8("members"), /* local= */ false),
+        EtcdNode.timeLeftMs(),
+        response -> {
+          if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
+            call.onError(EtcdError.of(failed).asRuntimeException());
+          } else {
+            EtcdNode.answer(members(), call);
+          }
+        });
   }
 
   private MemberListResponse members() {

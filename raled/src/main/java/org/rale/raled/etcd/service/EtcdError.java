@@ -1,5 +1,7 @@
 package org.rale.raled.etcd.service;
 
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
@@ -56,6 +58,12 @@ public enum EtcdError {
 
   public Status status() {
     return code.toStatus().withDescription(text);
+  }
+
+  /** Ends a call that has not reached its service. */
+  <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call) {
+    call.close(status(), new Metadata());
+    return new ServerCall.Listener<>() {};
   }
 
   /** Creates the exception that a call is ended with. */

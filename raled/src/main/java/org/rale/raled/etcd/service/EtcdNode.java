@@ -56,6 +56,9 @@ public final class EtcdNode {
   /** A lease must not end because its keepalive has waited behind a flood of other requests. */
   private final UnderWay urgent = new UnderWay(MAX_UNDER_WAY, MemoryShare.bytes() / 4);
 
+  /** For what anybody may ask while logins are required. */
+  private final UnderWay withoutLogin = new UnderWay(MAX_UNDER_WAY / 4, MemoryShare.bytes() / 64);
+
   final WatchPlaces watches = new WatchPlaces(this);
   final Freshness freshness = new Freshness(System::nanoTime);
 
@@ -101,23 +104,37 @@ public final class EtcdNode {
 
   /** Does the same with another time limit. */
   public void submit(Request request, int timeoutMs, Consumer<Response> reply) {
+    submit(CallerContext.caller(), request, timeoutMs, reply);
+  }
+
+  /** Submits a request with the rights of this caller. It waits in the lane of the current one. */
+  void submit(Caller caller, Request request, int timeoutMs, Consumer<Response> reply) {
     EventExecutor loop = currentLoop();
     Context context = Context.current();
     Consumer<Response> back = response -> execute(loop, context.wrap(() -> pass(response, reply)));
-    Caller caller = CallerContext.caller();
     if (request.awaitsNews()) {
       access.submit(caller, requests, request, timeoutMs, back);
       return;
     }
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-    UnderWay lane =
-        request instanceof Request.LeaseKeepAlive || request.equals(READ_NOTHING)
-            ? urgent
-            : underWay;
+    UnderWay lane = lane(request);
     Runnable start = () -> start(lane, caller, request, end, back);
     if (!lane.begin(request, start, () -> execute(loop, start))) {
       back.accept(Failed.of(ErrorCode.OVERLOADED, CROWDED));
     }
+  }
+
+  boolean callerLacksLogin() {
+    return access.isRequired() && CallerContext.caller().equals(Caller.NOBODY);
+  }
+
+  private UnderWay lane(Request request) {
+    if (callerLacksLogin()) {
+      return withoutLogin;
+    }
+    return request instanceof Request.LeaseKeepAlive || request.equals(READ_NOTHING)
+        ? urgent
+        : underWay;
   }
 
   /**
@@ -125,9 +142,15 @@ public final class EtcdNode {
    *
    * @param reply gets a {@link Failed} if that was not shown within two seconds
    */
-  public void probe(Consumer<Response> reply) {
+  void probe(Consumer<Response> reply) {
+    CallerContext.run(Caller.NODE, null, () -> probeForCaller(reply));
+  }
+
+  /** Does the same for a client, who needs no right for it. */
+  public void probeForCaller(Consumer<Response> reply) {
     long began = freshness.now();
-    submitAsNode(
+    submit(
+        Caller.NODE,
         READ_NOTHING,
         Freshness.LIMIT_MS,
         response -> {

@@ -56,7 +56,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.call = call;
     call.setOnCancelHandler(() -> ended = true);
     call.disableAutoRequest();
-    call.request(MAX_UNDER_WAY);
+    call.request(node.callerLacksLogin() ? 1 : MAX_UNDER_WAY);
   }
 
   @Override

@@ -119,14 +119,15 @@ public final class KvService extends KVGrpc.KVImplBase {
         });
   }
 
-  /** Whether all reads of a transaction are content with what this node knows. */
+  /** Whether a transaction has reads, and all are content with what this node knows. */
   private static boolean isSerializable(TxnRequest request) {
-    return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
-        .allMatch(
-            step ->
-                step.getRequestCase() == RequestOp.RequestCase.REQUEST_TXN
-                    ? isSerializable(step.getRequestTxn())
-                    : step.getRequestRange().getSerializable());
+    return request.getSuccessCount() + request.getFailureCount() > 0
+        && Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
+            .allMatch(
+                step ->
+                    step.getRequestCase() == RequestOp.RequestCase.REQUEST_TXN
+                        ? isSerializable(step.getRequestTxn())
+                        : step.getRequestRange().getSerializable());
   }
 
   @Override

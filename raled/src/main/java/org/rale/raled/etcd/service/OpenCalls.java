@@ -72,10 +72,10 @@ public final class OpenCalls implements ServerInterceptor {
     boolean needsLeader = "true".equals(headers.get(NEEDS_LEADER));
     ClusterView view = node.view();
     if (stopping || !view.self().inCluster()) {
-      return refuse(call, EtcdError.STOPPED);
+      return EtcdError.STOPPED.refuse(call);
     }
     if (needsLeader && leaderLoss.isLost()) {
-      return refuse(call, EtcdError.NO_LEADER);
+      return EtcdError.NO_LEADER.refuse(call);
     }
     if (!lasts(call.getMethodDescriptor())) {
       return next.startCall(call, headers);
@@ -126,11 +126,6 @@ public final class OpenCalls implements ServerInterceptor {
     return method.getType() != MethodType.UNARY
         || method.equals(LockGrpc.getLockMethod())
         || method.equals(ElectionGrpc.getCampaignMethod());
-  }
-
-  private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, EtcdError error) {
-    call.close(error.status(), new Metadata());
-    return new ServerCall.Listener<>() {};
   }
 
   /** Once it was ended here, it takes nothing more from its service. Confined to its event loop. */

@@ -65,7 +65,7 @@ class AuthenticationTest {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
     CompletableFuture<Object> outcome = new CompletableFuture<>();
-    new Authentication(access, call -> certificate)
+    new Authentication(access, call -> certificate, call -> {})
         .interceptCall(
             new Call<Q, A>(method, outcome),
             headers,

@@ -1,0 +1,81 @@
+package org.rale.raled.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.Channel;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.rale.raled.clients.ConnectionGate.Verdict;
+
+class StrangersTest {
+  private boolean loginRequired = true;
+  private final Strangers strangers = new Strangers(() -> loginRequired);
+  private final Semaphore descriptors = new Semaphore(4);
+  private final ConnectionGate gate = new ConnectionGate(3, 1, descriptors);
+
+  private Channel connect(ConnectionGate at, int host, Verdict expected) {
+    Channel connection =
+        new EmbeddedChannel() {
+          @Override
+          protected SocketAddress remoteAddress0() {
+            return new InetSocketAddress("192.0.2." + host, 1);
+          }
+        };
+    assertThat(strangers.enter(at)).isEqualTo(expected);
+    strangers.add(connection, at, expected, () -> at.leave(expected));
+    return connection;
+  }
+
+  private List<Channel> serve(int... hosts) {
+    return IntStream.of(hosts).mapToObj(host -> connect(gate, host, Verdict.SERVE)).toList();
+  }
+
+  @Test
+  void S_16_theOldestOfTheHostWithTheMostGivesWay() {
+    assertThat(serve(1, 2, 2, 2)).map(Channel::isOpen).containsExactly(true, false, true, true);
+  }
+
+  @Test
+  void usersKeepTheirPlacesAndLateStrangersDoNot() {
+    List<Channel> users = serve(1, 1, 1);
+    users.forEach(Strangers::recognise);
+    Channel late = connect(gate, 2, Verdict.LATE);
+    connect(gate, 3, Verdict.LATE);
+    assertThat(late.isOpen()).isFalse();
+    assertThat(users).allMatch(Channel::isOpen);
+  }
+
+  @Test
+  void strangersOfAnotherPortGiveWayWhenDescriptorsAreShort() {
+    List<Channel> crowd = serve(1, 1, 1);
+    ConnectionGate other = new ConnectionGate(3, 0, descriptors);
+    connect(other, 2, Verdict.SERVE);
+    connect(other, 2, Verdict.SERVE);
+    assertThat(crowd).map(Channel::isOpen).containsExactly(false, true, true);
+  }
+
+  @Test
+  void withoutRequireAuthNobodyIsAStranger() {
+    loginRequired = false;
+    List<Channel> clients = serve(1, 1, 1);
+    connect(gate, 1, Verdict.LATE);
+    assertThat(strangers.enter(gate)).isEqualTo(Verdict.CLOSE);
+    assertThat(clients).allMatch(Channel::isOpen).noneMatch(Strangers::include);
+  }
+
+  @Test
+  void S_16_halfOfTheSharedMemoryIsForUsers() {
+    Channel connection = connect(gate, 1, Verdict.SERVE);
+    MemoryBudget.Share share = new MemoryBudget(100).shareOf(connection);
+    assertThat(share.hold(ClientLimits.OWN_BYTES + 50)).isTrue();
+    assertThat(share.exhausted()).isTrue();
+    assertThat(share.holdOrExceed(ClientLimits.OWN_BYTES + 51)).isFalse();
+    Strangers.recognise(connection);
+    assertThat(share.hold(ClientLimits.OWN_BYTES + 100)).isTrue();
+  }
+}
