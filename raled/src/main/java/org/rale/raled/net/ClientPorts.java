@@ -40,6 +40,7 @@ import org.rale.raled.clients.MemoryBudget;
 import org.rale.raled.clients.RequestHandler;
 import org.rale.raled.clients.StrangerLog;
 import org.rale.raled.clients.Strangers;
+import org.rale.raled.clients.StrangersTime;
 import org.rale.raled.clients.TextConnection;
 import org.rale.raled.security.Tls;
 import org.slf4j.Logger;
@@ -80,6 +81,7 @@ final class ClientPorts {
   private final AtomicInteger plain = new AtomicInteger();
   private final StrangerLog failures = new StrangerLog(log);
   private final Strangers strangers;
+  private final StrangersTime strangersTime = new StrangersTime(System::nanoTime);
   private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
   private volatile @Nullable Function<Channel, RequestHandler> handlerSupplier;
   private volatile @Nullable Consumer<Channel> httpConnections;
@@ -338,6 +340,7 @@ final class ClientPorts {
         channel.closeFuture().addListener(closed -> plain.decrementAndGet());
       }
       recogniseByLayers(channel);
+      ctx.pipeline().addLast(strangersTime.meter());
       boolean refused = layers.refusesClient(channel);
       if (gate == httpGate && refused) {
         ctx.writeAndFlush(PlainText.httpRefusal()).addListener(written -> Linger.begin(channel));

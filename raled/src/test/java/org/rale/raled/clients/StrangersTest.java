@@ -2,12 +2,16 @@ package org.rale.raled.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.rale.raled.clients.ConnectionGate.Verdict;
@@ -17,6 +21,9 @@ class StrangersTest {
   private final Strangers strangers = new Strangers(() -> loginRequired);
   private final Semaphore descriptors = new Semaphore(4);
   private final ConnectionGate gate = new ConnectionGate(3, 1, descriptors);
+
+  private long nanos;
+  private final StrangersTime time = new StrangersTime(() -> nanos);
 
   private Channel connect(ConnectionGate at, int host, Verdict expected) {
     Channel connection =
@@ -77,5 +84,33 @@ class StrangersTest {
     assertThat(share.holdOrExceed(ClientLimits.OWN_BYTES + 51)).isFalse();
     Strangers.recognise(connection);
     assertThat(share.hold(ClientLimits.OWN_BYTES + 100)).isTrue();
+  }
+
+  /** Whether a new stranger may send so much. To parse it takes 100 ms. */
+  private boolean maySend(int host, int bytes) {
+    Channel connection = connect(gate, host, Verdict.SERVE);
+    connection
+        .pipeline()
+        .addLast(
+            time.meter(),
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext ctx, Object input) {
+                nanos += TimeUnit.MILLISECONDS.toNanos(100);
+              }
+            })
+        .fireChannelRead(Unpooled.wrappedBuffer(new byte[bytes]));
+    return connection.isOpen();
+  }
+
+  @Test
+  void S_17_aHostThatTakesTooMuchTimeCanOnlyLogInForAWhile() {
+    int much = StrangersTime.FREE_BYTES + 1;
+    assertThat(IntStream.range(0, 5).mapToObj(i -> maySend(1, much)))
+        .containsExactly(true, true, true, true, false);
+    assertThat(maySend(1, StrangersTime.FREE_BYTES)).isTrue();
+    assertThat(maySend(2, much)).isTrue();
+    nanos += TimeUnit.SECONDS.toNanos(3);
+    assertThat(maySend(1, much)).isTrue();
   }
 }

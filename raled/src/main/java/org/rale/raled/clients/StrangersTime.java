@@ -1,0 +1,73 @@
+package org.rale.raled.clients;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the time that the event loops spend on the input of one host's {@link Strangers}. Beyond
+ * it, their connections are closed when they send more than a login needs.
+ */
+public final class StrangersTime {
+  static final int FREE_BYTES = 2 << 10;
+
+  /** Work is paid off in so many times its length, so a host gets a tenth of the time. */
+  private static final int PRICE = 10;
+
+  private static final long CREDIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** One pause of the process must not use up the credit. */
+  private static final long MAX_CHARGE_NANOS = CREDIT_NANOS / 3;
+
+  /** Hosts share these by their hash, which bounds the memory. */
+  private final AtomicLongArray paidOffAt = new AtomicLongArray(1_021);
+
+  private final LongSupplier clock;
+
+  public StrangersTime(LongSupplier nanoClock) {
+    long began = nanoClock.getAsLong();
+    this.clock = () -> nanoClock.getAsLong() - began;
+  }
+
+  /** Returns the handler for one connection, to stand before those that parse its input. */
+  public ChannelHandler meter() {
+    return new Meter();
+  }
+
+  private void charge(int account, long began) {
+    long now = clock.getAsLong();
+    long charge = Math.min(MAX_CHARGE_NANOS, (now - began) * PRICE);
+    paidOffAt.updateAndGet(
+        account, at -> Math.min(Math.max(at, now) + charge, now + 2 * CREDIT_NANOS));
+  }
+
+  private final class Meter extends ChannelInboundHandlerAdapter {
+    private long bytes;
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      if (!Strangers.include(ctx.channel())) {
+        ctx.fireChannelRead(message);
+        return;
+      }
+      ByteBuf input = (ByteBuf) message;
+      bytes += input.readableBytes();
+      int account =
+          Math.floorMod(Hosts.key(ctx.channel().remoteAddress()).hashCode(), paidOffAt.length());
+      long began = clock.getAsLong();
+      if (bytes > FREE_BYTES && paidOffAt.get(account) - began > CREDIT_NANOS) {
+        input.release();
+        ctx.close();
+        return;
+      }
+      ctx.fireChannelRead(input);
+      if (Strangers.include(ctx.channel())) {
+        charge(account, began);
+      }
+    }
+  }
+}
