@@ -221,4 +221,13 @@ class KvServiceTest {
                 .getSucceeded())
         .isTrue();
   }
+
+  @Test
+  void S_17_jsonWithCountlessValuesIsNotParsed() throws Exception {
+    assertThat(
+            node.server.post(
+                "/v3/kv/range", "{\"key\":\"aw==\",\"x\":[" + "{},".repeat(30_000) + "{}]}"))
+        .startsWith("400 ")
+        .contains("request is too large");
+  }
 }

@@ -8,6 +8,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
+import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -32,6 +33,9 @@ public final class JsonRoutes {
 
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** More than the longest transaction has. Each takes some hundred bytes once it is parsed. */
+  private static final int MAX_VALUES = 50_000;
 
   private final JsonPaths paths;
 
@@ -61,8 +65,11 @@ public final class JsonRoutes {
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (request.content().readableBytes() > Strangers.MAX_MESSAGE_BYTES
         && Strangers.include(answer.connection())) {
-      Status status = (token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN).status();
-      answer.whole(JsonText.httpStatus(status), Answer.JSON, JsonText.error(status));
+      refuse(answer, token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN);
+      return;
+    }
+    if (hasTooManyValues(request.content())) {
+      refuse(answer, EtcdError.TOO_LARGE);
       return;
     }
     Message prototype =
@@ -89,5 +96,20 @@ public final class JsonRoutes {
       headers.put(TOKEN, token);
     }
     JsonCall.start(method, messages, headers, answer);
+  }
+
+  /** Counts without parsing. Keys and values are in Base64, which has none of these signs. */
+  private static boolean hasTooManyValues(ByteBuf body) {
+    int[] values = {0};
+    return body.readableBytes() > MAX_VALUES
+        && body.forEachByte(
+                sign ->
+                    (sign != ',' && sign != ';' && sign != '{' && sign != '[')
+                        || ++values[0] <= MAX_VALUES)
+            >= 0;
+  }
+
+  private static void refuse(Answer answer, EtcdError error) {
+    answer.whole(JsonText.httpStatus(error.status()), Answer.JSON, JsonText.error(error.status()));
   }
 }
