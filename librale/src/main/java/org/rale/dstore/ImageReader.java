@@ -216,8 +216,7 @@ final class ImageReader {
       Bytes key = reader.raw(reader.u16());
       check(last.compareTo(key) < 0, "keys of a lease that are not in order");
       last = key;
-      check(
-          store.table().count(KeyRange.of(key)) == 1, "a key of a lease that is not in the table");
+      check(store.table().isRestored(key), "a key of a lease that is not in the table");
       check(store.table().restoreLease(key, id), "a key that hangs on two leases");
     }
   }

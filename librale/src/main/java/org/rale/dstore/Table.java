@@ -34,6 +34,10 @@ final class Table implements Rows, NestedRun.Past {
 
   @Override
   public List<Row> list(KeyRange range, int limit) {
+    if (range.isSingle()) {
+      Row only = limit > 0 ? get(range.from()) : null;
+      return only == null ? List.of() : List.of(only);
+    }
     int[] numbers = keys.numbers(range, limit);
     List<Row> list = new ArrayList<>(numbers.length);
     for (int number : numbers) {
@@ -44,6 +48,9 @@ final class Table implements Rows, NestedRun.Past {
 
   @Override
   public int count(KeyRange range) {
+    if (range.isSingle()) {
+      return get(range.from()) == null ? 0 : 1;
+    }
     return keys.count(range);
   }
 
@@ -209,6 +216,11 @@ final class Table implements Rows, NestedRun.Past {
    */
   void restoreHashes(long[] all) {
     hashes.load(all, rows.size());
+  }
+
+  /** For loading: whether the key exists, while the hash index may not be filled yet. */
+  boolean isRestored(Bytes key) {
+    return keys.count(KeyRange.of(key)) == 1;
   }
 
   /**
