@@ -9,8 +9,9 @@ import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /** RALE's own protocol: lines over one connection, answered in their order. */
@@ -24,13 +25,22 @@ final class RaleDriver implements Driver {
   private Socket socket;
   private OutputStream out;
 
+  /** Null without TLS. */
+  private BatchingSocket records;
+
   @Override
   public void open(String address, String authority, Operation operation, Ended ended)
       throws Exception {
     this.ended = ended;
     String[] parts = address.split(":");
-    SocketFactory sockets = authority.isEmpty() ? SocketFactory.getDefault() : tls(authority);
-    socket = sockets.createSocket(parts[0], Integer.parseInt(parts[1]));
+    int port = Integer.parseInt(parts[1]);
+    if (authority.isEmpty()) {
+      socket = new Socket(parts[0], port);
+    } else {
+      records = new BatchingSocket(parts[0], port);
+      socket = tls(authority).createSocket(records, parts[0], port, /* autoClose= */ true);
+      ((SSLSocket) socket).startHandshake();
+    }
     socket.setTcpNoDelay(true);
     out = socket.getOutputStream();
     InputStream in = socket.getInputStream();
@@ -45,7 +55,7 @@ final class RaleDriver implements Driver {
     socket.close();
   }
 
-  private static SocketFactory tls(String authority) throws Exception {
+  private static SSLSocketFactory tls(String authority) throws Exception {
     KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
     trusted.load(null, null);
     try (InputStream in = new FileInputStream(authority)) {
@@ -90,14 +100,17 @@ final class RaleDriver implements Driver {
 
   @Override
   public synchronized void flush() throws IOException {
-    lines.writeTo(out);
+    if (records == null) {
+      lines.writeTo(out);
+    } else {
+      records.inOnePiece(lines, out);
+    }
     lines.reset();
-    out.flush();
   }
 
   /** Ends what was answered, and sends what that has started in one piece. */
   private void read(InputStream in) {
-    byte[] buffer = new byte[256 << 10];
+    byte[] buffer = new byte[BatchingSocket.BUFFER_BYTES];
     int end = 0;
     try {
       while (true) {
@@ -114,7 +127,9 @@ final class RaleDriver implements Driver {
         }
         end += read - line;
         System.arraycopy(buffer, line, buffer, 0, end);
-        flush();
+        if (records == null || !records.hasUnread()) {
+          flush();
+        }
       }
     } catch (IOException e) {
       if (!closed) {
