@@ -53,16 +53,17 @@ record CompareTable(
         limits.echoes64());
     if (!resting.isEmpty()) {
       line(text, "");
-      line(text, "%-34s %9s %9s %9s", "an idle node", "% of core", "MB", "wakes/s");
+      line(text, "%-34s %9s %9s %9s %9s", "an idle node", "% of core", "MB", "own MB", "wakes/s");
       for (int index = 0; index < resting.size(); index++) {
         Resting one = resting.get(index);
         line(
             text,
-            "%-16s %-17s %9.2f %9.0f %9.0f",
+            "%-16s %-17s %9.2f %9.0f %9.0f %9.0f",
             "",
             names.get(index).label(),
             one.corePercent(),
             one.residentMb(),
+            one.ownMb(),
             one.wakeUps());
       }
     }
@@ -132,7 +133,7 @@ record CompareTable(
       Resting one = resting.get(index);
       ObjectNode idle = json.withObject("/idle").putObject(names.get(index).key());
       idle.put("core_percent", one.corePercent()).put("resident_mb", one.residentMb());
-      idle.put("wake_ups_per_second", one.wakeUps());
+      idle.put("own_mb", one.ownMb()).put("wake_ups_per_second", one.wakeUps());
     }
     for (Row row : rows) {
       ObjectNode one = json.withArray("cases").addObject();

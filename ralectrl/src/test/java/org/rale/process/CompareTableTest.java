@@ -17,15 +17,15 @@ class CompareTableTest {
             1_000,
             10,
             List.of(new CompareTable.Name("rale", "RALE"), new CompareTable.Name("etcd", "etcd 3")),
-            List.of(new Resting(1.5, 80, 120), new Resting(0.5, 30, 40)),
+            List.of(new Resting(1.5, 80, 45, 120), new Resting(0.5, 30, 10, 40)),
             List.of(
                 row("put", new CompareTable.Turn(1_000, 0.9, 6, 1.8, 0.7)),
                 row("etcdctl-put", new CompareTable.Turn(20, 50, 90, 0.1, 0.7))));
     assertThat(table.text().lines().skip(3))
         .containsExactly(
-            "an idle node                       % of core        MB   wakes/s",
-            "                 RALE                   1.50        80       120",
-            "                 etcd 3                 0.50        30        40",
+            "an idle node                       % of core        MB    own MB   wakes/s",
+            "                 RALE                   1.50        80        45       120",
+            "                 etcd 3                 0.50        30        10        40",
             "",
             "under way                               op/s    p50 ms    p99 ms CPU ms/op"
                 + "  client's  of limit  "

@@ -16,9 +16,10 @@ import java.util.stream.Stream;
  *
  * @param corePercent the share of one core
  * @param residentMb memory, in MB
+ * @param ownMb the part of it that is no mapped file, which the system could take back
  * @param wakeUps how often a second one of its threads slept and went on
  */
-record Resting(double corePercent, double residentMb, double wakeUps) {
+record Resting(double corePercent, double residentMb, double ownMb, double wakeUps) {
 
   /** What a process has used since it began; the wake-ups are those of each thread. */
   private record Use(Duration processor, Map<String, Long> wakeUps) {
@@ -66,12 +67,15 @@ record Resting(double corePercent, double residentMb, double wakeUps) {
     for (List<ProcessHandle> nodes : clusters) {
       double processor = 0;
       long kilobytes = 0;
+      long ownKilobytes = 0;
       long wakeUps = 0;
       for (ProcessHandle node : nodes) {
         Use first = before.get(node);
         Use last = Use.of(node);
         processor += last.processor().minus(first.processor()).toNanos() / 1e9;
-        kilobytes += number(Path.of("/proc/" + node.pid() + "/status"), "VmRSS");
+        Path status = Path.of("/proc/" + node.pid() + "/status");
+        kilobytes += number(status, "VmRSS");
+        ownKilobytes += number(status, "RssAnon");
         for (Map.Entry<String, Long> thread : last.wakeUps().entrySet()) {
           wakeUps += thread.getValue() - first.wakeUps().getOrDefault(thread.getKey(), 0L);
         }
@@ -81,6 +85,7 @@ record Resting(double corePercent, double residentMb, double wakeUps) {
           new Resting(
               100 * processor / seconds / count,
               kilobytes * 1024.0 / 1e6 / count,
+              ownKilobytes * 1024.0 / 1e6 / count,
               wakeUps / seconds / count));
     }
     return all;
