@@ -20,8 +20,8 @@ import org.HdrHistogram.Recorder;
  *
  * <p>A line has settings NAME=VALUE, with tabs in between: protocol (one of DRIVERS), address and
  * authority (see {@link Driver#open}), operation (fill, mix, or one of {@link Driver.Operation}),
- * keys, value_bytes, outstanding, connections, warm_up and seconds, and nodes: the ids of the
- * servers' processes.
+ * keys, value_bytes, outstanding, connections, warm_up, seconds, direct (for jetcd), and nodes: the
+ * ids of the servers' processes.
  */
 final class Load implements Driver.Ended {
   private static final long MOST_NANOS = 3_600_000_000_000L;

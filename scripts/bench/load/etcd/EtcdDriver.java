@@ -1,3 +1,4 @@
+import com.google.common.util.concurrent.MoreExecutors;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -7,6 +8,11 @@ import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.etcd.jetcd.watch.WatchResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +39,15 @@ final class EtcdDriver implements Driver {
   private KV keys;
   private Lease lease;
 
+  /** Has grpc call back on the thread that reads the socket. */
+  private static final class Direct implements ClientInterceptor {
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      return next.newCall(method, options.withExecutor(MoreExecutors.directExecutor()));
+    }
+  }
+
   @Override
   public void open(String address, String authority, Operation operation, Ended ended)
       throws Exception {
@@ -43,6 +58,9 @@ final class EtcdDriver implements Driver {
     if (!authority.isEmpty()) {
       builder.sslContext(tls -> tls.trustManager(new File(authority)));
       etcdctl.add("--cacert=" + authority);
+    }
+    if (Boolean.getBoolean("direct")) {
+      builder.executorService(MoreExecutors.newDirectExecutorService()).interceptor(new Direct());
     }
     client = builder.build();
     keys = client.getKVClient();

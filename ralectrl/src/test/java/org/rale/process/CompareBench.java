@@ -64,8 +64,8 @@ final class CompareBench {
   /**
    * It reads system properties: case (idle, names of {@link CompareCase}, or all; with commas),
    * keys, seconds and warm_up of each case, age and rest (seconds before idle nodes are measured,
-   * and while they are), output (text or json), protocol (rale or etcd), and beside: tls, etcd,
-   * zookeeper, sofajraft, with commas.
+   * and while they are), output (text or json), protocol (rale or etcd), direct (true or false),
+   * and beside: tls, etcd, zookeeper, sofajraft, with commas.
    */
   public static void main(String[] args) throws Exception {
     List<String> wanted = List.of(System.getProperty("case").split(","));
@@ -253,6 +253,7 @@ final class CompareBench {
         .measure(
             "address=" + contender.address(),
             "authority=" + contender.authority(),
+            "direct=" + Boolean.getBoolean("direct"),
             "operation=" + one.operation(),
             "keys=" + keys,
             "value_bytes=" + VALUE_BYTES,

@@ -65,6 +65,7 @@ class CompareIT {
   @CsvSource({
     "--beside consul, '--beside knows etcd, zookeeper and sofajraft, not \"consul\"'",
     "--protocol etcd --beside zookeeper, zookeeper does not speak the protocol of etcd",
+    "--tls --direct, '--direct is for jetcd: add --protocol etcd or --beside etcd'",
     "--seconds 0, '--seconds needs a number from 1 to 9999999, not \"0\"'",
     "--tls --case nonsense, 'there is no case \"nonsense\"; they are:'"
   })
