@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.StoreLimits;
 import org.rale.request.ErrorCode;
@@ -33,7 +34,9 @@ final class JsonFields {
   private final boolean nested;
 
   private final Map<JsonMember, Object> values = new EnumMap<>(JsonMember.class);
-  private @Nullable Failed fault;
+
+  /** Put into words only when it is told: a line may have thousands of elements with a mistake. */
+  private @Nullable Supplier<Failed> fault;
 
   JsonFields(byte[] line) {
     this(line, /* nested= */ false);
@@ -51,15 +54,7 @@ final class JsonFields {
     JsonMember member = JsonMember.find(name);
     if (member == null) {
       parser.skipChildren();
-      if (fault != null) {
-        // The search for the nearest name takes time, and only the first mistake is told.
-        return;
-      }
-      fault(
-          "unknown member '" + Arguments.shown(name) + "'",
-          Nearest.to(name, JsonMember.names())
-              .map(known -> "did you mean '" + known + "'?")
-              .orElse("docs/PROTOCOL.md lists the members"));
+      fault(() -> unknown(name));
       return;
     }
     if (values.containsKey(member)) {
@@ -72,6 +67,15 @@ final class JsonFields {
     } else {
       values.put(member, value);
     }
+  }
+
+  private static Failed unknown(String name) {
+    return Failed.of(
+        ErrorCode.BAD_REQUEST,
+        "unknown member '" + Arguments.shown(name) + "'",
+        Nearest.to(name, JsonMember.names())
+            .map(known -> "did you mean '" + known + "'?")
+            .orElse("docs/PROTOCOL.md lists the members"));
   }
 
   private @Nullable Object value(JsonMember member, JsonToken token, JsonParser parser)
@@ -131,14 +135,18 @@ final class JsonFields {
 
   /** Notes a mistake, unless there was one before. */
   void fault(String message, String hint) {
+    fault(() -> Failed.of(ErrorCode.BAD_REQUEST, message, hint));
+  }
+
+  private void fault(Supplier<Failed> mistake) {
     if (fault == null) {
-      fault = Failed.of(ErrorCode.BAD_REQUEST, message, hint);
+      fault = mistake;
     }
   }
 
   void throwFault() throws RefusedException {
     if (fault != null) {
-      throw new RefusedException(fault);
+      throw new RefusedException(fault.get());
     }
   }
 
