@@ -88,6 +88,27 @@ class LaggingNodeTest {
   }
 
   @Test
+  void theKeyOfAnAttemptThatHasEndedGoesOnceThereIsALeaderAgain() throws Exception {
+    ByteString held = lock(lease()).get().getKey();
+    long lease = lease();
+    ListenableFuture<LockResponse> waiting = lock(lease);
+    assertThat(node.command("WAIT name/" + Long.toHexString(lease) + " 0 20000")).startsWith("OK");
+    CompletableFuture<Request> refused = new CompletableFuture<>();
+    node.divert(
+        Request.Change.class::isInstance,
+        (request, ms, reply) -> {
+          reply.accept(Failed.of(ErrorCode.NO_LEADER, "cut off"));
+          refused.complete(request);
+        });
+    waiting.cancel(true);
+    refused.get();
+    node.divertNothing();
+    node.command("DELETE " + held.toStringUtf8());
+
+    assertThat(lock(lease()).get().getKey().toStringUtf8()).startsWith("name/");
+  }
+
+  @Test
   void theLateEndOfAnAttemptDoesNotTakeTheLockFromTheNextOne() throws Exception {
     ByteString held = lock(lease()).get().getKey();
     long lease = lease();

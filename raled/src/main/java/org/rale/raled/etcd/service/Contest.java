@@ -3,6 +3,7 @@ package org.rale.raled.etcd.service;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -26,13 +27,22 @@ import org.rale.request.Response.Failed;
  * locks themselves use the same keys, so both exclude each other. Confined to the connection's
  * event loop.
  *
- * <p>If the call fails or its client leaves, the key is deleted, so that it holds up nobody. Only a
- * key whose put has an unknown outcome stays until the client asks again or its lease ends.
+ * <p>If the call fails or its client leaves, the key is deleted, so that it holds up nobody. It
+ * stays until the client asks again or its lease ends if its put has an unknown outcome, or if this
+ * node stops or can't change anything for minutes.
  */
 final class Contest {
 
   /** The time of a contender that brings no lease. Nobody keeps it alive. */
   private static final long OWN_LEASE_MS = 60_000;
+
+  /** How often the deletion of a key is tried: with the pauses, for five minutes at least. */
+  private static final int WITHDRAWALS = 300;
+
+  private static final int WITHDRAWAL_PAUSE_MS = 1_000;
+  private static final Set<ErrorCode> PASSING =
+      Set.of(
+          ErrorCode.NO_LEADER, ErrorCode.TIMEOUT, ErrorCode.UNKNOWN_OUTCOME, ErrorCode.OVERLOADED);
 
   private final EtcdNode node;
   private final ServerCallStreamObserver<?> call;
@@ -111,7 +121,20 @@ final class Contest {
         written == created ? delete : new Step.Branch(isOldest(), List.of(), List.of(delete));
     RangeCompare untouched =
         RangeCompare.number(KeyRange.of(key), Target.REVISION, Relation.EQUAL, written);
-    change(new Step.Branch(List.of(untouched), List.of(unlessHeld), List.of()), done -> {});
+    withdraw(new Step.Branch(List.of(untouched), List.of(unlessHeld), List.of()), WITHDRAWALS);
+  }
+
+  /** What has ended the call, such as the lack of a leader, may keep the key from going too. */
+  private void withdraw(Step.Branch deletion, int attemptsLeft) {
+    change(
+        deletion,
+        response -> {
+          if (attemptsLeft > 1
+              && response instanceof Failed failed
+              && PASSING.contains(failed.code())) {
+            node.later(WITHDRAWAL_PAUSE_MS, () -> withdraw(deletion, attemptsLeft - 1));
+          }
+        });
   }
 
   /**

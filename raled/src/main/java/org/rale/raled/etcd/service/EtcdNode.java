@@ -60,7 +60,7 @@ public final class EtcdNode {
   private final UnderWay withoutLogin = new UnderWay(MAX_UNDER_WAY / 4, MemoryShare.bytes() / 64);
 
   final WatchPlaces watches = new WatchPlaces(this);
-  final Freshness freshness = new Freshness(System::nanoTime);
+  final Freshness freshness = new Freshness(System::nanoTime, () -> view().term());
 
   private final LongAccumulator highestRevision = new LongAccumulator(Math::max, 0);
 
@@ -148,7 +148,7 @@ public final class EtcdNode {
 
   /** Does the same for a client, who needs no right for it. */
   public void probeForCaller(Consumer<Response> reply) {
-    long began = freshness.now();
+    Freshness.Moment began = freshness.now();
     submit(
         Caller.NODE,
         READ_NOTHING,
@@ -179,6 +179,11 @@ public final class EtcdNode {
     EventExecutor loop = currentLoop();
     Context context = Context.current();
     return response -> execute(loop, context.wrap(() -> reply.accept(response)));
+  }
+
+  /** Runs the work for the current call, on the calling thread, after so many milliseconds. */
+  void later(int delayMs, Runnable work) {
+    currentLoop().schedule(Context.current().wrap(work), delayMs, TimeUnit.MILLISECONDS);
   }
 
   private void start(

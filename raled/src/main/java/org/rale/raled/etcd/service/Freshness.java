@@ -1,7 +1,6 @@
 package org.rale.raled.etcd.service;
 
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -12,26 +11,35 @@ final class Freshness {
   /** How far a node may be behind and still answer from its own table, in milliseconds. */
   static final int LIMIT_MS = 2_000;
 
+  /** The node's term, and a reading of its clock. */
+  record Moment(long term, long nanos) {}
+
   private final LongSupplier nanoClock;
-  private final AtomicLong freshUntil;
+  private final LongSupplier term;
+  private volatile Moment confirmed;
 
-  Freshness(LongSupplier nanoClock) {
+  Freshness(LongSupplier nanoClock, LongSupplier term) {
     this.nanoClock = nanoClock;
-    this.freshUntil = new AtomicLong(now());
+    this.term = term;
+    this.confirmed = new Moment(-1, nanoClock.getAsLong());
   }
 
-  long now() {
-    return nanoClock.getAsLong();
+  Moment now() {
+    return new Moment(term.getAsLong(), nanoClock.getAsLong());
   }
 
-  /** A linearizable read has succeeded that began at this value of {@link #now}. */
-  void confirm(long began) {
-    freshUntil.accumulateAndGet(
-        began + TimeUnit.MILLISECONDS.toNanos(LIMIT_MS),
-        (one, other) -> one - other > 0 ? one : other);
+  /** A linearizable read has succeeded that began at this moment. */
+  synchronized void confirm(Moment began) {
+    if (began.nanos() - confirmed.nanos() >= 0) {
+      confirmed = began;
+    }
   }
 
+  /** A former term does not count: a new leader may not know yet what is committed (S-08). */
   boolean isFresh() {
-    return freshUntil.get() - now() > 0;
+    Moment last = confirmed;
+    Moment now = now();
+    return last.term() == now.term()
+        && now.nanos() - last.nanos() < TimeUnit.MILLISECONDS.toNanos(LIMIT_MS);
   }
 }

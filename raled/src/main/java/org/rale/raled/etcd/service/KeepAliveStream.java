@@ -1,6 +1,5 @@
 package org.rale.raled.etcd.service;
 
-import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -88,9 +87,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     } else if (response instanceof Failed failed && failed.code() == ErrorCode.LEASE_NOT_FOUND) {
       pending.answer = answer.build();
     } else if (response instanceof Failed failed && failed.code() == ErrorCode.OVERLOADED) {
-      node.currentLoop()
-          .schedule(
-              Context.current().wrap(() -> ask(pending)), TRY_AGAIN_MS, TimeUnit.MILLISECONDS);
+      node.later(TRY_AGAIN_MS, () -> ask(pending));
       return;
     } else {
       boolean stopped =

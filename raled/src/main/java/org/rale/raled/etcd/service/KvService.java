@@ -173,7 +173,7 @@ public final class KvService extends KVGrpc.KVImplBase {
       node.answer(new Request.Read(txn, /* local= */ true), Response.NestedTxn.class, answer, call);
       return;
     }
-    long began = node.freshness.now();
+    Freshness.Moment began = node.freshness.now();
     node.answer(
         new Request.Read(txn, /* local= */ false),
         Response.NestedTxn.class,

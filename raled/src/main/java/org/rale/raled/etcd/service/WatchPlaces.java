@@ -1,9 +1,7 @@
 package org.rale.raled.etcd.service;
 
-import io.grpc.Context;
 import java.util.List;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.rale.MemoryShare;
 import org.rale.request.ErrorCode;
@@ -58,9 +56,7 @@ final class WatchPlaces {
   }
 
   private void poll(Request.Watch request, Consumer<Response> reply) {
-    node.currentLoop()
-        .schedule(
-            Context.current().wrap(() -> look(request, reply)), POLL_MS, TimeUnit.MILLISECONDS);
+    node.later(POLL_MS, () -> look(request, reply));
   }
 
   /** Like {@link #await}, for the changes that are there already. */
