@@ -68,10 +68,14 @@ class StrangersIT {
   private static String head(Client client, String path, String headers) throws IOException {
     client.sendRaw(bytes("HEAD " + path + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n"));
     String status = client.reply();
-    for (String line = status; !line.isBlank(); ) {
+    skipHeaders(client);
+    return status;
+  }
+
+  private static void skipHeaders(Client client) throws IOException {
+    for (String line = client.reply(); !line.isBlank(); ) {
       line = client.reply();
     }
-    return status;
   }
 
   @Test
@@ -91,6 +95,27 @@ class StrangersIT {
     assertThat(head(http, "/metrics", LOGIN)).contains("200");
     assertThat(connect(node.dstorePort).ask("AUTH bob b1")).startsWith("OK");
     assertThat(head(connect(node.httpPort), "/metrics", LOGIN)).contains("200");
+  }
+
+  @Test
+  void aClientOfEtcdIsNoStrangerOnceItsPasswordWasRight() throws Exception {
+    String body = "{\"name\":\"bob\",\"password\":\"b1\"}";
+    Client json = connect(node.httpPort);
+    json.sendRaw(
+        bytes(
+            "POST /v3/auth/authenticate HTTP/1.1\r\nContent-Length: "
+                + body.length()
+                + "\r\n\r\n"
+                + body));
+    assertThat(json.reply()).contains("200");
+    skipHeaders(json);
+
+    for (int i = 0; i < 3 * PLACES; i++) {
+      assertThat(head(connect(node.httpPort), "/metrics", "")).contains("401");
+    }
+
+    // The token has no line end, so it stands before the next status line.
+    assertThat(head(json, "/version", "")).contains("token", "200 OK");
   }
 
   @Test

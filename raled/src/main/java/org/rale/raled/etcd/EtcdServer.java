@@ -88,7 +88,13 @@ public final class EtcdServer {
             new MaintenanceService(node),
             new AuthService(node, access));
     Authentication authentication =
-        new Authentication(access, GrpcServer::caller, GrpcServer::recognise);
+        new Authentication(
+            access,
+            GrpcServer::caller,
+            call -> {
+              GrpcServer.recognise(call);
+              JsonRoutes.recognise(call);
+            });
     List<ServerServiceDefinition> guarded =
         services.stream()
             .map(

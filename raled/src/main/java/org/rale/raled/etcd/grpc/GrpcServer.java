@@ -98,7 +98,7 @@ public final class GrpcServer {
     return connection == null ? Caller.NOBODY : connection.caller;
   }
 
-  /** Called when a call with these attributes has shown a valid token. */
+  /** Called when a call with these attributes has shown a valid token or password. */
   public static void recognise(Attributes call) {
     GrpcConnection connection = call.get(GrpcConnection.KEY);
     if (connection != null) {

@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -20,6 +21,8 @@ import org.rale.raled.http.Answer;
  * connection's event loop.
  */
 final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
+  static final Attributes.Key<Channel> CONNECTION = Attributes.Key.create("connection");
+
   private final MethodDescriptor<Q, A> method;
   private final Answer out;
   private final Deque<Q> requests;
@@ -164,6 +167,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
   public Attributes getAttributes() {
     return Attributes.newBuilder()
         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, out.connection().remoteAddress())
+        .set(CONNECTION, out.connection())
         .build();
   }
 }

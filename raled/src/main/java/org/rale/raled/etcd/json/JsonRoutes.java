@@ -2,6 +2,7 @@ package org.rale.raled.etcd.json;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
@@ -9,6 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -48,6 +50,14 @@ public final class JsonRoutes {
     Status status =
         Code.INVALID_ARGUMENT.toStatus().withDescription("etcdserver: request is too large");
     return new HttpPort.BodyLimit(maxBytes, JsonText.httpStatus(status), JsonText.error(status));
+  }
+
+  /** Called when a call with these attributes has shown a valid token or password. */
+  public static void recognise(Attributes call) {
+    Channel connection = call.get(JsonCall.CONNECTION);
+    if (connection != null) {
+      Strangers.recognise(connection);
+    }
   }
 
   /** What is behind a path, or null. */

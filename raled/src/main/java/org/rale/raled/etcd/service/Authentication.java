@@ -2,12 +2,14 @@ package org.rale.raled.etcd.service;
 
 import io.grpc.Attributes;
 import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import java.net.SocketAddress;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -43,7 +45,7 @@ public final class Authentication implements ServerInterceptor {
   /**
    * @param certificates who is behind a call with these attributes, as far as its certificate says
    *     so
-   * @param loggedIn gets the attributes of each call whose token is valid
+   * @param loggedIn gets the attributes of each call whose token or password is valid
    */
   public Authentication(
       Access access, Function<Attributes, Caller> certificates, Consumer<Attributes> loggedIn) {
@@ -60,6 +62,7 @@ public final class Authentication implements ServerInterceptor {
         known ? CallerContext.from() : call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     Caller caller = known ? CallerContext.caller() : certificates.apply(call.getAttributes());
     String token = headers.get(TOKEN);
+    boolean logsIn = call.getMethodDescriptor().equals(AuthGrpc.getAuthenticateMethod());
     // Whoever logs in with a certificate of another name wants to be the user of the login.
     if (token != null && !known && !(caller instanceof Caller.Administrator)) {
       String bare = token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
@@ -69,9 +72,7 @@ public final class Authentication implements ServerInterceptor {
       if (ofToken != null) {
         caller = ofToken;
         loggedIn.accept(call.getAttributes());
-      } else if (access.isRequired()
-          && !(keepsAlive && access.isInGrace())
-          && !call.getMethodDescriptor().equals(AuthGrpc.getAuthenticateMethod())) {
+      } else if (access.isRequired() && !(keepsAlive && access.isInGrace()) && !logsIn) {
         // A node that knows no users yet can't judge. Clients ask another one then.
         boolean judges = !access.users().users().isEmpty();
         return (judges ? EtcdError.INVALID_TOKEN : EtcdError.STOPPED).refuse(call);
@@ -84,6 +85,19 @@ public final class Authentication implements ServerInterceptor {
       // Before its request is read.
       return EtcdError.USER_EMPTY.refuse(call);
     }
-    return Contexts.interceptCall(CallerContext.with(caller, from), call, headers, next);
+    return Contexts.interceptCall(
+        CallerContext.with(caller, from), logsIn ? noticingLogin(call) : call, headers, next);
+  }
+
+  private <Q, A> ServerCall<Q, A> noticingLogin(ServerCall<Q, A> call) {
+    return new SimpleForwardingServerCall<>(call) {
+      @Override
+      public void close(Status status, Metadata trailers) {
+        if (status.isOk()) {
+          loggedIn.accept(getAttributes());
+        }
+        super.close(status, trailers);
+      }
+    };
   }
 }
