@@ -7,7 +7,8 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Tells the certificates of nodes from those of clients. */
 public final class NodeCertificate {
@@ -15,6 +16,7 @@ public final class NodeCertificate {
 
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
+  private static final Pattern COMMON_NAME = Pattern.compile("(?:^|[,+])CN=([^,+]+)");
 
   private NodeCertificate() {}
 
@@ -31,30 +33,38 @@ public final class NodeCertificate {
     }
   }
 
-  /** Whether the certificate has this name or address. */
-  static boolean names(X509Certificate certificate, String host) {
+  /** Whether the certificate has this name or address, by the rules of Java's own check. */
+  public static boolean names(X509Certificate certificate, String host) {
+    if (isAddress(host)) {
+      return alternatives(certificate, IP_ADDRESS).stream()
+          .anyMatch(name -> address(name).equals(address(host)));
+    }
+    List<String> names = alternatives(certificate, DNS_NAME);
+    if (names.isEmpty()) {
+      Matcher common = COMMON_NAME.matcher(certificate.getSubjectX500Principal().getName());
+      return common.find() && matches(common.group(1), host);
+    }
+    return names.stream().anyMatch(name -> matches(name, host));
+  }
+
+  private static List<String> alternatives(X509Certificate certificate, int type) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-      return names != null
-          && names.stream().anyMatch(name -> matches((Integer) name.get(0), name.get(1), host));
+      return names == null
+          ? List.of()
+          : names.stream()
+              .filter(name -> name.get(0).equals(type))
+              .map(name -> name.get(1).toString())
+              .toList();
     } catch (CertificateParsingException e) {
-      return false;
+      return List.of();
     }
   }
 
-  private static boolean matches(int type, Object name, String host) {
-    if (type == IP_ADDRESS) {
-      return isAddress(host) && address(name.toString()).equals(address(host));
-    }
-    String pattern = name.toString().toLowerCase(Locale.ROOT);
-    String lower = host.toLowerCase(Locale.ROOT);
-    int dot = lower.indexOf('.');
-    return type == DNS_NAME
-        && (pattern.equals(lower)
-            || (pattern.startsWith("*.")
-                && dot > 0
-                && pattern.endsWith(lower.substring(dot))
-                && pattern.length() == lower.length() - dot + 1));
+  /** A star stands for a part of one label, or for all of it. */
+  private static boolean matches(String name, String host) {
+    String pattern = Pattern.quote(name).replace("*", "\\E[^.]*\\Q") + "\\.?";
+    return Pattern.compile(pattern, Pattern.CASE_INSENSITIVE).matcher(host).matches();
   }
 
   private static boolean isAddress(String host) {

@@ -119,6 +119,16 @@ final class Layers {
     return allowsPlain() ? Optional.empty() : lacking(channel);
   }
 
+  /** Why the certificate on a link that this member has opened can't be its own. */
+  Optional<String> misnamed(Channel channel, Member member) {
+    return Tls.certificate(channel)
+        .filter(shown -> !allowsPlain() && !NodeCertificate.names(shown, member.host()))
+        .map(
+            shown ->
+                "the certificate of node %d does not name %s: give it one that does"
+                    .formatted(member.id(), member.host()));
+  }
+
   /**
    * The protection that is in force and that a link lacks, as a sentence for the operators of both
    * nodes.

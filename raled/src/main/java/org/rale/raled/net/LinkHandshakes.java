@@ -107,7 +107,10 @@ final class LinkHandshakes implements LinkOwner {
       handler.channel().close();
       return;
     }
-    Optional<Refused> refused = unprotected(handler).or(() -> admission.judge(view, hello));
+    Optional<Refused> refused =
+        unprotected(handler)
+            .or(() -> misnamed(handler, hello.sender()))
+            .or(() -> admission.judge(view, hello));
     if (refused.isEmpty() && admission.waitsForTwin(hello.sender(), hello.process())) {
       peerLoop.schedule(() -> admit(handler, hello), LinkTiming.TWIN_TIMEOUT_MS);
       return;
@@ -127,9 +130,19 @@ final class LinkHandshakes implements LinkOwner {
   }
 
   private Optional<Refused> unprotected(LinkHandler handler) {
-    return layers
-        .missingOfNode(handler.channel())
-        .map(reason -> new Refused(view.self(), Refusal.VERSION, reason));
+    return layers.missingOfNode(handler.channel()).map(this::refusal);
+  }
+
+  /** TLS checks the name of a node that is dialled. One that dials tells only now who it is. */
+  private Optional<Refused> misnamed(LinkHandler handler, Identity sender) {
+    return view.peer(sender.nodeId())
+        .filter(known -> known.incarnation() == 0 || known.incarnation() == sender.incarnation())
+        .flatMap(known -> layers.misnamed(handler.channel(), known))
+        .map(this::refusal);
+  }
+
+  private Refused refusal(String reason) {
+    return new Refused(view.self(), Refusal.VERSION, reason);
   }
 
   private Handshake.Welcome welcome() {

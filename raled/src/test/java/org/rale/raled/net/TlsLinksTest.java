@@ -77,6 +77,13 @@ class TlsLinksTest {
   }
 
   @Test
+  void aNodeDoesNotGetInByDiallingWithTheCertificateOfAnotherAddress() throws Exception {
+    certificates.replace("n1", "127.0.0.2", "20200101", "20990301");
+    assertThat(refusal(certificates.unchecked("n1"), certificates.security("n2")))
+        .isEqualTo("the certificate of node 1 does not name 127.0.0.1: give it one that does");
+  }
+
+  @Test
   void theOwnerOfABadCertificateIsSentToTheOthersLog() throws Exception {
     certificates.replace("n1", "127.0.0.1", "20200101", "20200301");
     assertThat(refusal(certificates.unchecked("n1"), certificates.security("n2")))
