@@ -347,6 +347,9 @@ public final class Access implements AutoCloseable {
         response -> {
           if (response instanceof AccessResponse.Done done && request.changes()) {
             log.info("{} (by {})", done.message(), name(caller, from));
+          } else if (response instanceof AccessResponse.Refused refused
+              && refused.failure().code() == ErrorCode.UNKNOWN_OUTCOME) {
+            log.info("{} (by {})", refused.failure().message(), name(caller, from));
           }
           reply.accept(response);
         });

@@ -151,13 +151,24 @@ final class Administration {
               if (failed.code() == ErrorCode.REVISION_MISMATCH && tries > 1) {
                 begin(tries - 1);
               } else {
-                reply.accept(
-                    new Refused(
-                        failed.code() == ErrorCode.VALUE_TOO_LARGE ? tooMany(failed) : failed));
+                reply.accept(new Refused(reworded(failed, made)));
               }
             }
           });
     }
+  }
+
+  /** The node's own words would be about the key that holds the users. */
+  private static Failed reworded(Failed failed, Edit.Made made) {
+    return switch (failed.code()) {
+      case VALUE_TOO_LARGE -> tooMany(failed);
+      case UNKNOWN_OUTCOME ->
+          Failed.of(
+              ErrorCode.UNKNOWN_OUTCOME,
+              "outcome unknown, not confirmed in time: " + made.message(),
+              "look at USER LIST and ROLE LIST, or give the command again");
+      default -> failed;
+    };
   }
 
   private static Failed tooMany(Failed failed) {

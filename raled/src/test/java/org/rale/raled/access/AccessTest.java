@@ -60,6 +60,14 @@ final class AccessTest {
   }
 
   @Test
+  void anUnknownOutcomeIsToldOfTheUserAndNotOfItsKey() throws Exception {
+    node.losesOutcomes = true;
+    assertThat(owner.ask("USER ADD carol c1"))
+        .contains("outcome unknown", "user carol added")
+        .doesNotContain("CAS");
+  }
+
+  @Test
   void whoHasNotLoggedInMayOnlyPing() throws Exception {
     Client nobody = node.client(Caller.NOBODY);
     assertThat(nobody.ask("PING")).isEqualTo("OK: PONG");

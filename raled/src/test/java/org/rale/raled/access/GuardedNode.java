@@ -13,7 +13,10 @@ import org.rale.command.ParsedLine;
 import org.rale.command.ReplyRenderer;
 import org.rale.raled.LoneNode;
 import org.rale.raled.clients.RequestHandler;
+import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
+import org.rale.request.Request;
+import org.rale.request.Response.Failed;
 
 /** A cluster of one node, and its clients, which send lines of text. */
 final class GuardedNode implements AutoCloseable {
@@ -22,13 +25,23 @@ final class GuardedNode implements AutoCloseable {
 
   final Access access;
   final Rale rale;
+
+  /** Whether changes of users and roles end with an unknown outcome. */
+  volatile boolean losesOutcomes;
+
   private final CommandParser parser = new CommandParser(Limits.MAX_VALUE_BYTES);
 
   GuardedNode(Path directory, boolean required) throws Exception {
     CompletableFuture<Rale> started = new CompletableFuture<>();
     access =
         new Access(
-            (request, timeoutMs, reply) -> started.join().submit(request, timeoutMs, reply),
+            (request, timeoutMs, reply) -> {
+              if (losesOutcomes && request instanceof Request.Change) {
+                reply.accept(Failed.of(ErrorCode.UNKNOWN_OUTCOME, "CAS may have happened"));
+              } else {
+                started.join().submit(request, timeoutMs, reply);
+              }
+            },
             () -> started.join().appliedIndex(),
             required,
             "USER ADD");
