@@ -47,11 +47,14 @@ config_security() {
   else
     [ -n "$(command -v openssl)" ] || config_fail 'rale_ca_file needs the program openssl: install the package openssl'
   fi
-  if [ -n "$rale_login_file" ]; then
-    case $(stat -L -c %u:%a "$rale_login_file") in
+  for config_value in "${rale_key_file:-$rale_cert_file}" "$rale_login_file"; do
+    [ -n "$config_value" ] || continue
+    case $(stat -L -c %u:%a "$config_value") in
       *00 | 0:*40) ;;
-      *) config_fail "other users can read or write $rale_login_file: chmod 600 $rale_login_file" ;;
+      *) config_fail "other users can read or write $config_value: chmod 600 $config_value" ;;
     esac
+  done
+  if [ -n "$rale_login_file" ]; then
     store_login=$(tr -d '\r' <"$rale_login_file" | sed 's/["\\]/\\&/g')
     case $store_login in
       *'

@@ -2,6 +2,7 @@ package org.rale.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ProcessBuilder.Redirect;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -114,6 +115,42 @@ class TlsIT {
         socket.close();
       }
       Until.holds("no place is taken any more", () -> node.says("clients_plain", "0"));
+    }
+  }
+
+  @Test
+  void aClientWithTheCertificateOfAnotherAuthorityIsToldSo() throws Exception {
+    Path other = Certificates.ofThreeNodes(home.resolve("other"));
+    try (Daemon node = new Daemon(home, 1).tls(ca).start()) {
+      Cli.Ended ended =
+          Cli.run(
+              "PING",
+              "--server=127.0.0.1:" + node.dstorePort,
+              "--tls-ca-file=" + ca.resolve("ca.crt"),
+              "--tls-cert-file=" + other.resolve("node1.crt"),
+              "--tls-key-file=" + other.resolve("node1.key"));
+      assertThat(ended.err()).contains("the server refuses the client certificate");
+      Until.holds("the log says why", () -> node.log().contains("comes from an authority that"));
+    }
+  }
+
+  @Test
+  void theLogSaysWhyAClientOfOpensslGivesUp() throws Exception {
+    Path other = Certificates.ofThreeNodes(home.resolve("other"));
+    try (Daemon node = new Daemon(home, 1).tls(ca).start()) {
+      Process openssl =
+          new ProcessBuilder(
+                  "openssl",
+                  "s_client",
+                  "-verify_return_error",
+                  "-CAfile=" + other.resolve("ca.crt"),
+                  "-connect=127.0.0.1:" + node.dstorePort)
+              .redirectErrorStream(true)
+              .redirectOutput(Redirect.DISCARD)
+              .start();
+      assertThat(openssl.waitFor()).isNotZero();
+      Until.holds("the log tells of it", () -> node.log().contains(" has failed: "));
+      assertThat(node.log()).containsAnyOf("does it trust the authority", "(unknown_ca)");
     }
   }
 

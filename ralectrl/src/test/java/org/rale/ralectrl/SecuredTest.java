@@ -97,9 +97,9 @@ class SecuredTest {
       Program program =
           new Program()
               .with("RALE_TLS_CA_FILE", CA)
-              .with("RALE_TLS_CERT_FILE", FILES.resolve(certificate).toString());
+              .with("RALE_TLS_CERT_FILE", copy(certificate, "rw-------"));
       if (key != null) {
-        program.with("RALE_TLS_KEY_FILE", FILES.resolve(key).toString());
+        program.with("RALE_TLS_KEY_FILE", copy(key, "rw-------"));
       }
       program.run("PING", "-s", server.address()).failed(1, "ralectrl: error: CN=app\n");
     }
@@ -286,6 +286,21 @@ class SecuredTest {
       assertThat(run.exit()).isEqualTo(2);
       assertThat(run.err()).contains("TLS can't use " + each.get(0), each.get(1));
     }
+  }
+
+  @Test
+  void aKeyThatOthersCanReadIsRefused() throws IOException {
+    String file = copy("client-rsa.pem", "rw-r--r--");
+    Program.Run run =
+        new Program().run("PING", "-s", FakeServer.closedAddress(), "--tls-cert-file", file);
+    assertThat(run.exit()).isEqualTo(2);
+    assertThat(run.err()).contains("other users can read or write " + file, "chmod 600 " + file);
+  }
+
+  /** Git keeps no such modes. */
+  private String copy(String name, String mode) throws IOException {
+    Path file = Files.copy(FILES.resolve(name), directory.resolve(name));
+    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode)).toString();
   }
 
   private Path secretFile(String text, String mode) throws IOException {

@@ -11,7 +11,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -25,13 +24,11 @@ import org.rale.request.ErrorCode;
 import org.rale.settings.BadValueException;
 import org.rale.settings.EditorText;
 import org.rale.settings.PemFile;
+import org.rale.settings.PrivateFile;
 import org.rale.settings.Problem;
 
 /** What all TLS connections of this program have in common: whom they trust, and who it is. */
 public final class TlsContext {
-  /** The key store lives in this process only, so its password protects nothing. */
-  private static final char[] NO_PASSWORD = {};
-
   private final SSLContext context;
 
   private TlsContext(SSLContext context) {
@@ -89,15 +86,11 @@ public final class TlsContext {
     return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
   }
 
-  private static KeyManager[] own(Path certificate, @Nullable Path keyFile)
-      throws Failure, GeneralSecurityException, IOException {
-    Certificate[] chain = certificates(certificate).toArray(new Certificate[0]);
-    KeyStore store = emptyStore();
-    store.setKeyEntry("own", key(keyFile == null ? certificate : keyFile), NO_PASSWORD, chain);
-    KeyManagerFactory factory =
-        KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    factory.init(store, NO_PASSWORD);
-    return factory.getKeyManagers();
+  private static KeyManager[] own(Path certificate, @Nullable Path keyFile) throws Failure {
+    List<X509Certificate> chain = certificates(certificate);
+    return new KeyManager[] {
+      new OwnCertificate(chain, key(keyFile == null ? certificate : keyFile))
+    };
   }
 
   private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
@@ -116,9 +109,18 @@ public final class TlsContext {
 
   private static PrivateKey key(Path file) throws Failure {
     try {
-      return pem(file).key();
+      PrivateKey key = pem(file).key();
+      String remedy = PrivateFile.remedy(file).orElse(null);
+      if (remedy != null) {
+        throw Failure.usage(
+            "other users can read or write %s, which holds a private key".formatted(file),
+            "Run: " + remedy);
+      }
+      return key;
     } catch (BadValueException e) {
       throw unusable(file, e.reason());
+    } catch (IOException e) {
+      throw unusable(file, e.getMessage());
     }
   }
 

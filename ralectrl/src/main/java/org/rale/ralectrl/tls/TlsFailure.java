@@ -25,12 +25,16 @@ final class TlsFailure {
     String alert = message.substring(ALERT.length());
     return switch (alert) {
       case "bad_certificate", "certificate_unknown", "unsupported_certificate", "access_denied" ->
-          "the server refuses the client certificate (" + alert + "); its log says why";
+          "the server refuses the client certificate ("
+              + alert
+              + "): is it valid today, and its CA in the server's tls_ca_file?";
       case "certificate_required" -> "the server demands a client certificate";
       case "certificate_expired" ->
           "the client certificate has expired, or the server's clock is wrong";
       case "unknown_ca" -> "the server does not know the CA of the client certificate";
-      case "protocol_version", "handshake_failure", "insufficient_security" ->
+      case "handshake_failure" ->
+          "the server has TLS off (enable_tls), or no cipher in common with this Java";
+      case "protocol_version", "insufficient_security" ->
           "the server and this Java have no version or cipher of TLS in common (" + alert + ")";
       default -> "the server ended the TLS handshake: " + alert;
     };

@@ -52,6 +52,11 @@ public final class TlsFailure {
     if (message.contains("TLS server authentication")) {
       return "its certificate is a client's: give the node one for server authentication";
     }
+    if (message.contains("AEAD cipher fragment (2)")) {
+      // OpenSSL sends this alert of two bytes in plain text, where Java expects it encrypted.
+      return "it has given up the handshake: does it trust the authority of this node's"
+          + " certificate, and use a name that is in it?";
+    }
     return "TLS failed: " + message;
   }
 
