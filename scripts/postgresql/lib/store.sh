@@ -137,7 +137,11 @@ store_ask() {
       *'"status":"error"'*)
         # One that is gone is what was asked about.
         store_error=${reply#*'"status":"error",'}
-        store_error="raled refuses: $(printf '%s\n' "${store_error%%'}'*}" | sed 's/"code":"LEASE_NOT_FOUND".*//;s/"\(code\|message\|detail\|hint\)":"\([^"]*\)",*/\2. /g')"
+        store_error="raled refuses: $(printf '%s\n' "${store_error%%'}'*}" | sed '
+          s/"code":"LEASE_NOT_FOUND".*//
+          s/"hint":"log in first.*/Set rale_login_file, or rale_cert_file./
+          s/"\(code\|message\|detail\|hint\)":"\(\([^"\]\|\\.\)*\)",*/\2. /g
+          s/\\"/"/g')"
         [ "$store_error" != 'raled refuses: ' ] || store_error=
         # Another endpoint, such as the control socket, may let this user in.
         case $reply in *'"code":"FORBIDDEN"'*) continue ;; esac

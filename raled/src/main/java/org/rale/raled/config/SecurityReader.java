@@ -46,7 +46,10 @@ final class SecurityReader {
             reader.secrets(),
             settings.get(REQUIRE_AUTH),
             settings.get(ALLOW_PLAIN));
-    reader.warnOfOpenDoors(security);
+    // What could not be read would look as if it were off.
+    if (!Problem.anyError(problems)) {
+      reader.warnOfOpenDoors(security);
+    }
     return security;
   }
 

@@ -52,7 +52,7 @@ public record TlsCredentials(
                 ? "the certificate of this node expires on "
                 : "the certificate of this node has expired on ")
             + end
-            + ": renew it (scripts/certificates renew), and send raled a HUP");
+            + ": renew it (rale-certificates renew), and send raled a HUP");
   }
 
   /** Without the key: this text may get into a log. */

@@ -163,6 +163,14 @@ class SecurityReaderTest {
   }
 
   @Test
+  void aSecretThatIsRefusedIsNotCalledMissing() throws IOException {
+    Path open = file("secret", SECRET, "rw-r--r--");
+    assertThat(problems(parse("node_ip = 10.0.0.1\nshared_secret_file = " + open)))
+        .contains("other users can read or write")
+        .doesNotContain("warning");
+  }
+
+  @Test
   void tlsNeedsItsFiles() {
     assertThat(problems(parse("enable_tls = on\ntls_cert_file = a\ntls_key_file = b")))
         .isEqualTo(
