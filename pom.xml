@@ -96,8 +96,10 @@
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
     <!-- -DskipTests leaves out all tests, -DskipITs those with real daemons. -->
     <skipTests>false</skipTests>
-    <!-- What a module adds to the compiler's Error Prone options, and profiles to the test JVM's. -->
+    <!-- What a module adds to the compiler's Error Prone options, and modules and profiles to the
+         test JVM's. -->
     <errorprone.module.args />
+    <test.module.args />
     <coverage.args />
   </properties>
 
@@ -364,7 +366,7 @@
             <reuseForks>true</reuseForks>
             <!-- StartAttachListener: Jazzer attaches to the virtual machine, which sends QUIT to one that does
                  not listen for that. Where raled's main program was tested before, QUIT ends it. -->
-            <argLine>@{coverage.args} -Xmx1g -XX:+StartAttachListener</argLine>
+            <argLine>@{coverage.args} -Xmx1g ${test.module.args} -XX:+StartAttachListener</argLine>
             <systemPropertyVariables>
               <!-- Here the fuzz tests only replay what is kept, so no class is to be instrumented. -->
               <jazzer.hooks>false</jazzer.hooks>

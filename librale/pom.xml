@@ -14,6 +14,15 @@
   <name>librale</name>
   <description>The library: everything that decides.</description>
 
+  <properties>
+    <!-- Each canary loads the whole program anew, so the slow compiler never pays. The heap is laid out
+         as for scripts/sim. -->
+    <test.module.args>
+      -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m
+      -XX:+UseParallelGC -Xms1g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off
+    </test.module.args>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
