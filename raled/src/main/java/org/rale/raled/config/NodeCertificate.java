@@ -61,8 +61,11 @@ public final class NodeCertificate {
     }
   }
 
-  /** A star stands for a part of one label, or for all of it. */
+  /** A star stands for a part of one label, or for all of it, if another label follows. */
   private static boolean matches(String name, String host) {
+    if (name.lastIndexOf('*') > name.lastIndexOf('.')) {
+      return false;
+    }
     String pattern = Pattern.quote(name).replace("*", "\\E[^.]*\\Q") + "\\.?";
     return Pattern.compile(pattern, Pattern.CASE_INSENSITIVE).matcher(host).matches();
   }

@@ -23,6 +23,7 @@ class NodeCertificateTest {
         "IP:10.0.0.1,IP:::1 | 10.0.0.1 0:0:0:0:0:0:0:1 common.test | 10.0.0.2 other.test",
         "DNS:db1.a.test | db1.a.test DB1.A.test db1.a.test. | common.test db1xa.test 10.0.0.1",
         "DNS:*.a.test,DNS:n*.b.test | db.a.test n1.b.test | a.test x.db.a.test m1.b.test",
+        "DNS:*,DNS:node*,DNS:db | db | node1 other",
       })
   void aCertificateNamesTheHostsThatADiallerWouldAccept(String names, String named, String others)
       throws Exception {
