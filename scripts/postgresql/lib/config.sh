@@ -51,7 +51,7 @@ config_security() {
     [ -n "$config_value" ] || continue
     case $(stat -L -c %u:%a "$config_value") in
       *00 | 0:*40) ;;
-      *) config_fail "other users can read or write $config_value: chmod 600 $config_value" ;;
+      *) config_fail "other users can read or write $config_value: chown $(id -un) $config_value && chmod 600 $config_value" ;;
     esac
   done
   if [ -n "$rale_login_file" ]; then

@@ -21,6 +21,7 @@ import org.rale.ralectrl.tls.TlsContext;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
+import org.rale.settings.PrivateFile;
 
 /**
  * Finds what TLS and the login need: in the options, else in variables, else in {@link
@@ -113,9 +114,18 @@ final class Credentials implements Access {
       return null;
     }
     Path key = path(node, KEY_FILE);
-    boolean usable = key != null && Files.isReadable(key);
+    boolean usable = key != null && Files.isReadable(key) && isPrivate(key);
     return new TlsFiles(
         path(node, CA_FILE), usable ? path(node, CERT_FILE) : null, usable ? key : null);
+  }
+
+  /** What to do about an open key is for raled to say: the remedy depends on who must read it. */
+  private static boolean isPrivate(Path key) {
+    try {
+      return PrivateFile.remedy(key).isEmpty();
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static @Nullable Path path(ConfigFile node, String key) throws Failure {
