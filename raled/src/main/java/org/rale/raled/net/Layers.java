@@ -16,6 +16,7 @@ import org.rale.raled.seal.SealException;
 import org.rale.raled.seal.SealKeys;
 import org.rale.raled.seal.SealedHandler;
 import org.rale.raled.seal.Secrets;
+import org.rale.raled.security.ChannelBinding;
 import org.rale.raled.security.Protection;
 import org.rale.raled.security.Tls;
 import org.rale.raled.security.TlsFailure;
@@ -56,7 +57,8 @@ final class Layers {
       return protection.acceptTls(channel, http);
     }
     return SealedHandler.begins(first) && !http && session(channel) == null
-        ? SealedHandler.accepting(protection.secrets(), HandshakeThread.executor(channel))
+        ? SealedHandler.accepting(
+            protection.secrets(), ChannelBinding.of(channel), HandshakeThread.executor(channel))
         : null;
   }
 
@@ -97,7 +99,8 @@ final class Layers {
                     tls.dialling(pipeline.channel().alloc(), member.host(), member.dstorePort())));
     Secrets secrets = protection.secrets();
     if (!secrets.isEmpty() && !without.contains(Layer.SEALED_CHANNEL)) {
-      pipeline.addLast(SealedHandler.dialling(secrets));
+      pipeline.addLast(
+          SealedHandler.dialling(secrets, () -> ChannelBinding.of(pipeline.channel())));
     }
   }
 

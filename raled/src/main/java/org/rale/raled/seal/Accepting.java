@@ -9,12 +9,21 @@ import org.rale.bytes.Bytes;
 /** The side that was dialled. */
 final class Accepting implements Handshake {
   private final Secrets secrets;
+  private final Bytes binding;
+  private final byte[] answer = new byte[ANSWER_BYTES];
 
-  /** What all keys are made of, for each secret. Empty before the other side has greeted. */
-  private final List<byte[]> agreed = new ArrayList<>();
+  /** Empty before the other side has greeted. */
+  private byte[] greeting = {};
 
-  Accepting(Secrets secrets) {
+  /** What the two key pairs have agreed on. */
+  private byte[] shared = {};
+
+  /**
+   * @param binding see {@link SealedHandler#accepting}
+   */
+  Accepting(Secrets secrets, Bytes binding) {
     this.secrets = secrets;
+    this.binding = binding;
   }
 
   @Override
@@ -24,20 +33,20 @@ final class Accepting implements Handshake {
 
   @Override
   public int wanted(byte first) {
-    return agreed.isEmpty() ? GREETING_BYTES : PROOFS_BYTES;
+    return greeting.length == 0 ? GREETING_BYTES : PROOFS_BYTES + Handshake.bindingBytes(answer);
   }
 
   @Override
   public Step take(byte[] message) throws SealException {
-    return agreed.isEmpty() ? answer(message) : end(message);
+    return greeting.length == 0 ? answer(message) : end(message);
   }
 
-  private Step answer(byte[] greeting) throws SealException {
-    if (!Handshake.hasMagic(greeting) || greeting[VERSION_AT] == 0) {
+  private Step answer(byte[] message) throws SealException {
+    greeting = message;
+    if (!Handshake.hasMagic(greeting) || Handshake.version(greeting) == 0) {
       throw new SealException("it began otherwise than a node does");
     }
-    byte[] answer = new byte[ANSWER_BYTES];
-    Handshake.writeHead(answer);
+    Handshake.writeHead(answer, Math.min(VERSION, Handshake.version(greeting)));
     if (secrets.isEmpty()) {
       answer[REFUSAL_AT] = NO_SECRET_HERE;
       SealException refusal =
@@ -47,28 +56,32 @@ final class Accepting implements Handshake {
       return new Step(Bytes.wrap(answer), null, refusal);
     }
     KeyAgreement25519 keys = new KeyAgreement25519();
-    byte[] shared = keys.agree(Arrays.copyOfRange(greeting, GREETING_KEY_AT, GREETING_END_AT));
+    shared = keys.agree(Arrays.copyOfRange(greeting, GREETING_KEY_AT, GREETING_END_AT));
     byte[] key = keys.publicKey();
     System.arraycopy(key, 0, answer, ANSWER_KEY_AT, key.length);
-    for (int index = 0; index < secrets.size(); index++) {
-      agreed.add(Handshake.agreed(greeting, answer, shared, secrets.get(index)));
-    }
     return new Step(Bytes.wrap(answer), null, null);
   }
 
   /** Looks for the first secret of the other side that this one has, too. */
   private Step end(byte[] proofs) {
+    byte[] others = Arrays.copyOfRange(proofs, PROOFS_BYTES, proofs.length);
+    boolean bound = !binding.isEmpty() && binding.equals(Bytes.wrap(others));
+    List<byte[]> agreed = new ArrayList<>();
+    for (int index = 0; index < secrets.size(); index++) {
+      agreed.add(Handshake.agreed(greeting, answer, others, shared, secrets.get(index)));
+    }
     byte[] last = new byte[LAST_BYTES];
     for (int chosen = 0; chosen < Secrets.MAX; chosen++) {
       int at = chosen * PROOF_BYTES;
       byte[] proof = Arrays.copyOfRange(proofs, at, at + PROOF_BYTES);
       for (int index = 0; index < agreed.size(); index++) {
-        if (MessageDigest.isEqual(proof, SealKeys.proof(agreed.get(index), true))) {
+        if (MessageDigest.isEqual(proof, SealKeys.proofOfDialling(agreed.get(index)))) {
           last[CHOSEN_AT] = (byte) chosen;
-          byte[] own = SealKeys.proof(agreed.get(index), false);
+          byte[] own = SealKeys.proofOfAccepting(agreed.get(index), bound);
           System.arraycopy(own, 0, last, LAST_PROOF_AT, PROOF_BYTES);
-          return new Step(
-              Bytes.wrap(last), new SealKeys(agreed.get(index), secrets.get(index), false), null);
+          SealKeys session =
+              new SealKeys(agreed.get(index), secrets.get(index), /* dialled= */ false, bound);
+          return new Step(Bytes.wrap(last), session, null);
         }
       }
     }

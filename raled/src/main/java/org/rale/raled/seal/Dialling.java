@@ -4,6 +4,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import org.rale.bytes.Bytes;
 
 /**
@@ -12,6 +13,7 @@ import org.rale.bytes.Bytes;
  */
 final class Dialling implements Handshake {
   private final Secrets secrets;
+  private final Supplier<Bytes> binding;
   private final KeyAgreement25519 keys = new KeyAgreement25519();
   private final byte[] greeting = new byte[GREETING_BYTES];
 
@@ -20,10 +22,12 @@ final class Dialling implements Handshake {
 
   /**
    * @param secrets at least one
+   * @param binding see {@link SealedHandler#dialling}
    */
-  Dialling(Secrets secrets) {
+  Dialling(Secrets secrets, Supplier<Bytes> binding) {
     this.secrets = secrets;
-    Handshake.writeHead(greeting);
+    this.binding = binding;
+    Handshake.writeHead(greeting, VERSION);
     byte[] key = keys.publicKey();
     System.arraycopy(key, 0, greeting, GREETING_KEY_AT, key.length);
     greeting[GREETING_END_AT] = '\n';
@@ -55,18 +59,21 @@ final class Dialling implements Handshake {
       throw notUnderstood();
     }
     checkRefusal(answer[REFUSAL_AT]);
-    if (answer[VERSION_AT] != VERSION) {
+    int version = Handshake.version(answer);
+    if (version < 1 || version > VERSION) {
       throw new SealException(
           "it speaks version %d of the sealed channel, and this program version %d: update the"
-                  .formatted(answer[VERSION_AT] & 0xff, VERSION)
+                  .formatted(version, VERSION)
               + " older one");
     }
     byte[] shared = keys.agree(Arrays.copyOfRange(answer, ANSWER_KEY_AT, ANSWER_BYTES));
-    byte[] proofs = new byte[PROOFS_BYTES];
+    byte[] own = Arrays.copyOf(binding.get().toByteArray(), Handshake.bindingBytes(answer));
+    byte[] proofs = new byte[PROOFS_BYTES + own.length];
+    System.arraycopy(own, 0, proofs, PROOFS_BYTES, own.length);
     for (int index = 0; index < secrets.size(); index++) {
-      byte[] one = Handshake.agreed(greeting, answer, shared, secrets.get(index));
+      byte[] one = Handshake.agreed(greeting, answer, own, shared, secrets.get(index));
       agreed.add(one);
-      System.arraycopy(SealKeys.proof(one, true), 0, proofs, index * PROOF_BYTES, PROOF_BYTES);
+      System.arraycopy(SealKeys.proofOfDialling(one), 0, proofs, index * PROOF_BYTES, PROOF_BYTES);
     }
     return new Step(Bytes.wrap(proofs), null, null);
   }
@@ -75,11 +82,15 @@ final class Dialling implements Handshake {
     checkRefusal(last[0]);
     int chosen = last[CHOSEN_AT] & 0xff;
     byte[] proof = Arrays.copyOfRange(last, LAST_PROOF_AT, LAST_BYTES);
-    if (chosen >= agreed.size()
-        || !MessageDigest.isEqual(proof, SealKeys.proof(agreed.get(chosen), false))) {
-      throw new SealException("it claims to know this node's shared_secret, and does not");
+    if (chosen < agreed.size()) {
+      byte[] one = agreed.get(chosen);
+      boolean bound = MessageDigest.isEqual(proof, SealKeys.proofOfAccepting(one, true));
+      if (bound || MessageDigest.isEqual(proof, SealKeys.proofOfAccepting(one, false))) {
+        SealKeys session = new SealKeys(one, secrets.get(chosen), /* dialled= */ true, bound);
+        return new Step(Bytes.EMPTY, session, null);
+      }
     }
-    return new Step(Bytes.EMPTY, new SealKeys(agreed.get(chosen), secrets.get(chosen), true), null);
+    throw new SealException("it claims to know this node's shared_secret, and does not");
   }
 
   private static SealException notUnderstood() {

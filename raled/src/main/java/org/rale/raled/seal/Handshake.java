@@ -13,12 +13,17 @@ import org.rale.bytes.Bytes;
  * <pre>
  * 1 dialling    8F 52 53 (0x8F "RS"), version u8, public key (32 bytes), 0A
  * 2 accepting   8F 52 53, version u8, refusal u8, public key (32 bytes)
- * 3 dialling    8 proofs (32 bytes each), one for each secret that it has, then zeros
+ * 3 dialling    8 proofs (32 bytes each), one for each secret that it has, then zeros;
+ *               from version 2 its channel binding (32 bytes), or zeros
  * 4 accepting   refusal u8, chosen u8 (from 0), proof (32 bytes)
  * </pre>
  *
  * <p>The 0A is a line feed: a raled that takes the first message for a client's line answers at
- * once.
+ * once. The second message has the lower of the two versions.
+ *
+ * <p>The channel binding names the TLS around the handshake. If the accepting side has the same
+ * one, it says so by the kind of its proof, and the connection is <em>bound</em>: that TLS ends at
+ * two who know the secret, so nothing needs to be encrypted again.
  */
 sealed interface Handshake permits Dialling, Accepting {
   /**
@@ -32,7 +37,8 @@ sealed interface Handshake permits Dialling, Accepting {
 
   byte FIRST_BYTE = (byte) 0x8f;
   int MAGIC = 0x8f_52_53;
-  int VERSION = 1;
+  int VERSION = 2;
+  int FIRST_VERSION_THAT_BINDS = 2;
   int VERSION_AT = 3;
 
   int GREETING_KEY_AT = VERSION_AT + 1;
@@ -45,6 +51,7 @@ sealed interface Handshake permits Dialling, Accepting {
 
   int PROOF_BYTES = Hkdf.HASH_BYTES;
   int PROOFS_BYTES = Secrets.MAX * PROOF_BYTES;
+  int BINDING_BYTES = 32;
 
   int CHOSEN_AT = 1;
   int LAST_PROOF_AT = 2;
@@ -76,17 +83,29 @@ sealed interface Handshake permits Dialling, Accepting {
   }
 
   /** Begins one of the first two messages. */
-  static void writeHead(byte[] message) {
-    ByteBuffer.wrap(message).putInt(MAGIC << Byte.SIZE | VERSION);
+  static void writeHead(byte[] message, int version) {
+    ByteBuffer.wrap(message).putInt(MAGIC << Byte.SIZE | version);
+  }
+
+  /** The version in one of the first two messages. */
+  static int version(byte[] message) {
+    return Byte.toUnsignedInt(message[VERSION_AT]);
+  }
+
+  /** The room for the channel binding in the third message. */
+  static int bindingBytes(byte[] answer) {
+    return version(answer) < FIRST_VERSION_THAT_BINDS ? 0 : BINDING_BYTES;
   }
 
   /**
-   * What all keys of a connection are made of. It depends on every byte of the first two messages,
-   * so whoever changes one of them ends the connection.
+   * What all keys of a connection are made of. It depends on every byte of the first two messages
+   * and of the binding, so whoever changes one of them ends the connection.
    *
+   * @param binding as the third message has it
    * @param shared what the two key pairs have agreed on
    */
-  static byte[] agreed(byte[] greeting, byte[] answer, byte[] shared, byte[] secret) {
+  static byte[] agreed(
+      byte[] greeting, byte[] answer, byte[] binding, byte[] shared, byte[] secret) {
     MessageDigest said;
     try {
       said = MessageDigest.getInstance("SHA-256");
@@ -95,6 +114,7 @@ sealed interface Handshake permits Dialling, Accepting {
     }
     said.update(greeting);
     said.update(answer);
+    said.update(binding);
     byte[] all = new byte[shared.length + secret.length];
     System.arraycopy(shared, 0, all, 0, shared.length);
     System.arraycopy(secret, 0, all, shared.length, secret.length);

@@ -13,15 +13,22 @@ public final class SealKeys {
   private final byte[] agreed;
   private final byte[] secret;
   private final boolean dialled;
+  private final boolean bound;
 
   /**
    * @param agreed what all keys are made of
    * @param secret the one that both sides have proved
    */
-  SealKeys(byte[] agreed, byte[] secret, boolean dialled) {
+  SealKeys(byte[] agreed, byte[] secret, boolean dialled, boolean bound) {
     this.agreed = agreed;
     this.secret = secret;
     this.dialled = dialled;
+    this.bound = bound;
+  }
+
+  /** Whether both sides have the same TLS around the connection, which then carries no frames. */
+  public boolean isBound() {
+    return bound;
   }
 
   /** Whether the session relies on the secret that these prefer. */
@@ -66,8 +73,12 @@ public final class SealKeys {
     return new AesGcm(Hkdf.expand(agreed, purpose(what, fromDialling), AesGcm.KEY_BYTES));
   }
 
-  static byte[] proof(byte[] agreed, boolean fromDialling) {
-    return Hkdf.expand(agreed, purpose("proof", fromDialling), Hkdf.HASH_BYTES);
+  static byte[] proofOfDialling(byte[] agreed) {
+    return Hkdf.expand(agreed, purpose("proof", true), Hkdf.HASH_BYTES);
+  }
+
+  static byte[] proofOfAccepting(byte[] agreed, boolean bound) {
+    return Hkdf.expand(agreed, purpose(bound ? "bound proof" : "proof", false), Hkdf.HASH_BYTES);
   }
 
   private static String purpose(String what, boolean fromDialling) {

@@ -1,6 +1,7 @@
 package org.rale.raled.seal;
 
 import java.util.List;
+import org.rale.bytes.Bytes;
 
 /**
  * Runs sealed channels without a network, so that the JVM has loaded and compiled their code before
@@ -31,8 +32,8 @@ public final class SealRehearsal {
     Secrets secrets = Secrets.of(List.of("the secret of a rehearsal"));
     try {
       for (int i = 0; i < handshakes; i++) {
-        Dialling dialling = new Dialling(secrets);
-        Accepting accepting = new Accepting(secrets);
+        Dialling dialling = new Dialling(secrets, () -> Bytes.EMPTY);
+        Accepting accepting = new Accepting(secrets, Bytes.EMPTY);
         Handshake.Step answer = accepting.take(dialling.begin());
         Handshake.Step proofs = dialling.take(answer.answer().toByteArray());
         Handshake.Step last = accepting.take(proofs.answer().toByteArray());

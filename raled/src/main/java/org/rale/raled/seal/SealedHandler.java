@@ -14,11 +14,14 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
 
 /**
  * A sealed channel in a pipeline: first the handshake, then frames. What is written before the end
- * of the handshake waits for it.
+ * of the handshake waits for it. If the connection is {@link SealKeys#isBound bound} to its TLS,
+ * there are no frames, and the handler leaves the pipeline.
  *
  * <p>After the handshake, {@link #SESSION} is set. If the other side does anything wrong, a {@link
  * SealException} is fired and the connection closed.
@@ -63,17 +66,19 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
 
   /**
    * @param secrets at least one
+   * @param binding is asked once the other side has answered; see {@link #accepting}
    */
-  public static SealedHandler dialling(Secrets secrets) {
-    return new SealedHandler(new Dialling(secrets), null);
+  public static SealedHandler dialling(Secrets secrets, Supplier<Bytes> binding) {
+    return new SealedHandler(new Dialling(secrets, binding), null);
   }
 
   /**
    * @param secrets if there are none, the other side is told so and refused
+   * @param binding 32 bytes that name the TLS around this channel, or none
    * @param steps runs the expensive steps of the handshake
    */
-  public static SealedHandler accepting(Secrets secrets, Executor steps) {
-    return new SealedHandler(new Accepting(secrets), steps);
+  public static SealedHandler accepting(Secrets secrets, Bytes binding, Executor steps) {
+    return new SealedHandler(new Accepting(secrets, binding), steps);
   }
 
   @Override
@@ -101,7 +106,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
     ctx.executor()
         .schedule(
             () -> {
-              if (frames == null && ctx.channel().isOpen()) {
+              if (ctx.channel().attr(SESSION).get() == null && ctx.channel().isOpen()) {
                 fail(ctx, new SealException("it did not end the handshake in time"));
               }
             },
@@ -185,15 +190,34 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
       fail(ctx, refusal);
     } else if (session != null) {
       ctx.channel().attr(SESSION).set(session);
-      frames = new Frames(session);
-      while (!waiting.isEmpty()) {
-        Waiting next = waiting.remove();
-        ByteBuf sealed = ctx.alloc().ioBuffer();
-        encode(ctx, next.message(), sealed);
-        next.message().release();
-        ctx.write(sealed, next.promise());
+      if (session.isBound()) {
+        leave(ctx);
+      } else {
+        beginFrames(ctx, session);
       }
       ctx.flush();
+    }
+  }
+
+  /** Netty passes on what has arrived behind the handshake. */
+  private void leave(ChannelHandlerContext ctx) {
+    while (!waiting.isEmpty()) {
+      Waiting next = waiting.remove();
+      ctx.write(next.message(), next.promise());
+    }
+    if (!ctx.isRemoved()) {
+      ctx.pipeline().remove(this);
+    }
+  }
+
+  private void beginFrames(ChannelHandlerContext ctx, SealKeys session) {
+    frames = new Frames(session);
+    while (!waiting.isEmpty()) {
+      Waiting next = waiting.remove();
+      ByteBuf sealed = ctx.alloc().ioBuffer();
+      encode(ctx, next.message(), sealed);
+      next.message().release();
+      ctx.write(sealed, next.promise());
     }
   }
 

@@ -5,8 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
 
-/** A sealed channel over blocking streams, for the side that dialled. */
+/** A sealed channel over blocking streams, for the side that dialled. It is never bound. */
 public final class SealedStreams {
   private final InputStream rawIn;
   private final OutputStream rawOut;
@@ -26,7 +27,7 @@ public final class SealedStreams {
    */
   public static SealedStreams dial(InputStream in, OutputStream out, Secrets secrets)
       throws IOException {
-    Handshake handshake = new Dialling(secrets);
+    Handshake handshake = new Dialling(secrets, () -> Bytes.EMPTY);
     out.write(handshake.begin());
     while (true) {
       int first = in.read();

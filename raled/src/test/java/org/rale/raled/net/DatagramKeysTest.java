@@ -7,6 +7,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.bytes.Bytes;
 import org.rale.raled.seal.DatagramSealer;
 import org.rale.raled.seal.SealedDatagrams;
 import org.rale.raled.seal.SealedHandler;
@@ -22,8 +23,9 @@ final class DatagramKeysTest {
 
   /** Makes a link, and returns what the peer seals with if it uses that one. */
   private DatagramSealer link(boolean stays) {
-    EmbeddedChannel own = new EmbeddedChannel(SealedHandler.dialling(SECRETS));
-    EmbeddedChannel other = new EmbeddedChannel(SealedHandler.accepting(SECRETS, Runnable::run));
+    EmbeddedChannel own = new EmbeddedChannel(SealedHandler.dialling(SECRETS, () -> Bytes.EMPTY));
+    EmbeddedChannel other =
+        new EmbeddedChannel(SealedHandler.accepting(SECRETS, Bytes.EMPTY, Runnable::run));
     boolean said = true;
     while (said) {
       said = pass(own, other) | pass(other, own);

@@ -2,9 +2,18 @@ package org.rale.raled.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -12,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.raled.config.Secret;
 import org.rale.raled.config.Security;
+import org.rale.raled.seal.SealedHandler;
 import org.rale.raled.security.Protection;
 import org.rale.raled.security.TestCertificates;
 import org.rale.wire.Identity;
@@ -160,6 +170,35 @@ class TlsLinksTest {
       TestNode.until(
           "both directions are linked without TLS", () -> first.transport.unprotectedLinks() == 2);
       assertThat(second.transport.unprotectedLinks()).isZero();
+    }
+  }
+
+  @Test
+  void theSecretIsBoundToTlsAlsoInAResumedSession() throws Exception {
+    String secret = "shared_secret = a secret of the cluster";
+    Layers layers = new Layers(new Protection(certificates.security("n1", secret)));
+    EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    try (TestNode second = node(2, certificates.security("n2", secret))) {
+      second.start(second.member());
+      Bootstrap first =
+          new Bootstrap()
+              .group(loop)
+              .channel(NioSocketChannel.class)
+              .handler(
+                  new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                      layers.dial(channel.pipeline(), second.member(), Set.of());
+                    }
+                  });
+      for (int i = 0; i < 3; i++) {
+        Channel link = first.connect("127.0.0.1", second.dstorePort()).sync().channel();
+        TestNode.until("the secret is proved", () -> layers.isNode(link));
+        assertThat(link.attr(SealedHandler.SESSION).get().isBound()).isTrue();
+        link.close().sync();
+      }
+    } finally {
+      loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
     }
   }
 

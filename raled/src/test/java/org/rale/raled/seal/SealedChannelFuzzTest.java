@@ -11,6 +11,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rale.bytes.Bytes;
 
 /**
  * What anybody may send to a sealed channel: u8 (whom it is sent to: 0 the accepting side, 1 the
@@ -21,7 +22,7 @@ final class SealedChannelFuzzTest {
   private static final Secrets SECRETS = Secrets.of(List.of("a secret of the cluster"));
 
   static Stream<byte[]> seeds() {
-    byte[] greeting = new Dialling(SECRETS).begin();
+    byte[] greeting = new Dialling(SECRETS, () -> Bytes.EMPTY).begin();
     byte[] answer = new byte[Handshake.ANSWER_BYTES];
     System.arraycopy(greeting, 0, answer, 0, Handshake.REFUSAL_AT);
     System.arraycopy(
@@ -32,8 +33,11 @@ final class SealedChannelFuzzTest {
         KeyAgreement25519.PUBLIC_BYTES);
     byte[] refusal = answer.clone();
     refusal[Handshake.REFUSAL_AT] = Handshake.OTHER_SECRET;
+    byte[] older = greeting.clone();
+    Handshake.writeHead(older, 1);
     return Stream.of(
-        seed(0, greeting, new byte[Handshake.PROOFS_BYTES]),
+        seed(0, greeting, new byte[Handshake.PROOFS_BYTES + Handshake.BINDING_BYTES]),
+        seed(0, older, new byte[Handshake.PROOFS_BYTES]),
         seed(1, answer, new byte[Handshake.LAST_BYTES]),
         seed(1, refusal, new byte[0]),
         seed(2, new byte[] {0, 1}, new byte[1 + AesGcm.TAG_BYTES]));
@@ -58,8 +62,8 @@ final class SealedChannelFuzzTest {
     EmbeddedChannel channel =
         new EmbeddedChannel(
             input[0] == 1
-                ? SealedHandler.dialling(SECRETS)
-                : SealedHandler.accepting(SECRETS, Runnable::run),
+                ? SealedHandler.dialling(SECRETS, () -> Bytes.EMPTY)
+                : SealedHandler.accepting(SECRETS, Bytes.EMPTY, Runnable::run),
             witness);
     if (input[0] != 0 && input[0] != 1) {
       greet(channel);
@@ -76,7 +80,8 @@ final class SealedChannelFuzzTest {
   }
 
   private static void greet(EmbeddedChannel accepting) {
-    EmbeddedChannel dialling = new EmbeddedChannel(SealedHandler.dialling(SECRETS));
+    EmbeddedChannel dialling =
+        new EmbeddedChannel(SealedHandler.dialling(SECRETS, () -> Bytes.EMPTY));
     for (int i = 0; i < 2; i++) {
       accepting.writeInbound(dialling.<ByteBuf>readOutbound());
       dialling.writeInbound(accepting.<ByteBuf>readOutbound());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.bytes.Bytes;
 
 /** Datagrams between two processes that have shaken hands. */
 final class SealedDatagramsTest {
@@ -14,8 +15,8 @@ final class SealedDatagramsTest {
   private record Pair(SealKeys dialling, SealKeys accepting) {}
 
   private static Pair shakeHands() throws SealException {
-    Dialling dialling = new Dialling(SECRETS);
-    Accepting accepting = new Accepting(SECRETS);
+    Dialling dialling = new Dialling(SECRETS, () -> Bytes.EMPTY);
+    Accepting accepting = new Accepting(SECRETS, Bytes.EMPTY);
     Handshake.Step answer = accepting.take(dialling.begin());
     Handshake.Step proofs = dialling.take(answer.answer().toByteArray());
     Handshake.Step last = accepting.take(proofs.answer().toByteArray());

@@ -12,21 +12,31 @@ import io.netty.util.AttributeKey;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.rale.bytes.Bytes;
 
 /** Two nodes that talk through a sealed channel, and all that is refused on it. */
 final class SealedHandlerTest {
   private static final String SECRET = "a secret of the cluster";
   private static final String NEXT = "its next secret, still new";
 
+  private static final Bytes TLS = Bytes.utf8("t".repeat(Handshake.BINDING_BYTES));
+  private static final Bytes OTHER_TLS = Bytes.utf8("o".repeat(Handshake.BINDING_BYTES));
+
   private EmbeddedChannel dialling = new EmbeddedChannel();
   private EmbeddedChannel accepting = new EmbeddedChannel();
 
   private void connect(Secrets ofDialling, Secrets ofAccepting) {
-    dialling = channel(SealedHandler.dialling(ofDialling));
-    accepting = channel(SealedHandler.accepting(ofAccepting, Runnable::run));
+    dialling = channel(SealedHandler.dialling(ofDialling, () -> Bytes.EMPTY));
+    accepting = channel(SealedHandler.accepting(ofAccepting, Bytes.EMPTY, Runnable::run));
+  }
+
+  private void connectWithin(Bytes ofDialling, Bytes ofAccepting) {
+    dialling = channel(SealedHandler.dialling(secrets(SECRET), () -> ofDialling));
+    accepting = channel(SealedHandler.accepting(secrets(SECRET), ofAccepting, Runnable::run));
   }
 
   private static EmbeddedChannel channel(SealedHandler handler) {
@@ -114,6 +124,68 @@ final class SealedHandlerTest {
     talk();
     assertThat(heard(dialling)).isEqualTo("welcome");
     assertThat(heard(accepting)).isEqualTo("and more");
+  }
+
+  /** Returns how the text travels. */
+  private static String carry(EmbeddedChannel from, EmbeddedChannel to, String text) {
+    say(from, text);
+    ByteBuf bytes = from.readOutbound();
+    String seen = bytes.toString(StandardCharsets.ISO_8859_1);
+    to.writeInbound(bytes);
+    assertThat(heard(to)).isEqualTo(text);
+    return seen;
+  }
+
+  @Test
+  void withinOneTlsNothingIsEncryptedAgain() {
+    connectWithin(TLS, TLS);
+    say(dialling, "too ");
+    say(dialling, "early");
+    talk();
+    assertThat(heard(accepting)).isEqualTo("too early");
+    dialling.advanceTimeBy(1, TimeUnit.MINUTES);
+    dialling.runScheduledPendingTasks();
+    assertThat(carry(dialling, accepting, "a request")).isEqualTo("a request");
+    assertThat(carry(accepting, dialling, "a reply")).isEqualTo("a reply");
+  }
+
+  @Test
+  void whatArrivesWithTheEndOfABoundHandshakeIsPassedOn() {
+    connectWithin(TLS, TLS);
+    pass(dialling, accepting);
+    pass(accepting, dialling);
+    pass(dialling, accepting);
+    say(accepting, "at once");
+    dialling.writeInbound(
+        Unpooled.wrappedBuffer(accepting.<ByteBuf>readOutbound(), accepting.readOutbound()));
+    assertThat(heard(dialling)).isEqualTo("at once");
+  }
+
+  @Test
+  void whoeverEndsTheTlsInBetweenSeesOnlyFrames() {
+    Bytes[][] views = {
+      {TLS, OTHER_TLS}, {TLS, Bytes.EMPTY}, {Bytes.EMPTY, TLS}, {Bytes.EMPTY, Bytes.EMPTY}
+    };
+    for (Bytes[] view : views) {
+      connectWithin(view[0], view[1]);
+      talk();
+      assertThat(carry(dialling, accepting, "a request")).doesNotContain("request");
+      assertThat(carry(accepting, dialling, "a reply")).doesNotContain("reply");
+    }
+  }
+
+  @Test
+  void whoeverStandsInBetweenCannotPutInTheOtherSidesBinding() {
+    connectWithin(TLS, OTHER_TLS);
+    say(dialling, "a request");
+    pass(dialling, accepting);
+    pass(accepting, dialling);
+    accepting.writeInbound(
+        dialling.<ByteBuf>readOutbound().setBytes(Handshake.PROOFS_BYTES, OTHER_TLS.toByteArray()));
+    talk();
+    assertThat(session(accepting)).isNull();
+    assertThat(session(dialling)).isNull();
+    assertThat(heard(accepting)).isEmpty();
   }
 
   @Test
@@ -267,7 +339,8 @@ final class SealedHandlerTest {
     accepting.writeInbound(greeting.copy());
     dialling.writeInbound(accepting.<ByteBuf>readOutbound());
     ByteBuf proofs = dialling.readOutbound();
-    EmbeddedChannel later = channel(SealedHandler.accepting(secrets(SECRET), Runnable::run));
+    EmbeddedChannel later =
+        channel(SealedHandler.accepting(secrets(SECRET), Bytes.EMPTY, Runnable::run));
     later.writeInbound(greeting, proofs);
     assertThat(failure(later)).isInstanceOf(SealException.class);
     assertThat(session(later)).isNull();
@@ -294,7 +367,7 @@ final class SealedHandlerTest {
   void aKeyThatNobodyHonestHasIsRefused() {
     connect(secrets(SECRET), secrets(SECRET));
     byte[] greeting = new byte[Handshake.GREETING_BYTES];
-    Handshake.writeHead(greeting);
+    Handshake.writeHead(greeting, Handshake.VERSION);
     accepting.writeInbound(Unpooled.wrappedBuffer(greeting));
     assertThat(failure(accepting)).isInstanceOf(SealException.class);
   }
@@ -311,7 +384,7 @@ final class SealedHandlerTest {
   @Test
   void whoNeverEndsTheHandshakeIsClosed() {
     connect(secrets(SECRET), secrets(SECRET));
-    accepting.advanceTimeBy(6, java.util.concurrent.TimeUnit.SECONDS);
+    accepting.advanceTimeBy(6, TimeUnit.SECONDS);
     accepting.runScheduledPendingTasks();
     assertThat(failure(accepting)).hasMessageContaining("in time");
     assertThat(accepting.isOpen()).isFalse();

@@ -1,0 +1,48 @@
+package org.rale.raled.security;
+
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.cert.Certificate;
+import java.util.Optional;
+import javax.net.ssl.SSLEngine;
+import org.rale.bytes.Bytes;
+
+/**
+ * Names a TLS connection by the certificates at its two ends, as RFC 5929 does by the server's.
+ * Whoever stands between two nodes needs the private keys of both to make them see the same.
+ */
+public final class ChannelBinding {
+  private ChannelBinding() {}
+
+  /**
+   * SHA-256 of the certificate of the side that dialled, and then of the other one's. Call it on
+   * the connection's event loop, after the handshake.
+   *
+   * @return 32 bytes, or none without both certificates and TLS 1.3: older versions have key
+   *     exchanges that a key which is stolen later can open
+   */
+  public static Bytes of(Channel connection) {
+    Optional<? extends Certificate> other = Tls.certificate(connection);
+    if (other.isEmpty()) {
+      return Bytes.EMPTY;
+    }
+    SSLEngine engine = connection.pipeline().get(SslHandler.class).engine();
+    Certificate[] own = engine.getSession().getLocalCertificates();
+    if (own == null || !engine.getSession().getProtocol().equals("TLSv1.3")) {
+      return Bytes.EMPTY;
+    }
+    return engine.getUseClientMode() ? hash(own[0], other.get()) : hash(other.get(), own[0]);
+  }
+
+  private static Bytes hash(Certificate dialling, Certificate accepting) {
+    try {
+      MessageDigest both = MessageDigest.getInstance("SHA-256");
+      both.update(dialling.getEncoded());
+      return Bytes.wrap(both.digest(accepting.getEncoded()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("a certificate that TLS has carried can't be hashed", e);
+    }
+  }
+}
