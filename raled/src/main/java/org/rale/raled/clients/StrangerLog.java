@@ -1,5 +1,6 @@
 package org.rale.raled.clients;
 
+import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.HashMap;
@@ -38,7 +39,15 @@ public final class StrangerLog {
     log.atLevel(level(from)).log("{}", message);
   }
 
-  /** The same for the host of a member. */
+  /** Says why this node closes a connection. Call it before that, while it has an address. */
+  void closes(Channel connection, String reason, String hint) {
+    SocketAddress from = connection.remoteAddress();
+    if (from != null) {
+      warn(from, "a connection from " + host(from) + " is closed: " + reason + "; " + hint);
+    }
+  }
+
+  /** The same as {@link #warn} for the host of a member. */
   public void warnOfMember(SocketAddress from, String reason, String message) {
     log.atLevel(levelOfMember(from, reason)).log("{}", message);
   }

@@ -11,6 +11,8 @@ import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.clients.ConnectionGate.Verdict;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The connections on which nobody has proved who he is, while {@code require_auth} is on. Anybody
@@ -21,6 +23,8 @@ public final class Strangers {
   /** The longest message of etcd's API that is parsed for a stranger. Every login fits. */
   public static final int MAX_MESSAGE_BYTES = 16 << 10;
 
+  private static final Logger log = LoggerFactory.getLogger(Strangers.class);
+
   private static final AttributeKey<Stranger> STRANGER =
       AttributeKey.valueOf(Strangers.class, "stranger");
 
@@ -30,6 +34,7 @@ public final class Strangers {
   private record Stranger(Strangers all, Crowd crowd, Channel connection, Runnable leave) {}
 
   private final BooleanSupplier loginRequired;
+  private final StrangerLog closed = new StrangerLog(log);
 
   /** The oldest come first, also within a crowd. */
   private final Map<Crowd, Set<Stranger>> crowds = new LinkedHashMap<>();
@@ -51,7 +56,7 @@ public final class Strangers {
       crowds.computeIfAbsent(crowd, first -> new LinkedHashSet<>()).add(stranger);
     }
     connection.attr(STRANGER).set(stranger);
-    connection.closeFuture().addListener(closed -> remove(stranger));
+    connection.closeFuture().addListener(done -> remove(stranger));
   }
 
   /** Called when a password, token, certificate or secret on this connection was right. */
@@ -92,6 +97,10 @@ public final class Strangers {
     Stranger stranger = removeOldestOfLargest(helps);
     if (stranger != null) {
       stranger.leave().run();
+      closed.closes(
+          stranger.connection(),
+          "the port is full, and its host has the most connections without a login",
+          "raise max_connections if these are clients of yours");
       // Past the handlers, which would wait for its calls or for a goodbye.
       ChannelHandlerContext first = stranger.connection().pipeline().firstContext();
       (first == null ? stranger.connection() : first).close();

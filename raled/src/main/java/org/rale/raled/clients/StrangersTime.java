@@ -7,12 +7,16 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Limits the time that the event loops spend on the input of one host's {@link Strangers}. Beyond
  * it, their connections are closed when they send more than a login needs.
  */
 public final class StrangersTime {
+  private static final Logger log = LoggerFactory.getLogger(StrangersTime.class);
+
   static final int FREE_BYTES = 2 << 10;
 
   /** Work is paid off in so many times its length, so a host gets a tenth of the time. */
@@ -27,6 +31,7 @@ public final class StrangersTime {
   private final AtomicLongArray paidOffAt = new AtomicLongArray(1_021);
 
   private final LongSupplier clock;
+  private final StrangerLog closed = new StrangerLog(log);
 
   public StrangersTime(LongSupplier nanoClock) {
     long began = nanoClock.getAsLong();
@@ -61,6 +66,10 @@ public final class StrangersTime {
       long began = clock.getAsLong();
       if (bytes > FREE_BYTES && paidOffAt.get(account) - began > CREDIT_NANOS) {
         input.release();
+        closed.closes(
+            ctx.channel(),
+            "its host causes too much work without a login",
+            "let clients log in first");
         ctx.close();
         return;
       }
