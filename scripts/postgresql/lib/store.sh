@@ -72,7 +72,7 @@ store_tcp() {
 *}"
       reply=
       ;;
-    *'wrong version number'*)
+    *'wrong version number'* | *'alert handshake failure'*)
       store_error="$store_one does not speak TLS: set enable_tls = true there, or leave out rale_ca_file"
       reply=
       ;;

@@ -27,6 +27,13 @@ class ShellIT {
     return text.substring(from, text.indexOf("\n}\n", from) + 3);
   }
 
+  /** With what is appended for TLS. */
+  private static String functionWithTls() throws Exception {
+    String text = Files.readString(Path.of("../docs/EXAMPLES.md"));
+    int from = text.lastIndexOf("rale_tcp() ");
+    return function() + text.substring(from, text.indexOf("\n}\n", from) + 3);
+  }
+
   private static Ended sh(String script) throws Exception {
     Process process = new ProcessBuilder("sh", "-c", script).redirectErrorStream(true).start();
     process.getOutputStream().close();
@@ -52,6 +59,46 @@ class ShellIT {
       assertThat(sh(local + "rale GET nothing").exitCode()).isEqualTo(1);
     }
     assertThat(sh(function + "RALE_PORT=" + Ports.free() + "; rale PING").exitCode()).isEqualTo(1);
+  }
+
+  @Test
+  void speaksTlsAndSaysWhyAHandshakeFails() throws Exception {
+    Path ca = Certificates.ofThreeNodes(home.resolve("ca"));
+    Path other = Certificates.ofThreeNodes(home.resolve("other"));
+    Path login = Files.writeString(home.resolve("login"), "bob:no:line-end");
+    try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1)) {
+      node.tls(ca).set("require_auth", "true").overSocket().start();
+      assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
+      assertThat(node.ask("USER ADD bob no:line-end admin")).startsWith("OK");
+      String rale = functionWithTls() + "RALE_PORT=" + node.dstorePort + "\nRALE_TLS_CA_FILE=";
+
+      assertThat(sh(rale + ca + "/ca.crt RALE_LOGIN=" + login + "; rale PUT k v"))
+          .isEqualTo(new Ended(0, "OK: v\n"));
+      Ended stranger = sh(rale + ca + "/ca.crt; rale GET k");
+      assertThat(stranger.exitCode()).isEqualTo(1);
+      assertThat(stranger.output()).startsWith("ERROR: only users");
+      Ended distrusted = sh(rale + other + "/ca.crt; rale PING");
+      assertThat(distrusted.exitCode()).isEqualTo(1);
+      assertThat(distrusted.output()).startsWith("verify error:");
+
+      assertThat(askedByAgent(node, ca)).startsWith("{\"status\":\"ok\"");
+      assertThat(askedByAgent(node, other)).startsWith("the certificate of there is refused: ");
+    }
+    try (Daemon plain = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
+      assertThat(askedByAgent(plain, ca)).startsWith("there does not speak TLS");
+    }
+  }
+
+  /** The reply that rale-pg gets over TLS, or its error. */
+  private static String askedByAgent(Daemon node, Path ca) throws Exception {
+    return sh("""
+    . ../scripts/postgresql/lib/store.sh
+    rale_ca_file=%s/ca.crt limit=30 store_one=there
+    store_tcp 127.0.0.1 %d '{"command":"PING"}'
+    echo "$reply$store_error"
+    """
+            .formatted(ca, node.dstorePort))
+        .output();
   }
 
   /** What a node says that is cut off from the leader. */
