@@ -23,7 +23,9 @@ final class CompareBench {
   private static final double LONGEST_LIMIT = 3;
 
   /** A case is measured in rounds, because the speed of a machine moves within seconds. */
-  private static final int MOST_ROUNDS = 5;
+  private static final int LEAST_ROUNDS = 5;
+
+  private static final int LONGEST_TURN_SECONDS = 2;
 
   private static final double CONNECTING_SECONDS = 0.3;
   private static final String IDLE = "idle";
@@ -216,7 +218,7 @@ final class CompareBench {
     say(one.name());
     List<List<CompareTable.Turn>> turns = new ArrayList<>();
     contenders.forEach(each -> turns.add(new ArrayList<>()));
-    int rounds = Math.min(seconds, MOST_ROUNDS);
+    int rounds = Math.max(Math.min(seconds, LEAST_ROUNDS), seconds / LONGEST_TURN_SECONDS);
     for (int count = 0; count < rounds * turns.size(); count++) {
       int index = (first + count) % turns.size();
       double before = count < turns.size() ? warmUp : CONNECTING_SECONDS;
