@@ -99,8 +99,8 @@ public final class Strangers {
       stranger.leave().run();
       closed.closes(
           stranger.connection(),
-          "the port is full, and its host has the most connections without a login",
-          "raise max_connections if these are clients of yours");
+          "all places are taken, and its host has the most connections without a login",
+          "if these are your clients, raise max_connections or the limit of open files");
       // Past the handlers, which would wait for its calls or for a goodbye.
       ChannelHandlerContext first = stranger.connection().pipeline().firstContext();
       (first == null ? stranger.connection() : first).close();
