@@ -20,6 +20,8 @@ final class Dialling implements Handshake {
   /** What all keys are made of, for each secret. Empty before the other side has answered. */
   private final List<byte[]> agreed = new ArrayList<>();
 
+  private boolean offersBinding;
+
   /**
    * @param secrets at least one
    * @param binding see {@link SealedHandler#dialling}
@@ -67,7 +69,9 @@ final class Dialling implements Handshake {
               + " older one");
     }
     byte[] shared = keys.agree(Arrays.copyOfRange(answer, ANSWER_KEY_AT, ANSWER_BYTES));
-    byte[] own = Arrays.copyOf(binding.get().toByteArray(), Handshake.bindingBytes(answer));
+    Bytes offered = binding.get();
+    byte[] own = Arrays.copyOf(offered.toByteArray(), Handshake.bindingBytes(answer));
+    offersBinding = own.length > 0 && !offered.isEmpty();
     byte[] proofs = new byte[PROOFS_BYTES + own.length];
     System.arraycopy(own, 0, proofs, PROOFS_BYTES, own.length);
     for (int index = 0; index < secrets.size(); index++) {
@@ -84,7 +88,8 @@ final class Dialling implements Handshake {
     byte[] proof = Arrays.copyOfRange(last, LAST_PROOF_AT, LAST_BYTES);
     if (chosen < agreed.size()) {
       byte[] one = agreed.get(chosen);
-      boolean bound = MessageDigest.isEqual(proof, SealKeys.proofOfAccepting(one, true));
+      boolean bound =
+          offersBinding && MessageDigest.isEqual(proof, SealKeys.proofOfAccepting(one, true));
       if (bound || MessageDigest.isEqual(proof, SealKeys.proofOfAccepting(one, false))) {
         SealKeys session = new SealKeys(one, secrets.get(chosen), /* dialled= */ true, bound);
         return new Step(Bytes.EMPTY, session, null);

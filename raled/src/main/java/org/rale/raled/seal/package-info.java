@@ -5,7 +5,8 @@
  * sides of the handshake, without I/O. {@link org.rale.raled.seal.SealedHandler} runs it in a Netty
  * pipeline, and {@link org.rale.raled.seal.SealedStreams} on a blocking socket. The {@link
  * org.rale.raled.seal.SealKeys} that results has keys for the connection's frames, and for the
- * datagrams of the two processes. docs/PEER_PROTOCOL.md has the format.
+ * datagrams of the two processes. A connection that is bound to its TLS needs no frames.
+ * docs/PEER_PROTOCOL.md has the format.
  */
 @NullMarked
 package org.rale.raled.seal;

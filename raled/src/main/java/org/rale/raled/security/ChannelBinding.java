@@ -20,7 +20,7 @@ public final class ChannelBinding {
    * SHA-256 of the certificate of the side that dialled, and then of the other one's. Call it on
    * the connection's event loop, after the handshake.
    *
-   * @return 32 bytes, or none without both certificates and TLS 1.3: older versions have key
+   * @return 32 bytes, or none without two different keys and TLS 1.3: older versions have key
    *     exchanges that a key which is stolen later can open
    */
   public static Bytes of(Channel connection) {
@@ -31,6 +31,10 @@ public final class ChannelBinding {
     SSLEngine engine = connection.pipeline().get(SslHandler.class).engine();
     Certificate[] own = engine.getSession().getLocalCertificates();
     if (own == null || !engine.getSession().getProtocol().equals("TLSv1.3")) {
+      return Bytes.EMPTY;
+    }
+    if (own[0].getPublicKey().equals(other.get().getPublicKey())) {
+      // One stolen key would do for both ends, also to lead a node's connection back to itself.
       return Bytes.EMPTY;
     }
     return engine.getUseClientMode() ? hash(own[0], other.get()) : hash(other.get(), own[0]);

@@ -174,7 +174,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void theSecretIsBoundToTlsAlsoInAResumedSession() throws Exception {
+  void theSecretIsBoundToTls() throws Exception {
     String secret = "shared_secret = a secret of the cluster";
     Layers layers = new Layers(new Protection(certificates.security("n1", secret)));
     EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -191,12 +191,9 @@ class TlsLinksTest {
                       layers.dial(channel.pipeline(), second.member(), Set.of());
                     }
                   });
-      for (int i = 0; i < 3; i++) {
-        Channel link = first.connect("127.0.0.1", second.dstorePort()).sync().channel();
-        TestNode.until("the secret is proved", () -> layers.isNode(link));
-        assertThat(link.attr(SealedHandler.SESSION).get().isBound()).isTrue();
-        link.close().sync();
-      }
+      Channel link = first.connect("127.0.0.1", second.dstorePort()).sync().channel();
+      TestNode.until("the secret is proved", () -> layers.isNode(link));
+      assertThat(link.attr(SealedHandler.SESSION).get().isBound()).isTrue();
     } finally {
       loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
     }

@@ -18,6 +18,7 @@ class ChannelBindingTest {
 
   @TempDir private Path directory;
   private TestCertificates certificates;
+  private long sessionBegan;
 
   @BeforeEach
   void certificates() {
@@ -30,7 +31,7 @@ class ChannelBindingTest {
     return new Protection(certificates.security(name)).tls().orElseThrow();
   }
 
-  private static Views connect(Tls from, Tls to, String version) {
+  private Views connect(Tls from, Tls to, String version) {
     SslHandler client = (SslHandler) from.dialling(ByteBufAllocator.DEFAULT, "127.0.0.1", 1);
     client.engine().setEnabledProtocols(new String[] {version});
     EmbeddedChannel dialling = new EmbeddedChannel(client);
@@ -40,6 +41,7 @@ class ChannelBindingTest {
       // Each pass carries a buffer.
     }
     assertThat(client.handshakeFuture().isSuccess()).isTrue();
+    sessionBegan = client.engine().getSession().getCreationTime();
     Views views = new Views(ChannelBinding.of(dialling), ChannelBinding.of(accepting));
     dialling.finishAndReleaseAll();
     accepting.finishAndReleaseAll();
@@ -55,13 +57,15 @@ class ChannelBindingTest {
   }
 
   @Test
-  void bothEndsSeeTheSameAlsoWhenTheyConnectAgain() throws IOException {
+  void bothEndsSeeTheSameAlsoInAResumedSession() throws IOException {
     Tls one = tls("n1");
     Tls two = tls("n2");
     Views first = connect(one, two, "TLSv1.3");
     assertThat(first.dialling().length()).isEqualTo(32);
     assertThat(first.accepting()).isEqualTo(first.dialling());
+    long began = sessionBegan;
     assertThat(connect(one, two, "TLSv1.3")).isEqualTo(first);
+    assertThat(sessionBegan).as("the session is resumed").isEqualTo(began);
   }
 
   @Test
@@ -76,6 +80,12 @@ class ChannelBindingTest {
                 connect(one, three, "TLSv1.3"),
                 connect(three, two, "TLSv1.3")))
         .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void oneKeyAtBothEndsGivesNone() throws IOException {
+    assertThat(connect(tls("n1"), tls("n1"), "TLSv1.3"))
+        .isEqualTo(new Views(Bytes.EMPTY, Bytes.EMPTY));
   }
 
   @Test
