@@ -69,7 +69,10 @@ public final class ConfigText {
       at++;
     }
     String key = text.substring(start, at).strip();
-    if (peek() == '=') {
+    // A secret in Base64 ends with '=', so that all before it looks like a key.
+    boolean endsSecret =
+        mayBeSecret(key) && (key.contains(":") || key.contains(" ") || key.contains("\t"));
+    if (peek() == '=' && !endsSecret) {
       at++;
       String value = value(key, place);
       if (key.isEmpty()) {
@@ -87,7 +90,9 @@ public final class ConfigText {
   /** Messages go to logs, and a line that sets a secret does so even if it is mistyped. */
   private static boolean mayBeSecret(String key) {
     String lower = key.toLowerCase(Locale.ROOT);
-    return lower.contains("secret") || lower.contains("password");
+    return lower.contains("secret")
+        || lower.contains("password")
+        || lower.replace('-', '_').contains("api_key");
   }
 
   private String value(String key, Place place) {

@@ -96,6 +96,15 @@ class ConfigTextTest {
   }
 
   @Test
+  void aMistypedLineDoesNotShowItsSecret() {
+    assertThat(parse("shared_secret: aGlkZGVu=\nAPI_KEY bob:hidden\napi_key = 'bob' hidden"))
+        .isEmpty();
+    assertThat(problems.stream().map(Problem::render))
+        .hasSize(3)
+        .noneMatch(text -> text.contains("aGlkZGVu") || text.contains("hidden"));
+  }
+
+  @Test
   void anyTextComesToAnEndWithSettingsOrProblems() {
     String alphabet = "ab=#'\"\\\n\r \t${}:\0ü1";
     Random random = new Random(7);

@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
  * ones are lost (S-16).
  */
 public final class Logs {
+  private static final String OWN_CODE = "org.rale";
+
   private static final Path SYSLOG = Path.of("/dev/log");
 
   private final LoggerContext context;
@@ -157,11 +159,14 @@ public final class Logs {
   }
 
   private void setLevel(LogConfig log) {
+    Level level = level(log.level());
+    // At level debug, libraries log what clients send, with their passwords and tokens.
+    Level ofLibraries = log.level() == LogLevel.DEBUG ? Level.INFO : level;
     for (String name : LogName.loggers(log.name())) {
-      Level level = level(log.level());
-      // At level debug, Netty reports how it looks for each of its optional parts.
-      boolean isTooVerbose = name.equals("io.netty") && log.level() == LogLevel.DEBUG;
-      context.getLogger(name).setLevel(isTooVerbose ? Level.INFO : level);
+      context.getLogger(name).setLevel(name.startsWith(OWN_CODE) ? level : ofLibraries);
+      if (name.equals(Logger.ROOT_LOGGER_NAME)) {
+        context.getLogger(OWN_CODE).setLevel(level);
+      }
     }
   }
 

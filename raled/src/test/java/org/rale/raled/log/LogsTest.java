@@ -125,12 +125,13 @@ class LogsTest {
   }
 
   @Test
-  void verboseIsDebugForAllButNetty() throws IOException {
+  void verboseIsDebugForAllButLibraries() throws IOException {
     Logs logs = logs(true, false);
     logs.apply(config(files("raled_log_level = error")));
-    context.getLogger("a").debug("1");
+    context.getLogger("org.rale.a").debug("1");
     context.getLogger("org.rale.raled.net").debug("2");
     context.getLogger("io.netty").debug("3");
+    context.getLogger("io.grpc.netty.NettyServerHandler").debug("a frame with a password");
     logs.close();
     assertThat(read("raled1.log")).endsWith("DEBUG raled: 1\n");
     assertThat(read("comm1.log")).endsWith("DEBUG comm: 2\n");
@@ -153,7 +154,7 @@ class LogsTest {
     logs.apply(config(files("")));
     context.getLogger("a").info("1");
     logs.apply(config(files("raled_log_level = debug")));
-    context.getLogger("a").debug("2");
+    context.getLogger("org.rale.a").debug("2");
     logs.apply(config(files("raled_log_rotation_size = 11")));
     context.getLogger("a").info("3");
     logs.apply(config(files("raled_log_file = sub/other.log")));
