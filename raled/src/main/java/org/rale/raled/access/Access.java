@@ -339,10 +339,9 @@ public final class Access implements AutoCloseable {
       reply.accept(new AccessResponse.Refused(refusal));
       return;
     }
-    boolean owner = caller.equals(Caller.OWNER);
     administration.submit(
         request,
-        owner,
+        required || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
         timeoutMs,
         response -> {
           if (response instanceof AccessResponse.Done done && request.changes()) {

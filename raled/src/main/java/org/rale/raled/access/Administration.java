@@ -5,6 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.Edit;
+import org.rale.access.Need;
 import org.rale.access.StoredPassword;
 import org.rale.access.Users;
 import org.rale.access.UsersFormat;
@@ -45,15 +46,16 @@ final class Administration {
   }
 
   /**
-   * Carries out any request but a login. Whether the caller may ask for it was decided before.
+   * Carries out any request but a login. The caller's right is checked again against the cluster's
+   * users, because those that a cut-off node knows may be old.
    *
-   * @param owner whether it came over the control socket
+   * @param caller who must be an administrator
    */
-  void submit(AccessRequest request, boolean owner, int timeoutMs, Consumer<AccessResponse> reply) {
+  void submit(AccessRequest request, Caller caller, int timeoutMs, Consumer<AccessResponse> reply) {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     AccessRequest.Login login = login(request);
     if (login == null) {
-      new Change(request, null, owner, end, reply).begin(MAX_TRIES);
+      new Change(request, null, caller, end, reply).begin(MAX_TRIES);
       return;
     }
     logins.hash(
@@ -62,7 +64,7 @@ final class Administration {
           if (stored == null) {
             reply.accept(new Refused(Access.BUSY));
           } else {
-            new Change(request, stored, owner, end, reply).begin(MAX_TRIES);
+            new Change(request, stored, caller, end, reply).begin(MAX_TRIES);
           }
         });
   }
@@ -81,7 +83,7 @@ final class Administration {
   private final class Change {
     private final AccessRequest request;
     private final @Nullable StoredPassword password;
-    private final boolean owner;
+    private final Caller caller;
 
     /** When its time is over, as {@link System#nanoTime} counts. */
     private final long end;
@@ -91,12 +93,12 @@ final class Administration {
     Change(
         AccessRequest request,
         @Nullable StoredPassword password,
-        boolean owner,
+        Caller caller,
         long end,
         Consumer<AccessResponse> reply) {
       this.request = request;
       this.password = password;
-      this.owner = owner;
+      this.caller = caller;
       this.end = end;
       this.reply = reply;
     }
@@ -121,12 +123,15 @@ final class Administration {
     }
 
     private void edit(long revision, Users before, int tries) {
-      if (request instanceof AccessRequest.ListUsers) {
+      Failed forbidden = Permissions.refusal(caller, new Need.Admin(), before);
+      if (forbidden != null) {
+        reply.accept(new Refused(forbidden));
+      } else if (request instanceof AccessRequest.ListUsers) {
         reply.accept(before.listUsers());
       } else if (request instanceof AccessRequest.ListRoles) {
         reply.accept(before.listRoles());
       } else {
-        Edit edit = Edit.of(before, request, password, owner);
+        Edit edit = Edit.of(before, request, password, caller.equals(Caller.OWNER));
         if (edit instanceof Edit.Made made) {
           store(revision, made, tries);
         } else if (edit instanceof Edit.Refused refused) {

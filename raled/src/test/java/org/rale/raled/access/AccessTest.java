@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.access.GuardedNode.Client;
 import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
@@ -215,6 +216,20 @@ final class AccessTest {
     done("USER PASSWORD bob b3");
     isRefused(changed, "GET jobs/1", "the login as bob has ended");
     isRefused(node.client(Caller.NOBODY), "AUTH bob b1", "there is no user bob");
+  }
+
+  @Test
+  void aRemovedAdministratorMakesNoUserAtANodeThatHasNotHeardOfIt() throws Exception {
+    done("USER ADD eve e1 admin");
+    Client eve = node.client("eve", "e1");
+    node.lags = true;
+    try (Access otherNode = new Access(node.rale::submit, node.rale::appliedIndex, true, "")) {
+      CompletableFuture<AccessResponse> removed = new CompletableFuture<>();
+      AccessRequest removal = new AccessRequest.RemoveUser("eve", false);
+      otherNode.administer(Caller.OWNER, FROM, removal, 20_000, removed::complete);
+      assertThat(removed.get()).isInstanceOf(AccessResponse.Done.class);
+    }
+    isRefused(eve, "USER ADD mallory m1 admin", "the login as eve has ended");
   }
 
   @Test

@@ -29,6 +29,9 @@ final class GuardedNode implements AutoCloseable {
   /** Whether changes of users and roles end with an unknown outcome. */
   volatile boolean losesOutcomes;
 
+  /** While this is set, the node does not notice changes of users, as if it were cut off. */
+  volatile boolean lags;
+
   private final CommandParser parser = new CommandParser(Limits.MAX_VALUE_BYTES);
 
   GuardedNode(Path directory, boolean required) throws Exception {
@@ -45,9 +48,15 @@ final class GuardedNode implements AutoCloseable {
             () -> started.join().appliedIndex(),
             required,
             "USER ADD");
-    rale = LoneNode.create(directory, access::turned);
+    rale = LoneNode.create(directory, this::turned);
     started.complete(rale);
     LoneNode.start(rale);
+  }
+
+  private void turned() {
+    if (!lags) {
+      access.turned();
+    }
   }
 
   /** A connection of a client. */
