@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.command.Form;
 import org.rale.command.ParsedLine;
 import org.rale.command.ReplyRenderer;
+import org.rale.dstore.StoreCommand;
 import org.rale.request.AccessResponse;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -45,7 +46,8 @@ final class ReplyQueue {
     READ,
     /**
      * Each runs alone: changes of the membership, the end of the node, and pieces of a backup. A
-     * piece is a copy, and a connection may have only one in memory.
+     * piece is a copy, and a connection may have only one in memory. So does the end of a lease,
+     * which reaches the node only after its keys were compared with the user's rights.
      */
     ALONE;
 
@@ -56,7 +58,9 @@ final class ReplyQueue {
               || request instanceof Request.Transfer
               || request instanceof Request.Stop
               || request instanceof Request.Backup
-              || request instanceof Request.BackupPiece;
+              || request instanceof Request.BackupPiece
+              || (request instanceof Request.Change change
+                  && change.command() instanceof StoreCommand.LeaseRevoke);
       return alone ? ALONE : request.isOrdered() ? ORDERED : READ;
     }
   }

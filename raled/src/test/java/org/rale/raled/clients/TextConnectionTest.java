@@ -122,6 +122,15 @@ final class TextConnectionTest {
   }
 
   @Test
+  void nothingOvertakesTheEndOfALease() {
+    client.say("LEASE REVOKE 17\nGET k\n");
+    assertThat(client.node.requests()).hasSize(1);
+    client.node.pending.get(0).reply().accept(Response.Failed.keyNotFound(Bytes.utf8("k")));
+    assertThat(client.replies()).hasSize(1);
+    assertThat(client.node.requests()).hasSize(2);
+  }
+
+  @Test
   void piecesOfABackupRunOneByOne() {
     client.say("BACKUP 7 0\nBACKUP 7 1\nGET a\n");
     assertThat(client.node.requests()).containsExactly(new Request.BackupPiece(7, 0));
