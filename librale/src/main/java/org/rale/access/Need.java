@@ -17,6 +17,9 @@ public sealed interface Need {
   /** Everybody may. */
   record Nothing() implements Need {}
 
+  /** Every user may, and a node that has neither secret nor certificate. */
+  record State() implements Need {}
+
   /** Every user may. */
   record Login() implements Need {}
 
@@ -59,9 +62,9 @@ public sealed interface Need {
       return keys(Kind.READ, KeyRange.startingWith(watch.prefix()));
     } else if (request instanceof Request.Read read) {
       return of(read.txn());
-    } else if (request instanceof Request.Status
-        || request instanceof Request.ListNodes
-        || request instanceof Request.WatchLeader
+    } else if (request instanceof Request.Status || request instanceof Request.ListNodes) {
+      return new State();
+    } else if (request instanceof Request.WatchLeader
         || request instanceof Request.Leases
         || request instanceof Request.LeaseTime
         || request instanceof Request.LeaseKeepAlive) {

@@ -41,8 +41,8 @@ final class NeedTest {
   private static Map<Request, Need> decided() {
     Map<Request, Need> decided = new LinkedHashMap<>();
     decided.put(new Request.Ping(), new Need.Nothing());
-    decided.put(new Request.Status(), new Need.Login());
-    decided.put(new Request.ListNodes(), new Need.Login());
+    decided.put(new Request.Status(), new Need.State());
+    decided.put(new Request.ListNodes(), new Need.State());
     decided.put(new Request.WatchLeader(), new Need.Login());
     decided.put(new Request.Leases(), new Need.Login());
     decided.put(new Request.LeaseKeepAlive(7), new Need.Login());

@@ -42,9 +42,9 @@ public final class Access implements AutoCloseable {
   private static final int PATIENCE_MS = 4_000;
 
   /**
-   * After the start, and after {@code require_auth} was turned on or a password ended, leases can
-   * be kept alive without a login for so long. Patroni logs in when something else is refused, but
-   * gives up its primary when this is.
+   * After the start, and after {@code require_auth} was turned on or a password ended, clients of
+   * etcd can keep leases alive without a login for so long. Patroni logs in when something else is
+   * refused, but gives up its primary when this is.
    */
   private static final long GRACE_NANOS = TimeUnit.MINUTES.toNanos(1);
 

@@ -48,44 +48,35 @@ final class Guard {
       pass(node, request, hidden, timeoutMs, reply);
       return;
     }
+    Consumer<Response> allowed = request.awaitsNews() ? judgedAgain(caller, hidden, reply) : reply;
     boolean required = access.isRequired();
     if (!required && caller.equals(Caller.NOBODY)) {
       // Most clusters have no users, and what a request needs takes time to find out.
       if (!(request instanceof Request.Ping)) {
         access.counters().withoutLogin.increment();
       }
-      pass(node, request, hidden, timeoutMs, reply);
+      pass(node, request, hidden, timeoutMs, allowed);
       return;
     }
-    boolean grace = required && request instanceof Request.LeaseKeepAlive && access.isInGrace();
-    Need need = grace ? new Need.Nothing() : Need.of(hidden);
+    Need need = Need.of(hidden);
     Failed refusal = access.refusal(caller, need);
     if (refusal != null) {
       reply.accept(refusal);
-      return;
-    }
-    if (!required) {
-      pass(node, request, hidden, timeoutMs, reply);
-      return;
-    }
-    if (need instanceof Need.KeysOfLease ofLease) {
+    } else if (required && need instanceof Need.KeysOfLease ofLease) {
       revoke(caller, ofLease.lease(), node, request, timeoutMs, reply);
-    } else if (request instanceof Request.LeaseTime) {
+    } else if (required && request instanceof Request.LeaseTime) {
       node.submit(request, timeoutMs, response -> reply.accept(readable(caller, response)));
-    } else if (request.awaitsNews()) {
-      // The caller may have lost the right while it waited.
-      pass(
-          node,
-          request,
-          hidden,
-          timeoutMs,
-          response -> {
-            Failed late = access.refusal(caller, need);
-            reply.accept(late == null ? response : late);
-          });
     } else {
-      pass(node, request, hidden, timeoutMs, reply);
+      pass(node, request, hidden, timeoutMs, allowed);
     }
+  }
+
+  /** While a request waits, its caller may lose the right, or logins may become required. */
+  private Consumer<Response> judgedAgain(Caller caller, Request request, Consumer<Response> reply) {
+    return response -> {
+      Failed late = access.isRequired() ? access.refusal(caller, Need.of(request)) : null;
+      reply.accept(late == null ? response : late);
+    };
   }
 
   private void revoke(
@@ -106,7 +97,8 @@ final class Guard {
                     .toList();
             Failed refusal = access.refusal(caller, new Need.Keys(parts));
             if (refusal != null) {
-              reply.accept(refusal);
+              boolean mayName = found.keys().stream().allMatch(key -> mayRead(caller, key));
+              reply.accept(mayName ? refusal : notAllKeys(caller, lease));
               return;
             }
           } else if (response instanceof Failed failed
@@ -117,6 +109,12 @@ final class Guard {
           // Without the lease, this is a retry, or its client is told that there is none.
           node.submit(request, timeoutMs, reply);
         });
+  }
+
+  private static Failed notAllKeys(Caller caller, long lease) {
+    return Permissions.forbidden(
+        "user " + caller + " may not write all keys of lease " + lease,
+        "an administrator can see them: LEASE TIME " + lease);
   }
 
   /** Leaves out the keys that the user may not read. */

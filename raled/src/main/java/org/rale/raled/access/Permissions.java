@@ -24,7 +24,7 @@ final class Permissions {
       return Access.NOT_LOGGED_IN;
     }
     if (login.proof() != null && login.proof().equals(users.nodeKey())) {
-      return need instanceof Need.Login
+      return need instanceof Need.State
           ? null
           : forbidden("a node may only ask for the state of another", "set shared_secret");
     }

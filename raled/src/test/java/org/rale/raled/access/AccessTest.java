@@ -14,10 +14,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.bytes.Bytes;
 import org.rale.raled.access.GuardedNode.Client;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 
@@ -85,11 +88,12 @@ final class AccessTest {
           "USER ADD eve e1 admin",
           "REMOVE 1",
           "LEASE GRANT 10",
+          "LEASE KEEPALIVE 1",
           "WATCH-LEADER"
         }) {
       isRefused(nobody, line, "only users may do this; log in first: AUTH user password");
     }
-    assertThat(node.access.counters().withoutLogin()).isEqualTo(12);
+    assertThat(node.access.counters().withoutLogin()).isEqualTo(13);
   }
 
   @Test
@@ -142,7 +146,7 @@ final class AccessTest {
     String lease = owner.ask("LEASE GRANT 60").substring("OK: ".length());
     done("LEASE PUT " + lease + " jobs/3 x");
     done("LEASE PUT " + lease + " other x");
-    isRefused(bob, "LEASE REVOKE " + lease, "user bob may not write key other");
+    isRefused(bob, "LEASE REVOKE " + lease, "user bob may not write all keys of lease");
     assertThat(bob.ask("{\"command\":\"LEASE TIME\",\"lease\":" + lease + "}"))
         .contains("\"keys\":[\"jobs/3\"]");
     done("DELETE other");
@@ -190,6 +194,17 @@ final class AccessTest {
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  @Test
+  void whoWaitsWhileLoginsBecomeRequiredLearnsNothing() throws Exception {
+    node.access.require(false);
+    CompletableFuture<Response> watched = new CompletableFuture<>();
+    Request watch = new Request.Watch(Bytes.utf8("jobs/"), node.rale.appliedIndex());
+    node.access.submit(Caller.NOBODY, node.rale::submit, watch, 20_000, watched::complete);
+    node.access.require(true);
+    done("PUT jobs/2 x");
+    assertThat(watched.get()).isEqualTo(Access.NOT_LOGGED_IN);
   }
 
   @Test
@@ -339,6 +354,16 @@ final class AccessTest {
     isRefused(node.client(Caller.NOBODY), "AUTH bob " + token, "there is no user bob");
     done("USER PASSWORD bob b2");
     assertThat(node.access.caller(token)).isNull();
+  }
+
+  @Test
+  void theTokenOfANodeIsForStatusAndListAlone() throws Exception {
+    String token = new Tokens(System::currentTimeMillis).issueForNode(node.access.users());
+    Client other = node.client(AccessRequest.NODE, token);
+    succeeds(other, "STATUS", "LIST");
+    for (String line : new String[] {"LEASE LIST", "LEASE KEEPALIVE 1", "GET jobs/1"}) {
+      isRefused(other, line, "a node may only ask for the state of another");
+    }
   }
 
   @Test

@@ -197,7 +197,10 @@ public final class EtcdNode {
     if (leftMs <= 0) {
       counted.accept(Failed.of(ErrorCode.TIMEOUT, CROWDED));
     } else {
-      access.submit(caller, requests, request, (int) Math.max(1, leftMs), counted);
+      boolean grace =
+          request instanceof Request.LeaseKeepAlive && access.isRequired() && access.isInGrace();
+      access.submit(
+          grace ? Caller.NODE : caller, requests, request, (int) Math.max(1, leftMs), counted);
     }
   }
 
