@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class Access implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Access.class);
 
-  private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final int PATIENCE_MS = 4_000;
 
   /**
@@ -79,6 +79,8 @@ public final class Access implements AutoCloseable {
 
   /** Whether there is an administrator, or the log says how to make one. */
   private volatile boolean administratorKnown;
+
+  private volatile boolean looking;
 
   /** Used by the node's loop alone. */
   private long lookAgainNanos = System.nanoTime();
@@ -128,18 +130,15 @@ public final class Access implements AutoCloseable {
   /** Says how to make the first administrator, once it is certain that the cluster has none. */
   private void firstUser() {
     long now = System.nanoTime();
-    if (now - lookAgainNanos < 0) {
+    if (looking || now - lookAgainNanos < 0) {
       return;
     }
+    looking = true;
     lookAgainNanos = now + LOOK_AGAIN_NANOS;
     users.refresh(
         PATIENCE_MS,
         response -> {
-          boolean known =
-              response instanceof Response.Value
-                  || (response instanceof Failed failed
-                      && failed.code() == ErrorCode.KEY_NOT_FOUND);
-          if (known && !administratorKnown) {
+          if (CurrentUsers.tellsOfUsers(response) && !administratorKnown) {
             administratorKnown = true;
             if (users().users().values().stream().noneMatch(User::isAdmin)) {
               log.warn(
@@ -148,6 +147,7 @@ public final class Access implements AutoCloseable {
                   firstUserCommand);
             }
           }
+          looking = false;
         });
   }
 
@@ -372,12 +372,25 @@ public final class Access implements AutoCloseable {
     }
     if (caller instanceof Caller.User login) {
       counters.requestOf(login, users());
+      if (required && !(need instanceof Need.Nothing) && mayBeUnheardOf(login)) {
+        return new Failed(
+            ErrorCode.SHUTTING_DOWN,
+            "this node can't tell now whether there is a user " + login,
+            "it is in no cluster, or has heard no leader since its start",
+            "ask another node, try again, or use its control socket",
+            0);
+      }
     }
     Failed refusal = Permissions.refusal(caller, need, users());
     if (refusal != null && !nobody) {
       counters.forbidden.increment();
     }
     return required ? refusal : null;
+  }
+
+  /** A certificate comes without a login, at which a node would ask the others. */
+  private boolean mayBeUnheardOf(Caller.User login) {
+    return login.proof() == null && !users.isConfirmed() && users().user(login.name()) == null;
   }
 
   /**

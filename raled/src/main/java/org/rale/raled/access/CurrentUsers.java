@@ -38,12 +38,14 @@ final class CurrentUsers {
   private final Runnable passwordEnded;
   private final AtomicBoolean looking = new AtomicBoolean();
 
-  /** Used by the node's loop alone, like the next one. */
-  private long lookedAt = -1;
+  /** The revision of the table at the last look; -1 if that has failed. */
+  private volatile long lookedAt = -1;
 
+  /** Used by the node's loop alone. */
   private long lookedNanos = System.nanoTime() - LOOK_AGAIN_NANOS;
 
   private volatile @Nullable Known known;
+  private volatile boolean confirmed;
 
   /**
    * What was read.
@@ -80,7 +82,15 @@ final class CurrentUsers {
         && looking.compareAndSet(false, true)) {
       lookedAt = applied;
       lookedNanos = now;
-      look(/* local= */ true, PATIENCE_MS, response -> looking.set(false));
+      look(
+          /* local= */ true,
+          PATIENCE_MS,
+          response -> {
+            if (response instanceof Failed failed && !saysThereAreNone(failed)) {
+              lookedAt = -1;
+            }
+            looking.set(false);
+          });
     }
   }
 
@@ -88,7 +98,25 @@ final class CurrentUsers {
    * Reads what the whole cluster has, and passes on the node's reply after {@link #known} has it.
    */
   void refresh(int timeoutMs, Consumer<Response> then) {
-    look(/* local= */ false, timeoutMs, then);
+    look(
+        /* local= */ false,
+        timeoutMs,
+        response -> {
+          if (tellsOfUsers(response)) {
+            confirmed = true;
+          }
+          then.accept(response);
+        });
+  }
+
+  /** Whether this reply to a {@link #refresh} says what the cluster has. */
+  static boolean tellsOfUsers(Response response) {
+    return !(response instanceof Failed failed) || failed.code() == ErrorCode.KEY_NOT_FOUND;
+  }
+
+  /** Whether a {@link #refresh} has succeeded. Until then, the table may lack users of long ago. */
+  boolean isConfirmed() {
+    return confirmed;
   }
 
   private void look(boolean local, int timeoutMs, Consumer<Response> then) {

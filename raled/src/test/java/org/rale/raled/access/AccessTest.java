@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.access.Need;
 import org.rale.bytes.Bytes;
 import org.rale.raled.access.GuardedNode.Client;
 import org.rale.request.AccessRequest;
@@ -312,6 +313,17 @@ final class AccessTest {
       Failed failure = ((Access.Login.Refused) login.get(20, TimeUnit.SECONDS)).failure();
       assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
       assertThat(failure.text()).contains("can't tell now", "no leader is known");
+    }
+  }
+
+  @Test
+  void aNodeThatHasJustStartedSendsTheUserOfACertificateOn() {
+    Failed none = Failed.of(ErrorCode.NO_LEADER, "no leader is known");
+    try (Access starting =
+        new Access((request, timeoutMs, reply) -> reply.accept(none), () -> 0, true, "")) {
+      starting.turned();
+      Failed failure = starting.refusal(Caller.User.ofCertificate("bob"), new Need.Login());
+      assertThat(failure.code()).isEqualTo(ErrorCode.SHUTTING_DOWN);
     }
   }
 
