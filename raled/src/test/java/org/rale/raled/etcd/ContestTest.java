@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.bytes.Bytes;
 import org.rale.raled.etcd.proto.CampaignRequest;
 import org.rale.raled.etcd.proto.CampaignResponse;
 import org.rale.raled.etcd.proto.ElectionGrpc;
@@ -25,6 +26,8 @@ import org.rale.raled.etcd.proto.LockResponse;
 import org.rale.raled.etcd.proto.ProclaimRequest;
 import org.rale.raled.etcd.proto.ResignRequest;
 import org.rale.raled.etcd.proto.UnlockRequest;
+import org.rale.request.Request;
+import org.rale.request.Response;
 
 /** Locks and elections. */
 class ContestTest {
@@ -90,6 +93,21 @@ class ContestTest {
     LockGrpc.newBlockingStub(node.channel).unlock(UnlockRequest.newBuilder().setKey(key).build());
     waits.get(PATIENCE_S, TimeUnit.SECONDS);
     assertThat(node.command("GET name/" + Long.toHexString(second))).contains("key not found");
+  }
+
+  @Test
+  void aClientThatLosesItsRightDoesNotHoldUpTheNext() throws Exception {
+    lock(lease()).get(PATIENCE_S, TimeUnit.SECONDS);
+    long second = lease();
+    ListenableFuture<LockResponse> waits = lock(second);
+    awaitContender(second);
+    String key = "name/" + Long.toHexString(second);
+    long revision =
+        ((Response.Value) node.carryOut(new Request.Get(Bytes.utf8(key), false))).revision();
+    node.server.access.require(true);
+    node.command("PUT name/z wakes it");
+    assertThat(waits).failsWithin(PATIENCE_S, TimeUnit.SECONDS);
+    assertThat(node.command("WAIT " + key + " " + revision + " 20000")).contains("key not found");
   }
 
   @Test

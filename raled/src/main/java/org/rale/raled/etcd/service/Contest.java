@@ -124,10 +124,14 @@ final class Contest {
     withdraw(new Step.Branch(List.of(untouched), List.of(unlessHeld), List.of()), WITHDRAWALS);
   }
 
-  /** What has ended the call, such as the lack of a leader, may keep the key from going too. */
+  /**
+   * What has ended the call, such as the lack of a leader, may keep the key from going too. The
+   * node deletes it in its own name, because the caller's login may be what has ended.
+   */
   private void withdraw(Step.Branch deletion, int attemptsLeft) {
-    change(
-        deletion,
+    node.submitAsNode(
+        change(deletion),
+        EtcdNode.PATIENCE_MS,
         response -> {
           if (attemptsLeft > 1
               && response instanceof Failed failed
@@ -162,8 +166,9 @@ final class Contest {
     key = joined(prefix, Long.toHexString(lease));
     Step put = new Step.Put(key, lease, value, /* previous= */ false);
     Step read = new Step.Read(KeyRange.of(key), 1, 0);
-    change(
-        new Step.Branch(List.of(put, read)),
+    node.submit(
+        change(new Step.Branch(List.of(put, read))),
+        EtcdNode.PATIENCE_MS,
         response -> {
           if (!(response instanceof Response.NestedTxn done)) {
             fail((Failed) response);
@@ -235,11 +240,8 @@ final class Contest {
     return change.item() == null;
   }
 
-  private void change(Step.Branch txn, Consumer<Response> reply) {
-    node.submit(
-        new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, txn)),
-        EtcdNode.PATIENCE_MS,
-        reply);
+  private static Request change(Step.Branch txn) {
+    return new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, txn));
   }
 
   private void fail(Failed failed) {
