@@ -288,7 +288,7 @@ class AuthServiceTest {
     assertThat(refused.getCreated() && refused.getCanceled()).isTrue();
     assertThat(refused.getCancelReason())
         .isEqualTo("rpc error: code = PermissionDenied desc = etcdserver: permission denied");
-    watches.onNext(watch("k", "l"));
+    watches.onNext(watch("k0", "l"));
     assertThat(messages.poll(20, TimeUnit.SECONDS).getCanceled()).isFalse();
     put(as("bob", "b1"), "k1");
     assertThat(messages.poll(20, TimeUnit.SECONDS).getEvents(0).getKv().getKey())

@@ -1,6 +1,7 @@
 package org.rale.raled.etcd.service;
 
 import com.google.protobuf.ByteString;
+import java.util.Objects;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.request.Limits;
@@ -45,6 +46,11 @@ final class Ranges {
     }
     int length = 0;
     while (length < Math.min(from.length(), end.length()) && from.at(length) == end.at(length)) {
+      length++;
+    }
+    if (length < from.length()
+        && Objects.equals(end, KeyRange.startingWith(from.slice(0, length + 1)).end())) {
+      // The range ends with a prefix, as from jobs/5 to jobs0.
       length++;
     }
     return from.slice(0, Math.min(length, Limits.MAX_KEY_BYTES));
