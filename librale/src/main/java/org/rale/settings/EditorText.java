@@ -6,9 +6,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,56 +18,71 @@ import java.util.Optional;
  * Windows, or a lone carriage return.
  */
 public final class EditorText {
-  /** As for every configuration file. */
+  /** A configuration file has a page or two, so a larger file is something else. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
   private EditorText() {}
 
   /**
-   * What stands in the file, with line feeds alone; nothing where it can't be read.
+   * What stands in the file, with line feeds alone; nothing where it can't be read. The file is
+   * opened once, so it may be a pipe.
    *
    * @param problems gets what is wrong then
    */
   public static Optional<String> read(Path file, List<Problem> problems) {
-    Optional<Charset> wide = utf16(file);
-    Optional<String> text =
-        wide.isPresent() ? decoded(file, wide.get(), problems) : SettingsFile.text(file, problems);
-    return text.map(any -> any.replace("\r\n", "\n").replace('\r', '\n'));
-  }
-
-  /** By the mark, or by the zero that each ASCII character has; what can't be read has neither. */
-  private static Optional<Charset> utf16(Path file) {
+    Place place = new Place(file.toString(), 0);
     try (InputStream in = Files.newInputStream(file)) {
-      byte[] head = in.readNBytes(2);
-      if (head.length < 2 || head[0] == head[1]) {
-        return Optional.empty();
-      }
-      if (head[1] == 0 || Arrays.equals(head, new byte[] {(byte) 0xff, (byte) 0xfe})) {
-        return Optional.of(StandardCharsets.UTF_16LE);
-      }
-      if (head[0] == 0 || Arrays.equals(head, new byte[] {(byte) 0xfe, (byte) 0xff})) {
-        return Optional.of(StandardCharsets.UTF_16BE);
-      }
-      return Optional.empty();
+      return read(in, place, problems);
+    } catch (NoSuchFileException e) {
+      problems.add(
+          Problem.error(
+              place, "there is no such file", null, "Name the configuration file with --config."));
     } catch (IOException e) {
-      return Optional.empty();
+      String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+      problems.add(Problem.error(place, "the file can't be read: " + why, null, null));
     }
-  }
-
-  private static Optional<String> decoded(Path file, Charset charset, List<Problem> problems) {
-    String wrong;
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
-      if (bytes.length <= MAX_FILE_BYTES) {
-        return Optional.of(charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
-      }
-      wrong = "the file is larger than 1 MiB";
-    } catch (CharacterCodingException e) {
-      wrong = "the file begins as UTF-16, and is no such text";
-    } catch (IOException e) {
-      wrong = "the file can't be read: " + e.getMessage();
-    }
-    problems.add(Problem.error(new Place(file.toString(), 0), wrong, null, null));
     return Optional.empty();
+  }
+
+  /**
+   * The same for a stream, which stays open.
+   *
+   * @param place what problems call it
+   */
+  public static Optional<String> read(InputStream in, Place place, List<Problem> problems)
+      throws IOException {
+    byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+    if (bytes.length > MAX_FILE_BYTES) {
+      problems.add(
+          Problem.error(
+              place, "the file is larger than 1 MiB", "Expected a text file of settings.", null));
+      return Optional.empty();
+    }
+    Charset charset = charset(bytes);
+    try {
+      String text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return Optional.of(text.replace("\r\n", "\n").replace('\r', '\n'));
+    } catch (CharacterCodingException e) {
+      String wrong =
+          charset.equals(StandardCharsets.UTF_8)
+              ? "the file is not UTF-8 text"
+              : "the file begins as UTF-16, and is no such text";
+      problems.add(Problem.error(place, wrong, null, null));
+      return Optional.empty();
+    }
+  }
+
+  /** UTF-16 is told by its mark, or by the zero that each ASCII character has in it. */
+  private static Charset charset(byte[] bytes) {
+    if (bytes.length < 2 || bytes[0] == bytes[1]) {
+      return StandardCharsets.UTF_8;
+    }
+    if (bytes[1] == 0 || (bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe)) {
+      return StandardCharsets.UTF_16LE;
+    }
+    if (bytes[0] == 0 || (bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff)) {
+      return StandardCharsets.UTF_16BE;
+    }
+    return StandardCharsets.UTF_8;
   }
 }

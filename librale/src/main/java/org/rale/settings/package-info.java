@@ -3,8 +3,8 @@
  * know the names of settings. The daemon does, and the command line knows the few that it needs to
  * find a node.
  *
- * <p>{@link org.rale.settings.SettingsFile} reads a file, {@link org.rale.settings.ConfigText}
- * splits it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link
+ * <p>{@link org.rale.settings.EditorText} reads a file, {@link org.rale.settings.ConfigText} splits
+ * it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link
  * org.rale.settings.Problem} describes a mistake.
  */
 @NullMarked

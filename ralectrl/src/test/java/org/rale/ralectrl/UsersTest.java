@@ -1,12 +1,14 @@
 package org.rale.ralectrl;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -57,6 +59,32 @@ class UsersTest {
   }
 
   @TempDir Path directory;
+
+  @Test
+  void aPasswordFromAPipeIsWhole() throws Exception {
+    Path pipe = directory.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", "-m", "600", "" + pipe).start().waitFor()).isZero();
+    Process writer = new ProcessBuilder("sh", "-c", "echo secret >\"$0\"", "" + pipe).start();
+    try (FakeServer server = FakeServer.tcp(DONE)) {
+      assertTimeoutPreemptively(
+          Duration.ofSeconds(30),
+          () -> run(server, new Program(), "USER", "add", "bob", "--password-file", "" + pipe));
+      assertThat(server.requests().get(0)).contains("\"password\":\"secret\"");
+    } finally {
+      writer.destroy();
+    }
+  }
+
+  @Test
+  void theStandardInputIsDecodedLikeAFile() throws IOException {
+    try (FakeServer server = FakeServer.tcp(DONE)) {
+      Program wide = new Program().reading("grün\r\n".getBytes(StandardCharsets.UTF_16));
+      run(server, wide, "USER", "add", "bob").printed("it was done\n");
+      Program latin = new Program().reading("grün".getBytes(StandardCharsets.ISO_8859_1));
+      assertThat(run(server, latin, "USER", "add", "bob").err()).contains("not UTF-8");
+      assertThat(server.requests()).singleElement().asString().contains("\"password\":\"grün\"");
+    }
+  }
 
   @Test
   void aPasswordIsNoArgument() throws IOException {

@@ -3,21 +3,18 @@ package org.rale.ralectrl.commands;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.rale.ralectrl.output.Failure;
 import org.rale.settings.EditorText;
+import org.rale.settings.Place;
 import org.rale.settings.PrivateFile;
 import org.rale.settings.Problem;
 
 /** Reads passwords: from files that nobody else can read, or from the user. */
 final class Passwords {
-  /** Longer than any password. */
-  private static final int MAX_BYTES = 8 << 10;
-
   private static final String EXPECTED = "Name a text file with one line.";
 
   /**
@@ -37,8 +34,11 @@ final class Passwords {
   @SuppressWarnings("SystemConsoleNull") // From Java 22 on it is there in any case, and can ask.
   static String ask(String user, InputStream input) throws Failure, IOException {
     if (!Boolean.getBoolean(ASKS)) {
-      byte[] bytes = input.readNBytes(MAX_BYTES);
-      return onlyLine("standard input", new String(bytes, StandardCharsets.UTF_8));
+      String source = "standard input";
+      List<Problem> problems = new ArrayList<>();
+      String text = EditorText.read(input, new Place(source, 0), problems).orElse("");
+      requireNone(source, problems);
+      return onlyLine(source, text);
     }
     Console console = System.console();
     if (console == null) {
@@ -62,11 +62,15 @@ final class Passwords {
   static String in(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
     String text = EditorText.read(file, problems).orElse("");
-    if (!problems.isEmpty()) {
-      throw Failure.usage(file + ": " + problems.get(0).message(), EXPECTED);
-    }
+    requireNone(file.toString(), problems);
     requirePrivate(file);
     return onlyLine(file.toString(), text);
+  }
+
+  private static void requireNone(String source, List<Problem> problems) throws Failure {
+    if (!problems.isEmpty()) {
+      throw Failure.usage(source + ": " + problems.get(0).message(), EXPECTED);
+    }
   }
 
   /**
