@@ -71,7 +71,7 @@ public final class ConfigText {
     String key = text.substring(start, at).strip();
     // A secret in Base64 ends with '=', so that all before it looks like a key.
     boolean endsSecret =
-        mayBeSecret(key) && (key.contains(":") || key.contains(" ") || key.contains("\t"));
+        mayBeSecret(key) && (isBareSecret(key) || key.contains(" ") || key.contains("\t"));
     if (peek() == '=' && !endsSecret) {
       at++;
       String value = value(key, place);
@@ -92,7 +92,18 @@ public final class ConfigText {
     String lower = key.toLowerCase(Locale.ROOT);
     return lower.contains("secret")
         || lower.contains("password")
-        || lower.replace('-', '_').contains("api_key");
+        || lower.replace('-', '_').contains("api_key")
+        || isBareSecret(key);
+  }
+
+  /** Whether this may be USER:PASSWORD or Base64. All keys of that length have several words. */
+  private static boolean isBareSecret(String text) {
+    boolean oneWord = text.length() >= 16;
+    for (int index = 0; index < text.length(); index++) {
+      char each = text.charAt(index);
+      oneWord &= Character.isLetterOrDigit(each) || each == '+' || each == '/';
+    }
+    return oneWord || text.contains(":");
   }
 
   private String value(String key, Place place) {

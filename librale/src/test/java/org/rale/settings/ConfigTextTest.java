@@ -97,10 +97,16 @@ class ConfigTextTest {
 
   @Test
   void aMistypedLineDoesNotShowItsSecret() {
-    assertThat(parse("shared_secret: aGlkZGVu=\nAPI_KEY bob:hidden\napi_key = 'bob' hidden"))
+    assertThat(
+            parse(
+                "shared_secret: aGlkZGVu=\n"
+                    + "API_KEY bob:hidden\n"
+                    + "api_key = 'bob' hidden\n"
+                    + "bob:hidden\n"
+                    + "aGlkZGVuIGFuZCBsb25n+/A="))
         .isEmpty();
     assertThat(problems.stream().map(Problem::render))
-        .hasSize(3)
+        .hasSize(5)
         .noneMatch(text -> text.contains("aGlkZGVu") || text.contains("hidden"));
   }
 

@@ -61,7 +61,8 @@ record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) 
     try {
       return Expansion.expand(line.value(), environment);
     } catch (BadValueException e) {
-      String reason = e.reason();
+      boolean secret = line.key().equalsIgnoreCase(ClientSettings.API_KEY);
+      String reason = secret ? "Write $${ for ${ in it." : e.reason();
       throw Failure.of(
           ExitCode.USAGE,
           ErrorCode.BAD_REQUEST,

@@ -70,6 +70,8 @@ final class StartCommand implements Command {
             .redirectInput(new File("/dev/null"))
             .redirectOutput(output(stdout))
             .redirectError(Redirect.INHERIT);
+    // The daemon has no use for this password, and would pass it on to its hooks.
+    builder.environment().remove("RALE_API_KEY");
     try {
       return builder.start();
     } catch (IOException e) {
