@@ -59,6 +59,7 @@ public final class Access implements AutoCloseable {
       Failed.of(
           ErrorCode.OVERLOADED, "too many clients log in at the same time", "try again later");
 
+  private final LongSupplier appliedIndex;
   private final CurrentUsers users;
   private final Logins logins;
   private final Administration administration;
@@ -94,6 +95,7 @@ public final class Access implements AutoCloseable {
   public Access(
       RequestHandler node, LongSupplier appliedIndex, boolean required, String firstUserCommand) {
     SecureRandom random = new SecureRandom();
+    this.appliedIndex = appliedIndex;
     this.users = new CurrentUsers(node, appliedIndex, timer, () -> graceBegan = System.nanoTime());
     this.logins = new Logins(users, timer, counters, random);
     this.administration = new Administration(node, users, logins, random);
@@ -122,7 +124,7 @@ public final class Access implements AutoCloseable {
   /** Called on the node's loop after each turn. */
   public void turned() {
     users.turned();
-    if (required && !administratorKnown) {
+    if (required && !administratorKnown && appliedIndex.getAsLong() > 0) {
       firstUser();
     }
   }
@@ -372,25 +374,20 @@ public final class Access implements AutoCloseable {
     }
     if (caller instanceof Caller.User login) {
       counters.requestOf(login, users());
-      if (required && !(need instanceof Need.Nothing) && mayBeUnheardOf(login)) {
-        return new Failed(
-            ErrorCode.SHUTTING_DOWN,
-            "this node can't tell now whether there is a user " + login,
-            "it is in no cluster, or has heard no leader since its start",
-            "ask another node, try again, or use its control socket",
-            0);
-      }
     }
     Failed refusal = Permissions.refusal(caller, need, users());
+    if (refusal != null && !nobody && required && !users.isConfirmed()) {
+      return new Failed(
+          ErrorCode.SHUTTING_DOWN,
+          "this node can't tell now what user " + caller + " may do",
+          "it is in no cluster, or has heard no leader since its start",
+          "ask another node, try again, or use its control socket",
+          0);
+    }
     if (refusal != null && !nobody) {
       counters.forbidden.increment();
     }
     return required ? refusal : null;
-  }
-
-  /** A certificate comes without a login, at which a node would ask the others. */
-  private boolean mayBeUnheardOf(Caller.User login) {
-    return login.proof() == null && !users.isConfirmed() && users().user(login.name()) == null;
   }
 
   /**

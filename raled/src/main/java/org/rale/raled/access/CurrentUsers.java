@@ -114,7 +114,7 @@ final class CurrentUsers {
     return !(response instanceof Failed failed) || failed.code() == ErrorCode.KEY_NOT_FOUND;
   }
 
-  /** Whether a {@link #refresh} has succeeded. Until then, the table may lack users of long ago. */
+  /** Whether a {@link #refresh} has succeeded. Until then, the table may lack old changes. */
   boolean isConfirmed() {
     return confirmed;
   }

@@ -11,8 +11,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.local.LocalAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -20,6 +23,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.bytes.Bytes;
+import org.rale.raled.access.Access;
+import org.rale.raled.access.Caller;
+import org.rale.raled.clients.RequestHandler;
 import org.rale.raled.etcd.proto.AuthGrpc;
 import org.rale.raled.etcd.proto.AuthRequest;
 import org.rale.raled.etcd.proto.AuthRoleAddRequest;
@@ -45,6 +52,9 @@ import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchGrpc;
 import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.AccessRight;
 
 /** Users, roles and tokens, as clients of etcd know them. */
 class AuthServiceTest {
@@ -192,6 +202,22 @@ class AuthServiceTest {
         () -> admin.roleRevokePermission(revoke),
         Status.Code.FAILED_PRECONDITION,
         "etcdserver: permission is not granted to the role");
+  }
+
+  @Test
+  void aPermissionReplacesOneThatWasGrantedAtAnotherNode() throws Exception {
+    permit(Permission.Type.READ);
+    RequestHandler cluster = (request, timeoutMs, reply) -> reply.accept(node.carryOut(request));
+    try (Access other = new Access(cluster, () -> 0, /* required= */ true, "")) {
+      CompletableFuture<AccessResponse> granted = new CompletableFuture<>();
+      AccessRight write = new AccessRight(AccessRight.Kind.WRITE, Bytes.utf8("k"));
+      AccessRequest grant = new AccessRequest.GrantRights("app", List.of(write));
+      other.administer(Caller.OWNER, LocalAddress.ANY, grant, 20_000, granted::complete);
+      assertThat(granted.get()).isInstanceOf(AccessResponse.Done.class);
+    }
+    permit(Permission.Type.READ);
+    Channel bob = as("bob", "b1");
+    fails(() -> put(bob, "k1"), Status.Code.PERMISSION_DENIED, "etcdserver: permission denied");
   }
 
   @Test

@@ -182,20 +182,26 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
           Bytes prefix =
               Permissions.prefix(request.getPerm().getKey(), request.getPerm().getRangeEnd());
           List<AccessRight> granted = Permissions.rights(request.getPerm().getPermType(), prefix);
-          Users.Role now = access.users().roles().get(role);
-          List<AccessRight> others = new ArrayList<>(Permissions.both(prefix));
-          others.removeAll(granted);
-          others.retainAll(now == null ? List.of() : now.rights());
-          AccessRequest grant = new AccessRequest.GrantRights(role, granted);
-          if (others.isEmpty()) {
-            submit(grant, done -> done(), call);
-          } else {
-            submit(
-                new AccessRequest.RevokeRights(role, others),
-                call,
-                revoked -> submit(grant, done -> done(), call));
-          }
+          // The list brings this node up to date with what the role has.
+          submit(new AccessRequest.ListRoles(), call, list -> replace(role, prefix, granted, call));
         });
+  }
+
+  private void replace(
+      String role, Bytes prefix, List<AccessRight> granted, StreamObserver<AuthResponse> call) {
+    Users.Role now = access.users().roles().get(role);
+    List<AccessRight> others = new ArrayList<>(Permissions.both(prefix));
+    others.removeAll(granted);
+    others.retainAll(now == null ? List.of() : now.rights());
+    AccessRequest grant = new AccessRequest.GrantRights(role, granted);
+    if (others.isEmpty()) {
+      submit(grant, done -> done(), call);
+    } else {
+      submit(
+          new AccessRequest.RevokeRights(role, others),
+          call,
+          revoked -> submit(grant, done -> done(), call));
+    }
   }
 
   @Override

@@ -13,6 +13,7 @@ import org.rale.dstore.KeyRange;
 import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
@@ -105,8 +106,11 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     if (range.isEmpty()) {
       return "mvcc: watcher range is empty";
     }
-    Failed forbidden = node.refusal(new Request.Watch(Ranges.commonPrefix(range)));
-    return forbidden == null ? null : KeyWatch.reason(EtcdError.of(forbidden));
+    Failed failed = node.refusal(new Request.Watch(Ranges.commonPrefix(range)));
+    // Other failures end the stream at the watch's first request, so that its client moves on.
+    return failed == null || failed.code() != ErrorCode.FORBIDDEN
+        ? null
+        : KeyWatch.reason(EtcdError.of(failed));
   }
 
   private long freeId() {
