@@ -3,6 +3,7 @@ package org.rale.raled.clients;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ final class ReplyQueue {
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
   private final Listener listener;
   private final MemoryBudget.Share share;
+  private final BooleanSupplier loginRequired;
 
   /** How many requests have no answer yet. */
   private final AtomicInteger unanswered = new AtomicInteger();
@@ -46,12 +48,12 @@ final class ReplyQueue {
     READ,
     /**
      * Each runs alone: changes of the membership, the end of the node, and pieces of a backup. A
-     * piece is a copy, and a connection may have only one in memory. So does the end of a lease,
-     * which reaches the node only after its keys were compared with the user's rights.
+     * piece is a copy, and a connection may have only one in memory. With logins, so does the end
+     * of a lease, which reaches the node only after its keys were compared with the user's rights.
      */
     ALONE;
 
-    static Group of(Request request) {
+    static Group of(Request request, boolean loginRequired) {
       boolean alone =
           request instanceof Request.Add
               || request instanceof Request.Remove
@@ -59,7 +61,8 @@ final class ReplyQueue {
               || request instanceof Request.Stop
               || request instanceof Request.Backup
               || request instanceof Request.BackupPiece
-              || (request instanceof Request.Change change
+              || (loginRequired
+                  && request instanceof Request.Change change
                   && change.command() instanceof StoreCommand.LeaseRevoke);
       return alone ? ALONE : request.isOrdered() ? ORDERED : READ;
     }
@@ -79,19 +82,21 @@ final class ReplyQueue {
   /**
    * @param share counts the lines of the requests under way
    */
-  ReplyQueue(Listener listener, MemoryBudget.Share share) {
+  ReplyQueue(Listener listener, MemoryBudget.Share share, BooleanSupplier loginRequired) {
+    this.loginRequired = loginRequired;
     this.listener = listener;
     this.share = share;
   }
 
   /** Whether the request may begin now, beside those that have no answer yet. */
   boolean admits(Request request) {
-    return unanswered.get() == 0 || (group != Group.ALONE && group == Group.of(request));
+    return unanswered.get() == 0
+        || (group != Group.ALONE && group == Group.of(request, loginRequired.getAsBoolean()));
   }
 
   /** Adds a request that begins, and will be answered later. */
   Entry expect(ParsedLine.Parsed line, int lineBytes) {
-    group = Group.of(line.request());
+    group = Group.of(line.request(), loginRequired.getAsBoolean());
     unanswered.incrementAndGet();
     return add(new Entry(line.form(), line.request(), line.request(), lineBytes));
   }

@@ -111,7 +111,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     this.local = local;
     this.refusal = refusal;
     this.lines = new LineBuffer(share());
-    this.replies = new ReplyQueue(this::answered, share());
+    this.replies = new ReplyQueue(this::answered, share(), requests::needsLogin);
   }
 
   private MemoryBudget.Share share() {

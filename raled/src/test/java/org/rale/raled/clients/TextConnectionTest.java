@@ -123,6 +123,7 @@ final class TextConnectionTest {
 
   @Test
   void nothingOvertakesTheEndOfALease() {
+    client.node.needsLogin = true;
     client.say("LEASE REVOKE 17\nGET k\n");
     assertThat(client.node.requests()).hasSize(1);
     client.node.pending.get(0).reply().accept(Response.Failed.keyNotFound(Bytes.utf8("k")));
