@@ -3,9 +3,11 @@ package org.rale.raled;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
@@ -113,6 +115,14 @@ final class Daemon {
       log.error("the configuration was not reloaded, the old one stays in force");
       return;
     }
+    Optional<String> objection = Reload.objection(config, loaded.config().get(), Instant.now());
+    if (objection.isPresent()) {
+      log.error(
+          "the configuration was not reloaded, the old one stays in force: the new certificate {}."
+              + " Replace it, because a restart would use it",
+          objection.get());
+      return;
+    }
     Reload reload = Reload.between(config, loaded.config().get());
     reload.needRestart().forEach(Daemon::log);
     try {
@@ -128,7 +138,7 @@ final class Daemon {
     log.info("reloaded: {}", changed.isEmpty() ? "nothing changed" : String.join(", ", changed));
   }
 
-  private static void log(Problem problem) {
+  static void log(Problem problem) {
     if (problem.isError()) {
       log.error("{}", problem.render());
     } else {

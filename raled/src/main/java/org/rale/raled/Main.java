@@ -19,6 +19,7 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.log.Logs;
 import org.rale.raled.net.NativeCode;
 import org.rale.raled.rejoin.Server;
+import org.rale.settings.Problem;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -182,7 +183,7 @@ public final class Main {
     }
     int exitCode = foundCluster(options, config);
     return exitCode == ExitCode.OK
-        ? serve(file.get(), config, pidFile, logMode, factory)
+        ? serve(file.get(), config, loaded.problems(), pidFile, logMode, factory)
         : exitCode;
   }
 
@@ -212,6 +213,7 @@ public final class Main {
   private int serve(
       Path file,
       NodeConfig config,
+      List<Problem> warnings,
       Path pidFile,
       Logs.Mode logMode,
       Function<NodeConfig, Node> factory) {
@@ -226,6 +228,9 @@ public final class Main {
     }
     try {
       LastResort.install(logs::close);
+      if (!logs.isOnStandardError()) {
+        warnings.forEach(Daemon::log);
+      }
       Daemon daemon = new Daemon(file, environment, config, factory.apply(config), logs);
       return daemon.run(pidFile, out, err);
     } catch (RuntimeException | Error e) {

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.log.Logs;
+import org.rale.raled.security.TestCertificates;
 import org.slf4j.LoggerFactory;
 
 class DaemonTest {
@@ -60,6 +61,26 @@ class DaemonTest {
     assertThat(node.calls).containsExactly("stop gracefully", "stop at once");
     assertThat(log())
         .isEqualTo("INFO raled: SIGTERM: stopping\nINFO raled: SIGINT: stopping at once\n");
+  }
+
+  @Test
+  void aReloadReplacesNoGoodCertificateByOneThatOthersRefuse() throws IOException {
+    TestCertificates certificates = TestCertificates.make(dir.resolve("ca"), "n1=127.0.0.1");
+    write(certificates.config("n1"));
+    signal("HUP");
+    certificates.replace("n1", "127.0.0.1", "20200101", "20200301");
+    signal("HUP");
+    certificates.replace("n1", "127.0.0.1", "20990101", "20990301");
+    signal("HUP");
+    certificates.replace("n1", "127.0.0.2", "20200101", "20990301");
+    signal("HUP");
+    assertThat(log())
+        .containsOnlyOnce("INFO raled: reloaded: ")
+        .contains(
+            "stays in force: the new certificate is valid only from 2020-01-01T00:00:00Z to"
+                + " 2020-03",
+            "stays in force: the new certificate is valid only from 2099-01-01",
+            "stays in force: the new certificate does not name 127.0.0.1.");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package org.rale.raled.config;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,18 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
   public Reload {
     changed = List.copyOf(changed);
     needRestart = List.copyOf(needRestart);
+  }
+
+  /**
+   * Why the next configuration must not replace the old one: it has a certificate that others would
+   * refuse, in place of one that they take. Standing links would hide that until the next restart.
+   */
+  public static Optional<String> objection(NodeConfig old, NodeConfig next, Instant now) {
+    boolean works =
+        old.security().tls().filter(tls -> tls.fault(old.nodeIp(), now).isEmpty()).isPresent();
+    return works
+        ? next.security().tls().flatMap(tls -> tls.fault(old.nodeIp(), now))
+        : Optional.empty();
   }
 
   public static Reload between(NodeConfig old, NodeConfig next) {

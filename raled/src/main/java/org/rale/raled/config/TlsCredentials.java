@@ -55,6 +55,18 @@ public record TlsCredentials(
             + ": renew it (rale-certificates renew), and send raled a HUP");
   }
 
+  /** Why others would refuse the certificate from a node at this host now. */
+  Optional<String> fault(String host, Instant now) {
+    Instant from = certificate().getNotBefore().toInstant();
+    Instant until = certificate().getNotAfter().toInstant();
+    if (now.isBefore(from) || now.isAfter(until)) {
+      return Optional.of("is valid only from " + from + " to " + until);
+    }
+    return NodeCertificate.names(certificate(), host)
+        ? Optional.empty()
+        : Optional.of("does not name " + host);
+  }
+
   /** Without the key: this text may get into a log. */
   @Override
   public String toString() {
