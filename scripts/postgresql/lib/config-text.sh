@@ -1,14 +1,19 @@
 # shellcheck shell=sh
 # The text of a configuration file, with the syntax of raled.conf, however it was saved.
 
-# config_text FILE: a line "key=value" for each setting, and "=what is wrong" for each mistake.
-config_text() {
+# config_utf8 FILE: its text in UTF-8.
+config_utf8() {
   case $(od -An -N2 -tx1 "$1" | tr -d ' ') in
     # Notepad's "Unicode", and what PowerShell writes; also without a mark.
     fffe | [!0]?00 | ?[!0]00) iconv -f UTF-16LE -t UTF-8 "$1" ;;
     feff | 00[!0]? | 00?[!0]) iconv -f UTF-16BE -t UTF-8 "$1" ;;
     *) cat "$1" ;;
-  esac | awk '
+  esac
+}
+
+# config_text FILE: a line "key=value" for each setting, and "=what is wrong" for each mistake.
+config_text() {
+  config_utf8 "$1" | awk '
     function wrong(what) { print "=line " number ": " what }
 
     # Sets value, and returns 0 where the next line belongs to it, too.

@@ -51,18 +51,29 @@ config_security() {
     [ -n "$config_value" ] || continue
     case $(stat -L -c %u:%a "$config_value") in
       *00 | 0:*40) ;;
-      *) config_fail "other users can read or write $config_value: chown $(id -un) $config_value && chmod 600 $config_value" ;;
+      0:*) config_fail "other users can read or write $config_value: chgrp postgres $config_value && chmod 640 $config_value" ;;
+      *) config_fail "other users can read or write $config_value: chmod 600 $config_value" ;;
     esac
   done
-  if [ -n "$rale_login_file" ]; then
-    store_login=$(tr -d '\r' <"$rale_login_file" | sed 's/["\\]/\\&/g')
-    case $store_login in
-      *'
+  [ -z "$rale_login_file" ] || config_login
+}
+
+# config_login: the line of rale_login_file as $store_login, to stand in a string of JSON.
+config_login() {
+  store_login=$(config_utf8 "$rale_login_file" | tr '\r' '\n' | LC_ALL=C sed '
+    1s/^\xef\xbb\xbf//
+    /^[ \t]*$/d
+    s/^[ \t]*//
+    s/["\\]/\\&/g
+    s/\t/\\t/g')
+  case $store_login in
+    *'
 '*) config_fail "rale_login_file: one line is expected in $rale_login_file" ;;
-      ?*:?*) ;;
-      *) config_fail "rale_login_file: USER:PASSWORD is expected in $rale_login_file" ;;
-    esac
-  fi
+    ?*:?*) ;;
+    *) config_fail "rale_login_file: USER:PASSWORD is expected in $rale_login_file" ;;
+  esac
+  [ "$(printf '%s' "$store_login" | tr -d '\001-\037' | iconv -c -f UTF-8 -t UTF-8 2>/dev/null)" = "$store_login" ] \
+    || config_fail "rale_login_file: $rale_login_file is no text in UTF-8"
 }
 
 config_read() {

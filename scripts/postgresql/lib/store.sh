@@ -80,6 +80,10 @@ store_tcp() {
       store_error="$store_one refuses the client certificate: its log says why"
       reply=
       ;;
+    *'no certificate'* | *'key values mismatch'* | *'Could not '*' from '* | *'nable to load'*)
+      store_error="openssl can't use rale_ca_file, rale_cert_file or rale_key_file: each must be PEM in ASCII, and the key that of the certificate"
+      reply=
+      ;;
     *) reply= ;;
   esac
 }
@@ -141,6 +145,7 @@ store_ask() {
           s/"code":"LEASE_NOT_FOUND".*//
           s/"hint":"log in first.*/Set rale_login_file, or rale_cert_file./
           s/"\(code\|message\|detail\|hint\)":"\(\([^"\]\|\\.\)*\)",*/\2. /g
+          s/\.\.\.\. /... /g
           s/\\"/"/g')"
         [ "$store_error" != 'raled refuses: ' ] || store_error=
         # Another endpoint, such as the control socket, may let this user in.
