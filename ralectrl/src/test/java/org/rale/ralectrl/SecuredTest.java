@@ -143,7 +143,8 @@ class SecuredTest {
           new Program()
               .with("RALE_API_KEY", "app:secret")
               .run("PING", "-s", server.address(), "--tls-ca-file", CA, "-t", "3");
-      assertThat(run.err()).contains("the server does not speak TLS on this port");
+      assertThat(run.err())
+          .contains("the server does not speak TLS on this port", "settings of TLS");
       assertThat(server.requests()).isEmpty();
     }
   }

@@ -25,7 +25,11 @@ final class AttemptLog {
   private final List<String> notes = new ArrayList<>();
   private boolean outcomeUnknown;
   private boolean timedOut;
-  private boolean denied;
+
+  /** What to do if no server was reached. */
+  private String advice =
+      "Check that raled runs there, or name another server with --server, --socket or --config.";
+
   private @Nullable ServerReply refusal;
 
   /**
@@ -47,7 +51,13 @@ final class AttemptLog {
   /** Notes that the server did not receive the request. */
   void unreached(ServerAddress server, String reason, boolean deadlinePassed) {
     notes.add(server + ": " + reason);
-    denied |= reason.equals(Client.PERMISSION_DENIED);
+    if (reason.equals(Client.PERMISSION_DENIED)) {
+      advice =
+          "Use the account of raled, or one that is in the group of its socket, or name a server"
+              + " with --server.";
+    } else if (reason.contains("certificate") || reason.contains("TLS")) {
+      advice = "Check the certificates and settings of TLS, here and at the server.";
+    }
     timedOut |= deadlinePassed;
   }
 
@@ -100,11 +110,7 @@ final class AttemptLog {
         ErrorCode.NODE_UNREACHABLE,
         "no server could be reached",
         notes,
-        denied
-            ? "Use the account of raled, or one that is in the group of its socket, or name a"
-                + " server with --server."
-            : "Check that raled runs there, or name another server with --server, --socket or"
-                + " --config.");
+        advice);
   }
 
   private Failure unknownOutcome() {

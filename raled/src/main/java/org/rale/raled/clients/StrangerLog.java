@@ -66,7 +66,8 @@ public final class StrangerLog {
     return warned.size() >= max || warned.putIfAbsent(what, now) != null ? Level.DEBUG : Level.WARN;
   }
 
-  private static String host(SocketAddress from) {
+  /** What the log calls the machine at this address. */
+  public static String host(SocketAddress from) {
     return from instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()
         : from.toString();

@@ -73,7 +73,7 @@ final class CredentialsReader {
     }
     String reason = pathProblem(credentials);
     if (reason != null) {
-      fail(certificate, "no authority in " + authorities + " has given out this", reason);
+      fail(certificate, "no authority in " + authorities + " has issued this certificate", reason);
     }
     Instant now = Instant.now();
     credentials

@@ -308,7 +308,8 @@ final class ClientPorts {
     public void failed(ChannelHandlerContext ctx, String reason) {
       SocketAddress from = ctx.channel().remoteAddress();
       String port = gate == httpGate ? "http_port" : "dstore_port";
-      String message = "a connection of " + from + " to " + port + " has failed: " + reason;
+      String message =
+          "a connection from " + StrangerLog.host(from) + " to " + port + " has failed: " + reason;
       if (from instanceof InetSocketAddress host && transport.isMembersHost(host.getAddress())) {
         failures.warnOfMember(from, reason, message);
       } else {

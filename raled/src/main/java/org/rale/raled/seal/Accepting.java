@@ -51,8 +51,8 @@ final class Accepting implements Handshake {
       answer[REFUSAL_AT] = NO_SECRET_HERE;
       SealException refusal =
           new SealException(
-              "it has a shared_secret, and this node has none: set the same in raled.conf of all"
-                  + " nodes");
+              "it has a shared_secret, and this node has none: give all nodes the same, in"
+                  + " raled.conf or its shared_secret_file");
       return new Step(Bytes.wrap(answer), null, refusal);
     }
     KeyAgreement25519 keys = new KeyAgreement25519();
@@ -88,7 +88,8 @@ final class Accepting implements Handshake {
     last[0] = OTHER_SECRET;
     SealException refusal =
         new SealException(
-            "its shared_secret is not this node's: set the same in raled.conf of all nodes");
+            "its shared_secret is not this node's: give all nodes the same, in"
+                + " raled.conf or its shared_secret_file");
     return new Step(Bytes.wrap(last), null, refusal);
   }
 }

@@ -106,12 +106,13 @@ final class Dialling implements Handshake {
   private static void checkRefusal(byte refusal) throws SealException {
     if (refusal == NO_SECRET_HERE) {
       throw new SealException(
-          "it has no shared_secret, and this node has one: set the same in raled.conf of all"
-              + " nodes");
+          "it has no shared_secret, and this node has one: give all nodes the same, in"
+              + " raled.conf or its shared_secret_file");
     }
     if (refusal == OTHER_SECRET) {
       throw new SealException(
-          "its shared_secret is not this node's: set the same in raled.conf of all nodes");
+          "its shared_secret is not this node's: give all nodes the same, in"
+              + " raled.conf or its shared_secret_file");
     }
     if (refusal != WELCOME) {
       throw new SealException("it refuses, for reason " + refusal + " of a newer version");
