@@ -84,6 +84,17 @@ class MainTest {
     assertThat(dir.resolve("log/own.log")).content().contains("IllegalStateException: a bug");
   }
 
+  @Test
+  void theWarningsOfAStartAreInTheLogToo() throws IOException {
+    assertThat(
+            run(
+                "--config",
+                config("allow_plain = on\nshared_secret = short\nraled_log_file = own.log\n")))
+        .isZero();
+    assertThat(err()).contains("allow_plain = true lets in");
+    assertThat(dir.resolve("log/own.log")).content().contains("allow_plain = true lets in");
+  }
+
   private String out() {
     return out.toString(StandardCharsets.UTF_8);
   }
