@@ -3,6 +3,9 @@ package org.rale.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.InputStream;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -100,6 +103,19 @@ class SecretIT {
       for (Daemon node : cluster.nodes) {
         assertThat(node.log()).doesNotContain(FIRST, SECOND);
       }
+    }
+  }
+
+  @Test
+  void aDatagramOfAStrangerIsCounted() throws Exception {
+    try (Daemon node = new Daemon(home, 1);
+        DatagramSocket stranger = new DatagramSocket()) {
+      node.secrets(FIRST);
+      node.http().start();
+      assertThat(metric(node, "rale_datagrams_rejected_total")).isZero();
+      stranger.send(
+          new DatagramPacket(new byte[99], 99, InetAddress.getLoopbackAddress(), node.ralePort));
+      Until.holds("it is counted", () -> metric(node, "rale_datagrams_rejected_total") == 1);
     }
   }
 

@@ -69,6 +69,11 @@ record RunningNode(
   }
 
   @Override
+  public long rejectedDatagrams() {
+    return net.transport().rejectedDatagrams();
+  }
+
+  @Override
   public Optional<Instant> certificateExpires() {
     return protection.tls().map(tls -> tls.credentials().expires());
   }

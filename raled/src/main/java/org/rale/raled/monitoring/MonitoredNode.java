@@ -36,6 +36,9 @@ public interface MonitoredNode extends RequestHandler {
   /** The links that rely on another secret than the first one here. */
   int formerSecretLinks();
 
+  /** How many datagrams were malformed, not from a member, forged or replayed. */
+  long rejectedDatagrams();
+
   /** When the node's certificate expires; empty: TLS is off. */
   Optional<Instant> certificateExpires();
 

@@ -66,6 +66,10 @@ final class NodeSnapshots {
         "rale_links_former_secret",
         "Links to other nodes that rely on another secret than the first one here.",
         node.formerSecretLinks());
+    counter(
+        "rale_datagrams_rejected",
+        "Datagrams that were malformed, not from a member, forged or replayed.",
+        node.rejectedDatagrams());
     certificates(node.certificatesUsed());
     node.certificateExpires()
         .ifPresent(

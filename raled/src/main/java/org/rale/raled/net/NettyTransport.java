@@ -183,6 +183,12 @@ public final class NettyTransport implements Transport {
     return peerLinks == null ? 0 : peerLinks.upgrades().formerSecretLinks();
   }
 
+  /** How many datagrams were malformed, not from a member, forged or replayed. */
+  public long rejectedDatagrams() {
+    TransportCounters.Snapshot now = counters();
+    return now.datagramMalformed() + now.datagramForeign() + now.datagramReplayed();
+  }
+
   long process() {
     return process;
   }

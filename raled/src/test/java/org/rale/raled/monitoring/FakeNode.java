@@ -121,6 +121,11 @@ final class FakeNode implements MonitoredNode {
   }
 
   @Override
+  public long rejectedDatagrams() {
+    return 0;
+  }
+
+  @Override
   public Optional<Instant> certificateExpires() {
     return Optional.of(Instant.ofEpochSecond(1_900_000_000));
   }
