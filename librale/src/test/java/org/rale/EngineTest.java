@@ -109,6 +109,8 @@ final class EngineTest {
 
       turnsUntilReplies(engine, 1, ADD_SELF);
       turnsUntilReplies(engine, 11, puts(10));
+      // The disk's thread notes the file's size after it has reported a batch, before the next.
+      turnsUntilReplies(engine, 12, puts(1));
 
       NodeMetrics after = metrics(engine);
       assertThat(after.replica().raft().leaderId()).isEqualTo(1);
@@ -116,7 +118,7 @@ final class EngineTest {
       assertThat(after.leaderChanges()).isEqualTo(1);
       assertThat(after.fileBytes()).isGreaterThan(before.fileBytes() + 10_000);
       assertThat(after.syncs().counts()).anyMatch(count -> count > 0);
-      assertThat(after.requests().byCommand()).containsEntry("PUT", 10L);
+      assertThat(after.requests().byCommand()).containsEntry("PUT", 11L);
       assertThat(engine.stop(20_000)).isTrue();
     }
   }
