@@ -32,6 +32,9 @@ class FoundingIT {
       cluster.node(1).launch();
       cluster.node(3).awaitReady();
       cluster.node(1).awaitReady();
+      Until.holds(
+          "node 1 has reached node 3",
+          () -> !cluster.node(1).ask(PUT_FOR_A_MOMENT).contains("node 3 at"));
       assertThat(cluster.node(1).ask(PUT_FOR_A_MOMENT))
           .contains("NOT_MEMBER", "node 1 is in no cluster yet", "missing", "node 2 at 127.0.0.1")
           .doesNotContain("node 3 at");
