@@ -8,9 +8,9 @@ import org.rale.access.Users.Role;
 import org.rale.access.Users.User;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
-import org.rale.command.JsonLine;
-import org.rale.command.JsonObject;
-import org.rale.command.Rights;
+import org.rale.protocol.JsonLine;
+import org.rale.protocol.JsonObject;
+import org.rale.protocol.Rights;
 
 /** Writes and reads users and roles as JSON, which is what the cluster stores. */
 public final class UsersFormat {

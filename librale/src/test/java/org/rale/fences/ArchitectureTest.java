@@ -99,12 +99,12 @@ final class ArchitectureTest {
               Set.of("clusterdb", "wire", "request", "raft", "dstore", "bytes"),
               PURE),
           new Room(
-              "org.rale.command",
+              "org.rale.protocol",
               Set.of("request", "dstore", "raft", "typo", "bytes"),
               PURE_AND_JSON),
           new Room(
               "org.rale.access",
-              Set.of("command", "request", "dstore", "raft", "bytes"),
+              Set.of("protocol", "request", "dstore", "raft", "bytes"),
               PURE.or(resideInAnyPackage("java.security..", "javax.crypto.."))),
           new Room(
               "org.rale.loop",
@@ -178,7 +178,7 @@ final class ArchitectureTest {
                   "org.rale.request..",
                   "org.rale.wire..",
                   "org.rale.replica..",
-                  "org.rale.command.."))
+                  "org.rale.protocol.."))
           .should()
           .callMethod(System.class, "currentTimeMillis")
           .orShould()

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.rale.command.CommandParser;
-import org.rale.command.ParsedLine;
+import org.rale.protocol.CommandParser;
+import org.rale.protocol.ParsedLine;
 import org.rale.request.Limits;
 
 /** What each command sends, and what it prints of the reply in either form. */

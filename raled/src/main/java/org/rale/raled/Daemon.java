@@ -15,13 +15,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
-import org.rale.raled.clients.FatalErrors;
+import org.rale.raled.config.CertificateRenewal;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.Loaded;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.config.Reload;
-import org.rale.raled.config.Renewal;
+import org.rale.raled.io.FatalErrors;
 import org.rale.raled.log.Logs;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.PidFile;
+import org.rale.raled.process.ServiceManager;
+import org.rale.raled.process.Signals;
+import org.rale.raled.process.StartException;
 import org.rale.settings.Problem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +46,7 @@ final class Daemon {
   private final Logs logs;
   private final ServiceManager manager;
   private final AtomicBoolean stopping = new AtomicBoolean();
-  private final Renewal renewal = new Renewal();
+  private final CertificateRenewal renewal = new CertificateRenewal();
 
   /** Has a thread of its own, since a file system may hang; none while TLS has never been on. */
   private final ScheduledExecutorService renewals =
@@ -95,7 +100,8 @@ final class Daemon {
     } catch (InterruptedException e) {
       throw new IllegalStateException("nobody interrupts the main thread", e);
     } catch (RuntimeException e) {
-      // This is a bug. It must be logged here, because {@link LastResort} would run after the logs
+      // This is a bug. It must be logged here, because {@link UncaughtErrors} would run after the
+      // logs
       // are closed.
       log.error("raled failed", e);
       return failed(ExitCode.FAILED, "failed: " + e, err);
@@ -170,7 +176,7 @@ final class Daemon {
   }
 
   private synchronized void renewCertificates() {
-    Renewal.Result result = renewal.look(config, Instant.now());
+    CertificateRenewal.Result result = renewal.look(config, Instant.now());
     if (result.config().isPresent()) {
       config = result.config().get();
       node.reload(config);

@@ -8,21 +8,22 @@ import org.jspecify.annotations.Nullable;
 import org.rale.Rale;
 import org.rale.access.Need;
 import org.rale.dstore.KeyRange;
-import org.rale.raled.access.Access;
-import org.rale.raled.access.Caller;
-import org.rale.raled.access.HttpGate;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.auth.Access;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.etcd.EtcdServer;
 import org.rale.raled.etcd.service.CallerContext;
 import org.rale.raled.etcd.service.ClientUrls;
+import org.rale.raled.http.AllowedHosts;
 import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpGate;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.listen.Network;
 import org.rale.raled.monitoring.Monitoring;
-import org.rale.raled.net.Network;
 import org.rale.raled.page.Page;
-import org.rale.raled.security.Protection;
+import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.AccessRight;
 
@@ -42,7 +43,7 @@ final class HttpServices {
   private final HttpPort port;
 
   private HttpServices(
-      EtcdServer etcd, Monitoring monitoring, Page page, HttpGate gate, OwnNames names) {
+      EtcdServer etcd, Monitoring monitoring, Page page, HttpGate gate, AllowedHosts names) {
     this.gate = gate;
     this.etcd = etcd;
     this.monitoring = monitoring;
@@ -56,8 +57,8 @@ final class HttpServices {
       Rale node,
       Network net,
       NodeConfig config,
-      Protection protection,
-      OwnNames names) {
+      SecurityContext protection,
+      AllowedHosts names) {
     ClientUrls.Address own = new ClientUrls.Address(config.ownHttpIp(), config.httpPort());
     return new HttpServices(
         EtcdServer.start(

@@ -17,9 +17,16 @@ import org.rale.InstalledFiles;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.Loaded;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.io.NativeCode;
 import org.rale.raled.log.Logs;
-import org.rale.raled.net.NativeCode;
-import org.rale.raled.rejoin.Server;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.PidFile;
+import org.rale.raled.process.RuntimePreloader;
+import org.rale.raled.process.UncaughtErrors;
+import org.rale.raled.startup.ConfigSearch;
+import org.rale.raled.startup.FreshStart;
+import org.rale.raled.startup.Preflight;
 import org.rale.settings.Problem;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
@@ -54,7 +61,7 @@ public final class Main {
    * @param nodeFactory creates the node, which opens nothing before {@link Node#start}
    * @param terminal reads the operator's answers, or null if there is no terminal
    */
-  Main(
+  public Main(
       Map<String, String> environment,
       ConfigSearch search,
       Function<NodeConfig, Node> nodeFactory,
@@ -77,7 +84,7 @@ public final class Main {
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     InstalledFiles.avoidSpawnHelper();
     InstalledFiles.pin();
-    RuntimeParts.preload();
+    RuntimePreloader.preload();
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     PrintStream err = new PrintStream(System.err, true, StandardCharsets.UTF_8);
     Map<String, String> environment = System.getenv();
@@ -92,7 +99,7 @@ public final class Main {
   }
 
   /** Does everything that {@link #main} does, except for the exit. */
-  int run(String... args) {
+  public int run(String... args) {
     Options options = new Options();
     CommandLine commandLine =
         new CommandLine(options).setAllowOptionsAsOptionParameters(false).setUsageHelpWidth(80);
@@ -123,7 +130,8 @@ public final class Main {
     Function<NodeConfig, Node> factory = nodeFactory;
     if (options.rejoin) {
       try {
-        List<Server> servers = options.server == null ? List.of() : Server.parse(options.server);
+        List<MemberAddress> servers =
+            options.server == null ? List.of() : MemberAddress.parse(options.server);
         factory = config -> new RejoiningNode(config, servers, nodeFactory);
       } catch (IllegalArgumentException e) {
         return usage(e.getMessage());
@@ -231,14 +239,14 @@ public final class Main {
       return ExitCode.FAILED;
     }
     try {
-      LastResort.install(logs::close);
+      UncaughtErrors.install(logs::close);
       if (!logs.isOnStandardError()) {
         warnings.forEach(Daemon::log);
       }
       Daemon daemon = new Daemon(file, environment, config, factory.apply(config), logs);
       return daemon.run(pidFile, out, err);
     } catch (RuntimeException | Error e) {
-      // LastResort would find the logs closed.
+      // UncaughtErrors would find the logs closed.
       LoggerFactory.getLogger(Main.class).error("raled ends after an unexpected failure", e);
       err.println("raled: unexpected failure, please report it with the log: " + e);
       return ExitCode.FAILED;

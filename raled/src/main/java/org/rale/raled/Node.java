@@ -1,6 +1,8 @@
 package org.rale.raled;
 
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 
 /**
  * A running node, as {@link Main} sees it: replica, disk and network together.

@@ -19,20 +19,28 @@ import org.rale.RaleConfig.Founder;
 import org.rale.Transport;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.LackException;
-import org.rale.raled.access.Access;
-import org.rale.raled.access.Caller;
-import org.rale.raled.clients.ClientLimits;
-import org.rale.raled.clients.RequestHandler;
-import org.rale.raled.clients.Strangers;
+import org.rale.raled.auth.Access;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.hooks.Hooks;
+import org.rale.raled.http.AllowedHosts;
 import org.rale.raled.http.HttpPort;
-import org.rale.raled.monitoring.Starting;
-import org.rale.raled.net.NetConfig;
-import org.rale.raled.net.Network;
-import org.rale.raled.net.PortException;
-import org.rale.raled.seal.SealRehearsal;
-import org.rale.raled.security.Protection;
+import org.rale.raled.io.PortException;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.limits.ClientLimits;
+import org.rale.raled.listen.Network;
+import org.rale.raled.monitoring.StartupRoutes;
+import org.rale.raled.peer.NetConfig;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
+import org.rale.raled.process.Warmup;
+import org.rale.raled.security.CertificateExpiry;
+import org.rale.raled.security.SecurityContext;
+import org.rale.raled.security.seal.SealWarmup;
+import org.rale.raled.startup.MemberEntryCheck;
+import org.rale.raled.startup.MemberListCheck;
+import org.rale.raled.startup.StartProgress;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -60,7 +68,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The links to other nodes are closed. The hand-over needs them.
  * </ol>
  */
-final class RaleNode implements Node {
+public final class RaleNode implements Node {
   private static final Logger log = LoggerFactory.getLogger(RaleNode.class);
 
   /**
@@ -70,8 +78,8 @@ final class RaleNode implements Node {
   private static final Duration HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
   private final NodeConfig config;
-  private final Protection protection;
-  private final OwnNames names;
+  private final SecurityContext protection;
+  private final AllowedHosts names;
   private final StartProgress progress;
   private final Hooks hooks;
   private final CountDownLatch stopAsked = new CountDownLatch(1);
@@ -87,8 +95,8 @@ final class RaleNode implements Node {
 
   RaleNode(NodeConfig config) {
     this.config = config;
-    this.protection = new Protection(config.security());
-    this.names = new OwnNames(config, protection);
+    this.protection = new SecurityContext(config.security());
+    this.names = new AllowedHosts(config, protection);
     this.progress = new StartProgress(config.nodeId(), config.nodeName(), System::nanoTime);
     this.hooks = new Hooks(config.nodeName(), config.clusterName(), config.hooks());
     this.access =
@@ -103,13 +111,13 @@ final class RaleNode implements Node {
   public String start() throws StartException {
     if (isSealed()) {
       // Otherwise the first links would wait for it, and maybe too long.
-      SealRehearsal.shakeHands();
+      SealWarmup.shakeHands();
     }
     Network net = bind();
     network = net;
     net.open(channel -> connection(channel, net));
     if (config.httpPort() != 0) {
-      HttpPort starting = Starting.port(progress::refusal, () -> http != null);
+      HttpPort starting = StartupRoutes.port(progress::refusal, () -> http != null);
       net.openHttp(connection -> httpConnection(connection, starting));
     }
     try {
@@ -117,8 +125,8 @@ final class RaleNode implements Node {
       Rale node = Rale.init(config.raleConfig(), transport, progress);
       rale = node;
       log.info("{}", describeFile(node.view().self()));
-      OwnEntry.warning(ownEntry(), node.view().membership()).ifPresent(log::warn);
-      ListedMembers.warning(config.founders(), node.view().membership()).ifPresent(log::warn);
+      MemberEntryCheck.warning(ownEntry(), node.view().membership()).ifPresent(log::warn);
+      MemberListCheck.warning(config.founders(), node.view().membership()).ifPresent(log::warn);
       if (config.httpPort() != 0) {
         http =
             HttpServices.start(
@@ -131,14 +139,15 @@ final class RaleNode implements Node {
                 names);
       }
       node.runOn(net.scheduler(this::turnFailed));
-      Expiry.watch(protection, net.threads());
-      Settling.begin(progress.fileBytes(), isSealed());
+      CertificateExpiry.watch(protection, net.threads());
+      Warmup.begin(progress.fileBytes(), isSealed());
       hooks.start();
       return ready(net);
     } catch (ClusterDbException e) {
       net.close();
       boolean busy = e.kind() == ClusterDbException.Kind.LOCKED;
-      throw new StartException(busy ? ExitCode.FAILED : ExitCode.BAD_DATA, describe(e), e);
+      throw new StartException(
+          busy ? ExitCode.FAILED : ExitCode.BAD_DATA, StartException.describe(e), e);
     } catch (IOException e) {
       net.close();
       throw new StartException(
@@ -239,17 +248,6 @@ final class RaleNode implements Node {
         protection);
   }
 
-  /**
-   * Describes the error in at least three sentences: what is wrong, how that was noticed, and what
-   * to do.
-   */
-  static String describe(ClusterDbException e) {
-    String words = e.getMessage() + ". " + e.detail() + " " + e.hint();
-    return e.kind() == ClusterDbException.Kind.DAMAGED
-        ? words + " \"ralectrl DB check " + e.file() + "\" says what is readable in it."
-        : words;
-  }
-
   private String ready(Network net) {
     InetSocketAddress http = net.httpAddress();
     return "raled: node "
@@ -284,7 +282,7 @@ final class RaleNode implements Node {
         Caller.of(channel),
         channel.remoteAddress(),
         proof -> net.callers().withSecret(channel, proof),
-        () -> Strangers.recognise(channel));
+        () -> AnonymousConnections.recognise(channel));
   }
 
   private void submit(long connection, Request request, int timeoutMs, Consumer<Response> reply) {

@@ -6,10 +6,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.raled.config.NodeConfig;
-import org.rale.raled.rejoin.Rejoin;
-import org.rale.raled.rejoin.RejoinException;
-import org.rale.raled.rejoin.Server;
-import org.rale.raled.security.Protection;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
+import org.rale.raled.security.SecurityContext;
+import org.rale.raled.startup.Preflight;
+import org.rale.raled.startup.rejoin.Rejoin;
+import org.rale.raled.startup.rejoin.RejoinException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +25,7 @@ final class RejoiningNode implements Node {
 
   private final NodeConfig config;
   private final Function<NodeConfig, Node> nodeFactory;
-  private final Protection protection;
+  private final SecurityContext protection;
   private final Rejoin rejoin;
   private @Nullable Node node;
 
@@ -32,10 +35,11 @@ final class RejoiningNode implements Node {
   private boolean stopped;
   private boolean immediately;
 
-  RejoiningNode(NodeConfig config, List<Server> servers, Function<NodeConfig, Node> nodeFactory) {
+  RejoiningNode(
+      NodeConfig config, List<MemberAddress> servers, Function<NodeConfig, Node> nodeFactory) {
     this.config = config;
     this.nodeFactory = nodeFactory;
-    this.protection = new Protection(config.security());
+    this.protection = new SecurityContext(config.security());
     this.rejoin = new Rejoin(config.raleConfig(), servers, Rejoin.Patience.OF_PEOPLE, protection);
   }
 
@@ -72,7 +76,7 @@ final class RejoiningNode implements Node {
       throw new StartException(exitCode, String.valueOf(e.getMessage()), e);
     } catch (ClusterDbException e) {
       // Only a failed lock gets here: a damaged file is a reason to rejoin, not an error.
-      throw new StartException(ExitCode.FAILED, RaleNode.describe(e), e);
+      throw new StartException(ExitCode.FAILED, StartException.describe(e), e);
     } catch (IOException e) {
       throw new StartException(
           ExitCode.FAILED,

@@ -7,13 +7,13 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.NodeMetrics;
 import org.rale.Rale;
-import org.rale.raled.access.AccessCounters;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.auth.AccessCounters;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.listen.Network;
 import org.rale.raled.monitoring.MonitoredNode;
-import org.rale.raled.net.Network;
-import org.rale.raled.security.Protection;
-import org.rale.raled.security.ShownCertificates;
+import org.rale.raled.security.CertificateUsage;
+import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
 import org.rale.request.Request;
@@ -26,7 +26,7 @@ record RunningNode(
     Rale rale,
     Network net,
     NodeConfig config,
-    Protection protection)
+    SecurityContext protection)
     implements MonitoredNode {
   @Override
   public void submit(Request request, int timeoutMs, Consumer<Response> reply) {
@@ -79,7 +79,7 @@ record RunningNode(
   }
 
   @Override
-  public Map<ShownCertificates.Name, Instant> certificatesUsed() {
+  public Map<CertificateUsage.Name, Instant> certificatesUsed() {
     return protection.shownCertificates().lastUsed();
   }
 

@@ -6,19 +6,21 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 
 /** A node that does nothing but tell what it was asked to do. */
-final class FakeNode implements Node {
+public final class FakeNode implements Node {
   final List<String> calls = new CopyOnWriteArrayList<>();
   private final NodeConfig config;
   private final BlockingQueue<Integer> end = new LinkedBlockingQueue<>();
   private final CountDownLatch stopAsked = new CountDownLatch(1);
 
-  FakeNode(NodeConfig config) {
+  public FakeNode(NodeConfig config) {
     this.config = config;
   }
 
-  void end(int exitCode) {
+  public void end(int exitCode) {
     end.add(exitCode);
     stopAsked.countDown();
   }

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.startup.ConfigSearch;
 
 class MainTest {
   @TempDir Path dir;

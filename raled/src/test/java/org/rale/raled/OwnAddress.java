@@ -4,8 +4,8 @@ package org.rale.raled;
  * An address on loopback that is this process's alone: all of 127.0.0.0/8 is there, and a process
  * id, which has 22 bits at most, picks one. So all ports are free, whatever else the machine runs.
  */
-final class OwnAddress {
-  static final String TEXT = text(ProcessHandle.current().pid());
+public final class OwnAddress {
+  public static final String TEXT = text(ProcessHandle.current().pid());
 
   private OwnAddress() {}
 

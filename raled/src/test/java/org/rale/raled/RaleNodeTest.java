@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
+import org.rale.raled.process.StartException;
 
 class RaleNodeTest {
   @TempDir Path dir;
@@ -26,7 +27,7 @@ class RaleNodeTest {
           .isInstanceOfSatisfying(
               ClusterDbException.class,
               e ->
-                  assertThat(RaleNode.describe(e))
+                  assertThat(StartException.describe(e))
                       .isEqualTo(
                           "file \""
                               + dir.resolve("cluster.db")

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Output;
 

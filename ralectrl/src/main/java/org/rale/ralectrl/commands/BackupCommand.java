@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.backup.Download;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;

@@ -9,7 +9,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.bench.Bench;
 import org.rale.ralectrl.bench.BenchSettings;
 import org.rale.ralectrl.bench.Operation;

@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.Survey;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.raft.Entry;
 import org.rale.raft.Member;
 import org.rale.ralectrl.output.Output;

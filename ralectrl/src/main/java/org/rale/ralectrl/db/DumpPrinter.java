@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.clusterdb.FileRecord;
 import org.rale.clusterdb.Survey;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Payload;

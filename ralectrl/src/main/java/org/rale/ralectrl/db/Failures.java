@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDbException;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 

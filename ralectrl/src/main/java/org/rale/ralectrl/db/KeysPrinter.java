@@ -3,8 +3,8 @@ package org.rale.ralectrl.db;
 import java.io.IOException;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.Survey;
-import org.rale.command.JsonLine;
 import org.rale.dstore.Item;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.output.Quoted;
 

@@ -2,7 +2,7 @@ package org.rale.ralectrl.db;
 
 import java.util.Locale;
 import java.util.stream.Collectors;
-import org.rale.command.JsonLine;
+import org.rale.protocol.JsonLine;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 

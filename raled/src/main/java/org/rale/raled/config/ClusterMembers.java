@@ -66,7 +66,7 @@ record ClusterMembers(List<Founder> founders) {
     return new Founder(
         part(ID, "id", parts.group(1), text),
         part(Kinds.NODE_NAME, "name", parts.group(2), text),
-        part(Hosts.PEER, "address", parts.group(3), text),
+        part(HostKinds.PEER, "address", parts.group(3), text),
         part(PORT, "rale_port", parts.group(4), text),
         part(PORT, "dstore_port", parts.group(5), text));
   }

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.config.Key.Effect;
+import org.rale.raled.config.ConfigKey.Effect;
 import org.rale.raled.config.Settings.Given;
+import org.rale.raled.security.SecuritySettings;
 import org.rale.settings.BadValueException;
 import org.rale.settings.ConfigText;
 import org.rale.settings.ConfigText.Line;
@@ -64,9 +65,9 @@ public final class ConfigReader {
           Problem.warning(
               new Place(source, 0),
               "the configuration sets nothing: this is node "
-                  + settings.text(Keys.NODE_ID)
+                  + settings.text(ConfigKeys.NODE_ID)
                   + ", with its data in "
-                  + settings.text(Keys.PATH),
+                  + settings.text(ConfigKeys.PATH),
               "Every key has its default; conf/raled.conf.sample has them all."));
     }
     // Without errors so far, all values are there. Otherwise missing ones would only cause further
@@ -74,7 +75,7 @@ public final class ConfigReader {
     if (!Problem.anyError(problems)) {
       CrossChecks.check(settings, problems);
     }
-    Optional<Security> security =
+    Optional<SecuritySettings> security =
         Problem.anyError(problems)
             ? Optional.empty()
             : Optional.of(SecurityReader.read(settings, problems));
@@ -86,7 +87,7 @@ public final class ConfigReader {
   private void readLines(String source, String text) {
     for (Line line : ConfigText.parse(source, text, problems)) {
       String name = line.key().toLowerCase(Locale.ROOT);
-      Optional<Key<?>> key = Keys.find(name);
+      Optional<ConfigKey<?>> key = ConfigKeys.find(name);
       if (key.isPresent()) {
         readLine(key.get(), line);
       } else {
@@ -96,7 +97,7 @@ public final class ConfigReader {
     problems.sort(Comparator.comparing(Problem::place));
   }
 
-  private void readLine(Key<?> key, Line line) {
+  private void readLine(ConfigKey<?> key, Line line) {
     Given earlier = given.get(key.name());
     if (earlier != null) {
       fail(
@@ -117,13 +118,13 @@ public final class ConfigReader {
     }
   }
 
-  private static String alias(Key<?> key, String written) {
+  private static String alias(ConfigKey<?> key, String written) {
     return key.name().equalsIgnoreCase(written) ? "" : " (" + written + " is an alias of it)";
   }
 
   private void reportUnknown(Line line) {
     String hint =
-        Nearest.to(Keys.spelled(line.key()), Keys.names())
+        Nearest.to(ConfigKeys.spelled(line.key()), ConfigKeys.names())
             .map(name -> "Did you mean " + name + "?")
             .orElse("docs/CONFIGURATION.md lists all keys.");
     fail(line.place(), "unknown key " + quote(line.key()), null, hint);
@@ -131,12 +132,12 @@ public final class ConfigReader {
 
   /** Applies the environment variables, which override the file. */
   private void readEnvironment() {
-    for (Key<?> key : Keys.ALL) {
+    for (ConfigKey<?> key : ConfigKeys.ALL) {
       Place earlier = null;
       List<String> names = new ArrayList<>(List.of(key.name()));
       names.addAll(key.aliases());
       for (String name : names) {
-        String variable = Key.variable(name);
+        String variable = ConfigKey.variable(name);
         String value = environment.getOrDefault(variable, "");
         if (value.isEmpty()) {
           continue;
@@ -162,10 +163,10 @@ public final class ConfigReader {
         continue;
       }
       String name = variable.substring("RALE_".length()).toLowerCase(Locale.ROOT);
-      if (Keys.find(name).isPresent() || variable.equals("RALE_SERVER")) {
+      if (ConfigKeys.find(name).isPresent() || variable.equals("RALE_SERVER")) {
         continue;
       }
-      Nearest.to(name, Keys.names())
+      Nearest.to(name, ConfigKeys.names())
           .filter(close -> Nearest.edits(name, close) <= 2)
           .ifPresent(
               close ->
@@ -173,11 +174,11 @@ public final class ConfigReader {
                       Problem.warning(
                           Place.variable(variable),
                           "this variable sets nothing",
-                          "Did you mean " + Key.variable(close) + "?")));
+                          "Did you mean " + ConfigKey.variable(close) + "?")));
     }
   }
 
-  private void set(Key<?> key, String text, Place place) {
+  private void set(ConfigKey<?> key, String text, Place place) {
     if (text.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
       fail(place, "the value of " + key.name() + " has a control character in it", null, null);
       return;
@@ -196,7 +197,7 @@ public final class ConfigReader {
     }
   }
 
-  private void checkEffect(Key<?> key, Place place) {
+  private void checkEffect(ConfigKey<?> key, Place place) {
     if (key.effect() == Effect.NONE) {
       problems.add(Problem.warning(place, key.name() + " has no effect yet", key.help()));
     }

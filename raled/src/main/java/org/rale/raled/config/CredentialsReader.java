@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.security.TlsCredentials;
 import org.rale.settings.BadValueException;
 import org.rale.settings.PemFile;
 import org.rale.settings.Place;
@@ -30,9 +31,9 @@ final class CredentialsReader {
   }
 
   private Optional<TlsCredentials> read(Path certificate, Path key, Path authorities) {
-    Optional<PemFile> certificateText = text(certificate, Keys.TLS_CERT_FILE);
-    Optional<PemFile> keyText = text(key, Keys.TLS_KEY_FILE);
-    Optional<PemFile> authoritiesText = text(authorities, Keys.TLS_CA_FILE);
+    Optional<PemFile> certificateText = text(certificate, ConfigKeys.TLS_CERT_FILE);
+    Optional<PemFile> keyText = text(key, ConfigKeys.TLS_KEY_FILE);
+    Optional<PemFile> authoritiesText = text(authorities, ConfigKeys.TLS_CA_FILE);
     if (certificateText.isEmpty() || keyText.isEmpty() || authoritiesText.isEmpty()) {
       return Optional.empty();
     }
@@ -56,11 +57,11 @@ final class CredentialsReader {
     }
   }
 
-  private Optional<PemFile> text(Path file, Key<Path> key) {
+  private Optional<PemFile> text(Path file, ConfigKey<Path> key) {
     return PemFile.read(file, missingFileHint(key), problems);
   }
 
-  static String missingFileHint(Key<?> key) {
+  static String missingFileHint(ConfigKey<?> key) {
     return "Correct "
         + key.name()
         + ", or put the file there. A relative path begins in the working directory.";

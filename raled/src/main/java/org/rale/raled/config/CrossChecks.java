@@ -1,22 +1,22 @@
 package org.rale.raled.config;
 
-import static org.rale.raled.config.Keys.BIND_IP;
-import static org.rale.raled.config.Keys.CLUSTER_MEMBERS;
-import static org.rale.raled.config.Keys.COMMUNICATION_SOCKET;
-import static org.rale.raled.config.Keys.DSTORE_PORT;
-import static org.rale.raled.config.Keys.ELECTION_TIMEOUT_MAX;
-import static org.rale.raled.config.Keys.ELECTION_TIMEOUT_MIN;
-import static org.rale.raled.config.Keys.HEARTBEAT_INTERVAL;
-import static org.rale.raled.config.Keys.HTTP_IP;
-import static org.rale.raled.config.Keys.HTTP_PORT;
-import static org.rale.raled.config.Keys.KEEP_ALIVE_INTERVAL;
-import static org.rale.raled.config.Keys.KEEP_ALIVE_TIMEOUT;
-import static org.rale.raled.config.Keys.NODE_ID;
-import static org.rale.raled.config.Keys.NODE_IP;
-import static org.rale.raled.config.Keys.NODE_NAME;
-import static org.rale.raled.config.Keys.RALE_PORT;
-import static org.rale.raled.config.Keys.REWRITE_MAX_SIZE;
-import static org.rale.raled.config.Keys.REWRITE_MIN_SIZE;
+import static org.rale.raled.config.ConfigKeys.BIND_IP;
+import static org.rale.raled.config.ConfigKeys.CLUSTER_MEMBERS;
+import static org.rale.raled.config.ConfigKeys.COMMUNICATION_SOCKET;
+import static org.rale.raled.config.ConfigKeys.DSTORE_PORT;
+import static org.rale.raled.config.ConfigKeys.ELECTION_TIMEOUT_MAX;
+import static org.rale.raled.config.ConfigKeys.ELECTION_TIMEOUT_MIN;
+import static org.rale.raled.config.ConfigKeys.HEARTBEAT_INTERVAL;
+import static org.rale.raled.config.ConfigKeys.HTTP_IP;
+import static org.rale.raled.config.ConfigKeys.HTTP_PORT;
+import static org.rale.raled.config.ConfigKeys.KEEP_ALIVE_INTERVAL;
+import static org.rale.raled.config.ConfigKeys.KEEP_ALIVE_TIMEOUT;
+import static org.rale.raled.config.ConfigKeys.NODE_ID;
+import static org.rale.raled.config.ConfigKeys.NODE_IP;
+import static org.rale.raled.config.ConfigKeys.NODE_NAME;
+import static org.rale.raled.config.ConfigKeys.RALE_PORT;
+import static org.rale.raled.config.ConfigKeys.REWRITE_MAX_SIZE;
+import static org.rale.raled.config.ConfigKeys.REWRITE_MIN_SIZE;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -148,7 +148,7 @@ final class CrossChecks {
     }
   }
 
-  private <T> void differ(List<String> differences, Key<T> key, T inMembers) {
+  private <T> void differ(List<String> differences, ConfigKey<T> key, T inMembers) {
     T own = settings.get(key);
     if (!own.equals(inMembers)) {
       differences.add(key.name() + " is " + own + ", in cluster_members it is " + inMembers);
@@ -158,7 +158,7 @@ final class CrossChecks {
   private void addresses() {
     String bind = settings.find(BIND_IP).orElse(settings.get(NODE_IP));
     String node = settings.get(NODE_IP);
-    if (Hosts.isLoopback(bind) && !Hosts.isLoopback(node)) {
+    if (HostKinds.isLoopback(bind) && !HostKinds.isLoopback(node)) {
       problems.add(
           Problem.warning(
               placeOf(BIND_IP, NODE_IP),
@@ -206,7 +206,7 @@ final class CrossChecks {
 
   /** Logs that share a file must rotate it in the same way. Otherwise lines would be lost. */
   private void logFiles() {
-    List<LogKeys> logs = List.of(Keys.RALED_LOG, Keys.DSTORE_LOG, Keys.COMM_LOG);
+    List<LogKeys> logs = List.of(ConfigKeys.RALED_LOG, ConfigKeys.DSTORE_LOG, ConfigKeys.COMM_LOG);
     for (int i = 0; i < logs.size(); i++) {
       for (int j = 0; j < i; j++) {
         sharedFile(logs.get(j), logs.get(i));
@@ -233,7 +233,7 @@ final class CrossChecks {
     }
   }
 
-  private void fail(String message, String detail, @Nullable String hint, Key<?>... causes) {
+  private void fail(String message, String detail, @Nullable String hint, ConfigKey<?>... causes) {
     problems.add(Problem.error(placeOf(causes), message, detail, hint));
   }
 
@@ -241,8 +241,8 @@ final class CrossChecks {
    * The place where the first of these keys was set that was set at all. At least one was, since
    * the defaults don't contradict each other.
    */
-  private Place placeOf(Key<?>... causes) {
-    for (Key<?> cause : causes) {
+  private Place placeOf(ConfigKey<?>... causes) {
+    for (ConfigKey<?> cause : causes) {
       Optional<Place> place = settings.place(cause);
       if (place.isPresent()) {
         return place.get();

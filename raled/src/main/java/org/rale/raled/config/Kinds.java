@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.rale.settings.BadValueException;
 
-/** The kinds of values that keys may have. {@link Hosts} has those for addresses. */
+/** The kinds of values that keys may have. {@link HostKinds} has those for addresses. */
 final class Kinds {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,63}");
   private static final Pattern DIGITS = Pattern.compile("[+-]?[0-9]{1,18}");

@@ -10,40 +10,40 @@ import java.util.List;
  */
 record LogKeys(
     String log,
-    Key<LogDestination> destination,
-    Key<Path> file,
-    Key<LogLevel> level,
-    Key<Integer> rotationSize,
-    Key<Integer> rotationAge) {
+    ConfigKey<LogDestination> destination,
+    ConfigKey<Path> file,
+    ConfigKey<LogLevel> level,
+    ConfigKey<Integer> rotationSize,
+    ConfigKey<Integer> rotationAge) {
 
   static LogKeys of(String log) {
     return new LogKeys(
         log,
-        Key.of(
+        ConfigKey.of(
                 log + "_log_destination",
                 Kinds.choice(LogDestination.class),
                 "stdout",
                 "Where the log goes.")
             .reloadable(),
-        Key.of(
+        ConfigKey.of(
                 log + "_log_file",
                 Kinds.PATH,
                 log + "1.log",
                 "The log file, if the destination is file; relative to log_directory.")
             .reloadable(),
-        Key.of(
+        ConfigKey.of(
                 log + "_log_level",
                 Kinds.choice(LogLevel.class),
                 "info",
                 "How much is logged; each level includes those before it.")
             .reloadable(),
-        Key.of(
+        ConfigKey.of(
                 log + "_log_rotation_size",
                 Kinds.number(1, 1000, "MB"),
                 "10",
                 "The log file is closed and renamed at this size.")
             .reloadable(),
-        Key.of(
+        ConfigKey.of(
                 log + "_log_rotation_age",
                 Kinds.number(1, 365, "days"),
                 "7",
@@ -56,7 +56,7 @@ record LogKeys(
         log, destination, file.alias(ofFile), level.alias(ofLevel), rotationSize, rotationAge);
   }
 
-  List<Key<?>> all() {
+  List<ConfigKey<?>> all() {
     return List.of(destination, file, level, rotationSize, rotationAge);
   }
 

@@ -7,6 +7,7 @@ import java.util.Optional;
 import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.RewriteLimits;
+import org.rale.raled.security.SecuritySettings;
 
 /**
  * The configuration of a node. It is complete and free of contradictions.
@@ -56,7 +57,7 @@ public record NodeConfig(
     Duration requestTimeout,
     HookCommands hooks,
     Logging logging,
-    Security security,
+    SecuritySettings security,
     Settings settings) {
   /** The limit that max_connections = 0 stands for. */
   public static final int DEFAULT_MAX_CONNECTIONS = 1000;
@@ -89,51 +90,51 @@ public record NodeConfig(
     founders = List.copyOf(founders);
   }
 
-  static NodeConfig of(Settings settings, Security security) {
-    int ralePort = settings.get(Keys.RALE_PORT);
-    int maxConnections = settings.get(Keys.MAX_CONNECTIONS);
-    String bindIp = settings.find(Keys.BIND_IP).orElse(settings.get(Keys.NODE_IP));
+  static NodeConfig of(Settings settings, SecuritySettings security) {
+    int ralePort = settings.get(ConfigKeys.RALE_PORT);
+    int maxConnections = settings.get(ConfigKeys.MAX_CONNECTIONS);
+    String bindIp = settings.find(ConfigKeys.BIND_IP).orElse(settings.get(ConfigKeys.NODE_IP));
     return new NodeConfig(
-        settings.get(Keys.NODE_ID),
-        settings.get(Keys.NODE_NAME),
-        settings.get(Keys.NODE_IP),
-        settings.get(Keys.NODE_PRIORITY),
+        settings.get(ConfigKeys.NODE_ID),
+        settings.get(ConfigKeys.NODE_NAME),
+        settings.get(ConfigKeys.NODE_IP),
+        settings.get(ConfigKeys.NODE_PRIORITY),
         bindIp,
         ralePort,
-        settings.get(Keys.DSTORE_PORT),
-        settings.get(Keys.HTTP_PORT),
-        settings.find(Keys.HTTP_IP).orElse(bindIp),
-        settings.get(Keys.CLUSTER_NAME),
-        settings.get(Keys.CLUSTER_MEMBERS).founders(),
+        settings.get(ConfigKeys.DSTORE_PORT),
+        settings.get(ConfigKeys.HTTP_PORT),
+        settings.find(ConfigKeys.HTTP_IP).orElse(bindIp),
+        settings.get(ConfigKeys.CLUSTER_NAME),
+        settings.get(ConfigKeys.CLUSTER_MEMBERS).founders(),
         new Election(
-            settings.get(Keys.ELECTION_TIMEOUT_MIN),
-            settings.get(Keys.ELECTION_TIMEOUT_MAX),
-            settings.get(Keys.HEARTBEAT_INTERVAL)),
-        settings.get(Keys.PATH),
-        settings.get(Keys.MAX_SIZE),
-        Math.toIntExact(settings.get(Keys.MAX_VALUE_SIZE)),
+            settings.get(ConfigKeys.ELECTION_TIMEOUT_MIN),
+            settings.get(ConfigKeys.ELECTION_TIMEOUT_MAX),
+            settings.get(ConfigKeys.HEARTBEAT_INTERVAL)),
+        settings.get(ConfigKeys.PATH),
+        settings.get(ConfigKeys.MAX_SIZE),
+        Math.toIntExact(settings.get(ConfigKeys.MAX_VALUE_SIZE)),
         new RewriteLimits(
-            settings.get(Keys.REWRITE_MIN_SIZE),
-            settings.get(Keys.REWRITE_SHARE),
-            settings.get(Keys.REWRITE_MAX_SIZE)),
+            settings.get(ConfigKeys.REWRITE_MIN_SIZE),
+            settings.get(ConfigKeys.REWRITE_SHARE),
+            settings.get(ConfigKeys.REWRITE_MAX_SIZE)),
         maxConnections == 0 ? DEFAULT_MAX_CONNECTIONS : maxConnections,
         new KeepAlive(
-            Duration.ofSeconds(settings.get(Keys.KEEP_ALIVE_INTERVAL)),
-            Duration.ofSeconds(settings.get(Keys.KEEP_ALIVE_TIMEOUT))),
+            Duration.ofSeconds(settings.get(ConfigKeys.KEEP_ALIVE_INTERVAL)),
+            Duration.ofSeconds(settings.get(ConfigKeys.KEEP_ALIVE_TIMEOUT))),
         settings
-            .find(Keys.COMMUNICATION_SOCKET)
+            .find(ConfigKeys.COMMUNICATION_SOCKET)
             .orElseGet(() -> Path.of("/tmp/rale_" + ralePort + ".sock")),
-        settings.get(Keys.COMMUNICATION_SOCKET_MODE).equals("0660"),
-        Duration.ofSeconds(settings.get(Keys.COMMUNICATION_TIMEOUT)),
+        settings.get(ConfigKeys.COMMUNICATION_SOCKET_MODE).equals("0660"),
+        Duration.ofSeconds(settings.get(ConfigKeys.COMMUNICATION_TIMEOUT)),
         new HookCommands(
-            settings.get(Keys.ON_ROLE_CHANGE),
-            settings.get(Keys.ON_MEMBERSHIP_CHANGE),
-            Duration.ofSeconds(settings.get(Keys.HOOK_TIMEOUT))),
+            settings.get(ConfigKeys.ON_ROLE_CHANGE),
+            settings.get(ConfigKeys.ON_MEMBERSHIP_CHANGE),
+            Duration.ofSeconds(settings.get(ConfigKeys.HOOK_TIMEOUT))),
         new Logging(
-            settings.get(Keys.LOG_DIRECTORY),
-            Keys.RALED_LOG.read(settings),
-            Keys.DSTORE_LOG.read(settings),
-            Keys.COMM_LOG.read(settings)),
+            settings.get(ConfigKeys.LOG_DIRECTORY),
+            ConfigKeys.RALED_LOG.read(settings),
+            ConfigKeys.DSTORE_LOG.read(settings),
+            ConfigKeys.COMM_LOG.read(settings)),
         security,
         settings);
   }
@@ -173,14 +174,14 @@ public record NodeConfig(
    * the node's address.
    */
   public Optional<String> ownHttpIp() {
-    return httpIp.equals(bindIp) || Hosts.isWildcard(httpIp)
+    return httpIp.equals(bindIp) || HostKinds.isWildcard(httpIp)
         ? Optional.empty()
         : Optional.of(httpIp);
   }
 
   /** The further names under which browsers may reach {@code http_port}; reloadable. */
   public List<String> httpHostNames() {
-    return settings.get(Keys.HTTP_HOST_NAMES).names();
+    return settings.get(ConfigKeys.HTTP_HOST_NAMES).names();
   }
 
   /** The part of the configuration that the library needs. */

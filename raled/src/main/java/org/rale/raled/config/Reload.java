@@ -17,8 +17,8 @@ import org.rale.settings.Problem;
  * @param needRestart one warning for each changed key that is not reloadable
  */
 public record Reload(NodeConfig config, List<String> changed, List<Problem> needRestart) {
-  static final List<Key<Path>> TLS_FILES =
-      List.of(Keys.TLS_CERT_FILE, Keys.TLS_KEY_FILE, Keys.TLS_CA_FILE);
+  static final List<ConfigKey<Path>> TLS_FILES =
+      List.of(ConfigKeys.TLS_CERT_FILE, ConfigKeys.TLS_KEY_FILE, ConfigKeys.TLS_CA_FILE);
 
   public Reload {
     changed = List.copyOf(changed);
@@ -41,14 +41,14 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
     Settings merged = old.settings();
     List<String> changed = new ArrayList<>();
     List<Problem> needRestart = new ArrayList<>();
-    for (Key<?> key : Keys.ALL) {
+    for (ConfigKey<?> key : ConfigKeys.ALL) {
       String change = change(key, old.settings(), next.settings());
       if (key.isReloadable()) {
         merged = merged.with(key, next.settings());
         if (!change.isEmpty()) {
           changed.add(key.name() + ": " + change);
         }
-      } else if (!change.isEmpty() && key.effect() == Key.Effect.FULL) {
+      } else if (!change.isEmpty() && key.effect() == ConfigKey.Effect.FULL) {
         needRestart.add(warning(key, change, old.settings(), next.settings()));
       }
     }
@@ -60,10 +60,10 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
           .filter(tls -> !old.security().tls().equals(Optional.of(tls)))
           .ifPresent(tls -> changed.add("certificates: " + tls));
     }
-    Path secretFile = next.settings().get(Keys.SHARED_SECRET_FILE);
-    if (secretFile.equals(old.settings().get(Keys.SHARED_SECRET_FILE))
+    Path secretFile = next.settings().get(ConfigKeys.SHARED_SECRET_FILE);
+    if (secretFile.equals(old.settings().get(ConfigKeys.SHARED_SECRET_FILE))
         && !next.security().secrets().equals(old.security().secrets())
-        && next.settings().get(Keys.SHARED_SECRET).secret().isEmpty()) {
+        && next.settings().get(ConfigKeys.SHARED_SECRET).secret().isEmpty()) {
       changed.add("the secrets in " + secretFile);
     }
     return new Reload(NodeConfig.of(merged, next.security()), changed, needRestart);
@@ -73,13 +73,13 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
    * Describes the change, or returns an empty text if the value is the same, even if it is written
    * differently.
    */
-  private static String change(Key<?> key, Settings old, Settings next) {
+  private static String change(ConfigKey<?> key, Settings old, Settings next) {
     boolean same =
         key.isDerived() ? old.find(key).equals(next.find(key)) : old.get(key).equals(next.get(key));
     return same ? "" : key.isSecret() ? "changed" : old.text(key) + " to " + next.text(key);
   }
 
-  private static Problem warning(Key<?> key, String change, Settings old, Settings next) {
+  private static Problem warning(ConfigKey<?> key, String change, Settings old, Settings next) {
     Place place =
         next.place(key)
             .or(() -> old.place(key))

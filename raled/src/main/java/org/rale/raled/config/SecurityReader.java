@@ -1,17 +1,17 @@
 package org.rale.raled.config;
 
-import static org.rale.raled.config.Keys.ALLOW_PLAIN;
-import static org.rale.raled.config.Keys.BIND_IP;
-import static org.rale.raled.config.Keys.ENABLE_TLS;
-import static org.rale.raled.config.Keys.HTTP_IP;
-import static org.rale.raled.config.Keys.HTTP_PORT;
-import static org.rale.raled.config.Keys.NODE_IP;
-import static org.rale.raled.config.Keys.REQUIRE_AUTH;
-import static org.rale.raled.config.Keys.SHARED_SECRET;
-import static org.rale.raled.config.Keys.SHARED_SECRET_FILE;
-import static org.rale.raled.config.Keys.TLS_CA_FILE;
-import static org.rale.raled.config.Keys.TLS_CERT_FILE;
-import static org.rale.raled.config.Keys.TLS_KEY_FILE;
+import static org.rale.raled.config.ConfigKeys.ALLOW_PLAIN;
+import static org.rale.raled.config.ConfigKeys.BIND_IP;
+import static org.rale.raled.config.ConfigKeys.ENABLE_TLS;
+import static org.rale.raled.config.ConfigKeys.HTTP_IP;
+import static org.rale.raled.config.ConfigKeys.HTTP_PORT;
+import static org.rale.raled.config.ConfigKeys.NODE_IP;
+import static org.rale.raled.config.ConfigKeys.REQUIRE_AUTH;
+import static org.rale.raled.config.ConfigKeys.SHARED_SECRET;
+import static org.rale.raled.config.ConfigKeys.SHARED_SECRET_FILE;
+import static org.rale.raled.config.ConfigKeys.TLS_CA_FILE;
+import static org.rale.raled.config.ConfigKeys.TLS_CERT_FILE;
+import static org.rale.raled.config.ConfigKeys.TLS_KEY_FILE;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.seal.Secrets;
+import org.rale.raled.security.SecuritySettings;
+import org.rale.raled.security.SharedSecret;
+import org.rale.raled.security.TlsCredentials;
+import org.rale.raled.security.seal.Secrets;
 import org.rale.settings.BadValueException;
 import org.rale.settings.EditorText;
 import org.rale.settings.Place;
@@ -40,10 +43,10 @@ final class SecurityReader {
     this.problems = problems;
   }
 
-  static Security read(Settings settings, List<Problem> problems) {
+  static SecuritySettings read(Settings settings, List<Problem> problems) {
     SecurityReader reader = new SecurityReader(settings, problems);
-    Security security =
-        new Security(
+    SecuritySettings security =
+        new SecuritySettings(
             settings.get(ENABLE_TLS) ? reader.tls() : Optional.empty(),
             reader.secrets(),
             settings.get(REQUIRE_AUTH),
@@ -91,12 +94,12 @@ final class SecurityReader {
     return credentials;
   }
 
-  private Optional<Path> file(Key<Path> key) {
+  private Optional<Path> file(ConfigKey<Path> key) {
     return settings.find(key).filter(path -> !path.toString().isEmpty());
   }
 
-  private List<Secret> secrets() {
-    Optional<Secret> secret = settings.get(SHARED_SECRET).secret();
+  private List<SharedSecret> secrets() {
+    Optional<SharedSecret> secret = settings.get(SHARED_SECRET).secret();
     Optional<Path> file = file(SHARED_SECRET_FILE);
     if (secret.isPresent()) {
       Place place = place(SHARED_SECRET);
@@ -112,7 +115,7 @@ final class SecurityReader {
         warnIfOpen(place, source);
       }
       if (secret.get().canBeGuessed()) {
-        warn(place, "shared_secret is short enough to be guessed", SharedSecret.HINT);
+        warn(place, "shared_secret is short enough to be guessed", SharedSecretKind.HINT);
       }
       return List.of(secret.get());
     }
@@ -120,12 +123,12 @@ final class SecurityReader {
   }
 
   /** One secret a line. Blank lines don't count, and quotes as in raled.conf are no part of it. */
-  private List<Secret> secretsOf(Path file) {
+  private List<SharedSecret> secretsOf(Path file) {
     checkPrivate(SHARED_SECRET_FILE, file);
     if (Problem.anyError(problems)) {
       return List.of();
     }
-    List<Secret> secrets = new ArrayList<>();
+    List<SharedSecret> secrets = new ArrayList<>();
     int number = 0;
     for (String line : EditorText.read(file, problems).orElse("").split("\n", -1)) {
       number++;
@@ -149,20 +152,20 @@ final class SecurityReader {
           place(SHARED_SECRET_FILE),
           "there is no secret in " + file,
           "Expected one on each line.",
-          SharedSecret.HINT);
+          SharedSecretKind.HINT);
     }
     return secrets;
   }
 
-  private static Optional<Secret> secretOf(String line) throws BadValueException {
+  private static Optional<SharedSecret> secretOf(String line) throws BadValueException {
     if (line.startsWith("#")) {
       throw new BadValueException(
           "The file has no comments. Remove the line, or quote a secret that begins with #.");
     }
-    Optional<Secret> secret = SharedSecret.KIND.parse(SecretLine.secret(line)).secret();
-    if (secret.filter(Secret::canBeGuessed).isPresent()) {
+    Optional<SharedSecret> secret = SharedSecretKind.KIND.parse(SecretLine.secret(line)).secret();
+    if (secret.filter(SharedSecret::canBeGuessed).isPresent()) {
       throw new BadValueException(
-          "It has fewer than " + Secret.SAFE_CHARS + " characters. " + SharedSecret.HINT);
+          "It has fewer than " + SharedSecret.SAFE_CHARS + " characters. " + SharedSecretKind.HINT);
     }
     return secret;
   }
@@ -183,7 +186,7 @@ final class SecurityReader {
   }
 
   /** Returns false if the file is missing or out of reach. */
-  private boolean checkPrivate(Key<?> key, Path file) {
+  private boolean checkPrivate(ConfigKey<?> key, Path file) {
     try {
       PrivateFile.remedy(file)
           .ifPresent(
@@ -203,7 +206,7 @@ final class SecurityReader {
     return false;
   }
 
-  private void warnOfOpenDoors(Security security) {
+  private void warnOfOpenDoors(SecuritySettings security) {
     Place place = place(BIND_IP, NODE_IP, HTTP_IP);
     if (!security.isOpen() && security.allowPlain()) {
       warn(
@@ -243,8 +246,9 @@ final class SecurityReader {
 
   private boolean listensLocally() {
     String bind = settings.find(BIND_IP).orElse(settings.get(NODE_IP));
-    return Hosts.isLoopback(bind)
-        && (settings.get(HTTP_PORT) == 0 || Hosts.isLoopback(settings.find(HTTP_IP).orElse(bind)));
+    return HostKinds.isLoopback(bind)
+        && (settings.get(HTTP_PORT) == 0
+            || HostKinds.isLoopback(settings.find(HTTP_IP).orElse(bind)));
   }
 
   private void warn(Place place, String message, String detail) {
@@ -256,8 +260,8 @@ final class SecurityReader {
   }
 
   /** Where the first of these keys was set that was set at all. */
-  private Place place(Key<?>... keys) {
-    for (Key<?> key : keys) {
+  private Place place(ConfigKey<?>... keys) {
+    for (ConfigKey<?> key : keys) {
       Optional<Place> place = settings.place(key);
       if (place.isPresent()) {
         return place.get();

@@ -24,34 +24,34 @@ record Settings(Map<String, Given> given) {
     given = Map.copyOf(given);
   }
 
-  boolean isSet(Key<?> key) {
+  boolean isSet(ConfigKey<?> key) {
     return given.containsKey(key.name());
   }
 
   /** The value that was set, or empty. */
-  <T> Optional<T> find(Key<T> key) {
+  <T> Optional<T> find(ConfigKey<T> key) {
     return Optional.ofNullable(given.get(key.name()))
         .map(found -> key.kind().type().cast(found.value()));
   }
 
   /** The value that was set, or the default. */
-  <T> T get(Key<T> key) {
+  <T> T get(ConfigKey<T> key) {
     return find(key).orElseGet(key::defaultValue);
   }
 
   /** Where the key was set, for error messages. Empty if it was not set. */
-  Optional<Place> place(Key<?> key) {
+  Optional<Place> place(ConfigKey<?> key) {
     return Optional.ofNullable(given.get(key.name())).map(Given::place);
   }
 
   /** The current value as one would write it. */
-  String text(Key<?> key) {
+  String text(ConfigKey<?> key) {
     Given found = given.get(key.name());
     return found == null ? key.defaultText() : found.text();
   }
 
   /** Returns these settings, but with the other settings' value of one key. */
-  Settings with(Key<?> key, Settings other) {
+  Settings with(ConfigKey<?> key, Settings other) {
     Map<String, Given> merged = new LinkedHashMap<>(given);
     Given found = other.given.get(key.name());
     if (found == null) {

@@ -11,8 +11,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.access.Access;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.auth.Access;
 import org.rale.raled.etcd.grpc.GrpcServer;
 import org.rale.raled.etcd.json.JsonRoutes;
 import org.rale.raled.etcd.service.AuthService;
@@ -26,12 +25,13 @@ import org.rale.raled.etcd.service.LeaseService;
 import org.rale.raled.etcd.service.LockService;
 import org.rale.raled.etcd.service.MaintenanceService;
 import org.rale.raled.etcd.service.OpenCalls;
-import org.rale.raled.etcd.service.Refusals;
+import org.rale.raled.etcd.service.UnsupportedCalls;
 import org.rale.raled.etcd.service.WatchService;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
-import org.rale.raled.security.Protection;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.Response.Failed;
 
@@ -73,7 +73,7 @@ public final class EtcdServer {
       LongSupplier appliedIndex,
       EventLoopGroup loops,
       ClientUrls.Address own,
-      Protection protection) {
+      SecurityContext protection) {
     EtcdNode node = new EtcdNode(requests, access, view, appliedIndex, loops);
     OpenCalls calls = new OpenCalls(node, loops.next());
     ClientUrls urls = ClientUrls.start(view, own, access, protection);
@@ -99,7 +99,8 @@ public final class EtcdServer {
         services.stream()
             .map(
                 service ->
-                    ServerInterceptors.intercept(service, authentication, new Refusals(), calls))
+                    ServerInterceptors.intercept(
+                        service, authentication, new UnsupportedCalls(), calls))
             .toList();
     calls.viewChanged(view.get());
     return new EtcdServer(

@@ -26,16 +26,16 @@ public final class Hooks {
   private final String clusterName;
   private final Thread thread = new Thread(this::run, "rale-hooks");
   private volatile HookCommands commands;
-  private volatile @Nullable Standing latest;
+  private volatile @Nullable HookState latest;
   private volatile boolean ending;
 
   /**
    * The state that each hook was last run for, or null if it was not run yet. Used only by the hook
    * thread.
    */
-  private @Nullable Standing reportedRole;
+  private @Nullable HookState reportedRole;
 
-  private @Nullable Standing reportedMembers;
+  private @Nullable HookState reportedMembers;
 
   /**
    * @param commands the commands to run, until {@link #configure} changes them
@@ -54,7 +54,7 @@ public final class Hooks {
 
   /** Notes the state that the node knows now. Never blocks. */
   public void viewChanged(ClusterView view) {
-    latest = Standing.of(view);
+    latest = HookState.of(view);
     LockSupport.unpark(thread);
   }
 
@@ -99,7 +99,7 @@ public final class Hooks {
           return;
         }
       }
-      Standing last = latest;
+      HookState last = latest;
       if (last != null) {
         reportRole(last.stopped(), commands);
       }
@@ -118,7 +118,7 @@ public final class Hooks {
 
   /** Runs one hook whose state has changed since its last run. */
   private Outcome runNext() throws InterruptedException {
-    Standing now = latest;
+    HookState now = latest;
     HookCommands current = commands;
     if (now == null) {
       return Outcome.NOTHING;
@@ -127,7 +127,7 @@ public final class Hooks {
     return outcome == Outcome.NOTHING ? reportMembers(now, current) : outcome;
   }
 
-  private Outcome reportRole(Standing now, HookCommands current) throws InterruptedException {
+  private Outcome reportRole(HookState now, HookCommands current) throws InterruptedException {
     if (current.onRoleChange().isEmpty()) {
       reportedRole = null;
       return Outcome.NOTHING;
@@ -142,7 +142,7 @@ public final class Hooks {
     return Outcome.RAN;
   }
 
-  private Outcome reportMembers(Standing now, HookCommands current) throws InterruptedException {
+  private Outcome reportMembers(HookState now, HookCommands current) throws InterruptedException {
     if (current.onMembershipChange().isEmpty()) {
       reportedMembers = null;
       return Outcome.NOTHING;
@@ -158,7 +158,7 @@ public final class Hooks {
   }
 
   /** Returns whether the hook was started. A hook that fails is not repeated. */
-  private boolean run(String name, String command, Standing now, Duration limit)
+  private boolean run(String name, String command, HookState now, Duration limit)
       throws InterruptedException {
     Map<String, String> variables = new LinkedHashMap<>(now.variables());
     variables.put("RALE_HOOK", name);

@@ -3,8 +3,8 @@ package org.rale.raled.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import org.rale.raled.clients.FatalErrors;
-import org.rale.raled.clients.WhileOpen;
+import org.rale.raled.io.ChannelTimers;
+import org.rale.raled.io.FatalErrors;
 
 /**
  * Tells by its first bytes which protocol a connection speaks, and then removes itself. Everything
@@ -37,7 +37,7 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    WhileOpen.schedule(
+    ChannelTimers.schedule(
         ctx.channel(),
         TIMEOUT_MS,
         () -> {

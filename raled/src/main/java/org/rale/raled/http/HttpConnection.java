@@ -9,7 +9,7 @@ import io.netty.handler.timeout.TimeoutException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.clients.FatalErrors;
+import org.rale.raled.io.FatalErrors;
 
 /** Answers the requests of one connection, one after the other. */
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {

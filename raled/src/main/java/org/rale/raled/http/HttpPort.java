@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.MemoryShare;
-import org.rale.raled.clients.Linger;
-import org.rale.raled.clients.MemoryBudget;
+import org.rale.raled.io.Linger;
+import org.rale.raled.limits.MemoryBudget;
 
 /** Serves the connections of {@code http_port}, which somebody else has accepted. */
 public final class HttpPort {

@@ -3,9 +3,9 @@ package org.rale.raled.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import org.rale.raled.clients.ClientLimits;
-import org.rale.raled.clients.MemoryBudget;
-import org.rale.raled.clients.WhileOpen;
+import org.rale.raled.io.ChannelTimers;
+import org.rale.raled.limits.ClientLimits;
+import org.rale.raled.limits.MemoryBudget;
 
 /**
  * Watches over a request until it is complete. The connection is closed if the request stands
@@ -51,7 +51,7 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
   private void schedule(ChannelHandlerContext ctx) {
     scheduled = true;
     moved = false;
-    WhileOpen.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, () -> check(ctx));
+    ChannelTimers.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, () -> check(ctx));
   }
 
   private void check(ChannelHandlerContext ctx) {

@@ -8,7 +8,7 @@ import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.channels.ClosedChannelException;
-import org.rale.raled.clients.MemoryBudget;
+import org.rale.raled.limits.MemoryBudget;
 
 /**
  * Counts what a client has not read yet. If there is no room for more, a whole answer is replaced

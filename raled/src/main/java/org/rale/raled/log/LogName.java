@@ -11,7 +11,8 @@ final class LogName {
       Map.of(
           "raled", List.of(Logger.ROOT_LOGGER_NAME),
           "dstore", List.of("org.rale.dstore", "org.rale.replica", "org.rale.clusterdb"),
-          "comm", List.of("org.rale.raled.net", "org.rale.wire", "io.netty"));
+          "comm",
+              List.of("org.rale.raled.peer", "org.rale.raled.listen", "org.rale.wire", "io.netty"));
 
   private LogName() {}
 

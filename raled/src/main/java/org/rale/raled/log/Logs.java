@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * The logs of the daemon. The package of a logger decides which log its lines go to:
  *
  * <ul>
- *   <li>comm: org.rale.raled.net, org.rale.wire, and Netty's messages from level info
+ *   <li>comm: org.rale.raled.peer, org.rale.raled.listen, org.rale.wire, and Netty's messages from
+ *       level info
  *   <li>dstore: org.rale.dstore, org.rale.replica, org.rale.clusterdb
  *   <li>raled: all others
  * </ul>

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.net.NativeCode;
+import org.rale.raled.io.NativeCode;
 
 /**
  * Writes to the system log of the host as syslog(3) does, by datagrams to the Unix socket {@code

@@ -6,8 +6,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.command.CommandParser;
-import org.rale.command.ParsedLine;
+import org.rale.protocol.CommandParser;
+import org.rale.protocol.ParsedLine;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
 import org.rale.request.ErrorCode;
@@ -97,7 +97,7 @@ final class Management {
     node.submit(
         change,
         timeoutMs,
-        response -> Question.execute(answer.loop(), () -> reply(answer, response)));
+        response -> NodeQuery.execute(answer.loop(), () -> reply(answer, response)));
   }
 
   private static void reply(Answer answer, Response response) {

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.NodeMetrics;
-import org.rale.raled.access.AccessCounters;
-import org.rale.raled.clients.RequestHandler;
-import org.rale.raled.security.ShownCertificates;
+import org.rale.raled.auth.AccessCounters;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.security.CertificateUsage;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
 
@@ -43,7 +43,7 @@ public interface MonitoredNode extends RequestHandler {
   Optional<Instant> certificateExpires();
 
   /** When clients and other nodes last used their certificates here. */
-  Map<ShownCertificates.Name, Instant> certificatesUsed();
+  Map<CertificateUsage.Name, Instant> certificatesUsed();
 
   /** What is counted of logins and rights. */
   AccessCounters access();

@@ -19,8 +19,8 @@ import org.rale.NodeMetrics;
 import org.rale.loop.Durations;
 import org.rale.raft.Member;
 import org.rale.raft.RaftStatus;
-import org.rale.raled.access.AccessCounters;
-import org.rale.raled.security.ShownCertificates;
+import org.rale.raled.auth.AccessCounters;
+import org.rale.raled.security.CertificateUsage;
 import org.rale.replica.ReplicaMetrics;
 import org.rale.request.PathInfo;
 import org.rale.wire.Identity;
@@ -202,7 +202,7 @@ final class NodeSnapshots {
     all.metricSnapshot(former.build());
   }
 
-  private void certificates(Map<ShownCertificates.Name, Instant> lastUsed) {
+  private void certificates(Map<CertificateUsage.Name, Instant> lastUsed) {
     GaugeSnapshot.Builder used =
         GaugeSnapshot.builder()
             .name("rale_certificate_used_timestamp_seconds")

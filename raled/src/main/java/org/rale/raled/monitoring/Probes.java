@@ -30,7 +30,7 @@ final class Probes {
 
   /** Asks the node, which answers in time or counts as silent. */
   void ask(EventExecutor loop, Request request, Consumer<Response> then) {
-    Question.ask(loop, reply -> node.submit(request, Question.PATIENCE_MS, reply), SILENT, then);
+    NodeQuery.ask(loop, reply -> node.submit(request, NodeQuery.PATIENCE_MS, reply), SILENT, then);
   }
 
   /** Makes a linearizable read. Gives PONG if it succeeds. */

@@ -45,7 +45,7 @@ final class Scrapes implements AutoCloseable {
 
   void serve(FullHttpRequest request, Answer answer) {
     String accept = request.headers().get(HttpHeaderNames.ACCEPT);
-    Question.<Optional<NodeMetrics>>ask(
+    NodeQuery.<Optional<NodeMetrics>>ask(
         answer.loop(),
         reply -> node.metrics(metrics -> reply.accept(Optional.of(metrics))),
         Optional.empty(),
@@ -60,7 +60,7 @@ final class Scrapes implements AutoCloseable {
 
   private void write(NodeMetrics metrics, @Nullable String accept, Answer answer) {
     try {
-      writer.execute(Question.contained(() -> writeNow(metrics, accept, answer)));
+      writer.execute(NodeQuery.contained(() -> writeNow(metrics, accept, answer)));
     } catch (RejectedExecutionException e) {
       Probes.answer(answer, false, "too many ask for metrics at once");
     }
@@ -74,12 +74,12 @@ final class Scrapes implements AutoCloseable {
       // A class is missing if an upgrade has replaced the jars of this process. It serves clients
       // until it is restarted, and must not end for want of metrics.
       log.error("the metrics could not be written", e);
-      Question.execute(
+      NodeQuery.execute(
           answer.loop(),
           () -> Probes.answer(answer, false, "the metrics could not be written; read the log"));
       return;
     }
-    Question.execute(
+    NodeQuery.execute(
         answer.loop(), () -> answer.whole(HttpResponseStatus.OK, page.type(), page.text()));
   }
 

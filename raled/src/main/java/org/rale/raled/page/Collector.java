@@ -14,8 +14,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.raled.clients.RequestHandler;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.members.MemberStatuses;
+import org.rale.raled.members.NodeReport;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -31,7 +33,7 @@ final class Collector {
   private final RequestHandler requests;
   private final Supplier<ClusterView> view;
   private final NodeConfig config;
-  private final OtherNodes others;
+  private final MemberStatuses others;
   private final Map<Integer, String> pages = new HashMap<>();
   private final WriteRate writes = new WriteRate();
 
@@ -39,7 +41,10 @@ final class Collector {
    * @param view what the node knows of its cluster
    */
   Collector(
-      RequestHandler requests, Supplier<ClusterView> view, NodeConfig config, OtherNodes others) {
+      RequestHandler requests,
+      Supplier<ClusterView> view,
+      NodeConfig config,
+      MemberStatuses others) {
     this.requests = requests;
     this.view = view;
     this.config = config;

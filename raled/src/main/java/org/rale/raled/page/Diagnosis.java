@@ -7,6 +7,7 @@ import static org.rale.raled.page.Finding.Level.WARNING;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.rale.raled.members.NodeReport;
 import org.rale.raled.page.RaleCluster.Member;
 
 /** Says what is wrong with the nodes of RALE, and what to do about it. */

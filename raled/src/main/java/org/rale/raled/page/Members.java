@@ -10,7 +10,8 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Member;
-import org.rale.raled.rejoin.Server;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.members.NodeReport;
 import org.rale.replica.ClusterView;
 import org.rale.request.NodeInfo;
 
@@ -119,7 +120,7 @@ final class Members {
     boolean reachable = own.isEmpty() || !(own.startsWith("127.") || own.equals("::1"));
     return port > 0 && port <= 65_535 && reachable
         // Without a scheme: that of the page which is shown.
-        ? "//" + new Server(own.isEmpty() ? member.host() : own, (int) port) + "/"
+        ? "//" + new MemberAddress(own.isEmpty() ? member.host() : own, (int) port) + "/"
         : "";
   }
 }

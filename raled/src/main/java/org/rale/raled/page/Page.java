@@ -18,13 +18,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.access.Access;
-import org.rale.raled.clients.FatalErrors;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.auth.Access;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
-import org.rale.raled.security.Protection;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.members.MemberStatuses;
+import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,7 +99,7 @@ public final class Page implements AutoCloseable {
       Supplier<ClusterView> view,
       NodeConfig config,
       Access access,
-      Protection protection) {
+      SecurityContext protection) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
             THREADS,
@@ -108,7 +109,7 @@ public final class Page implements AutoCloseable {
             new LinkedBlockingQueue<>(),
             new DefaultThreadFactory("rale-page", /* daemon= */ true));
     threads.allowCoreThreadTimeOut(true);
-    OtherNodes others = new OtherNodes(threads, access, protection);
+    MemberStatuses others = new MemberStatuses(threads, access, protection);
     return new Page(new Collector(requests, view, config, others), threads, config.nodeName());
   }
 

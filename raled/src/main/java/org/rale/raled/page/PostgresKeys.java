@@ -15,7 +15,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.io.RequestHandler;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

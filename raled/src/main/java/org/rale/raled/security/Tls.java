@@ -27,8 +27,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
-import org.rale.raled.clients.HandshakeThread;
-import org.rale.raled.config.TlsCredentials;
+import org.rale.raled.limits.HandshakeThread;
 import org.rale.tls.Authorities;
 import org.rale.tls.ChainCheck;
 import org.rale.tls.OwnCertificate;
@@ -143,9 +142,9 @@ public final class Tls {
     return credentials;
   }
 
-  /** See {@link Protection#acceptTls}. */
+  /** See {@link SecurityContext#acceptTls}. */
   SslHandler accepting(Channel connection, boolean http) {
-    return new StrangersTls(
+    return new InboundTls(
         (http ? forHttp : forText).newEngine(connection.alloc()),
         HandshakeThread.executor(connection));
   }

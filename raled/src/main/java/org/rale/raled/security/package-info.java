@@ -1,6 +1,6 @@
 /**
- * What protects the node's connections: {@link org.rale.raled.security.Protection} holds what is in
- * force, and {@link org.rale.raled.security.Tls} makes the handlers and sockets of TLS.
+ * What protects the node's connections: {@link org.rale.raled.security.SecurityContext} holds what
+ * is in force, and {@link org.rale.raled.security.Tls} makes the handlers and sockets of TLS.
  */
 @NullMarked
 package org.rale.raled.security;

@@ -325,8 +325,8 @@ class ConfigReaderTest {
             n.conf:1: warning: leadership_priority has no effect yet
               detail: Use node_priority.\
             """);
-    for (Key<?> key : Keys.ALL) {
-      if (key.effect() == Key.Effect.NONE) {
+    for (ConfigKey<?> key : ConfigKeys.ALL) {
+      if (key.effect() == ConfigKey.Effect.NONE) {
         assertThat(problems(key.name() + " = " + key.defaultText()))
             .contains("n.conf:1: warning: " + key.name() + " has no effect yet");
       }

@@ -42,7 +42,7 @@ class DocumentsTest {
     assertThat(mark).isPositive();
     String tables = KeyDocuments.tables();
     assertContent(BOOK, book.substring(0, mark) + KeyDocuments.MARK + tables);
-    for (Key<?> key : Keys.ALL) {
+    for (ConfigKey<?> key : ConfigKeys.ALL) {
       assertThat(tables).contains("`" + key.name() + "`");
     }
   }

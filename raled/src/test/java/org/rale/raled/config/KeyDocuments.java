@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.rale.raled.config.Key.Effect;
-import org.rale.raled.config.Keys.Section;
+import org.rale.raled.config.ConfigKey.Effect;
+import org.rale.raled.config.ConfigKeys.Section;
 
 /** The table of keys as people read it: conf/raled.conf.sample and docs/CONFIGURATION.md. */
 final class KeyDocuments {
   /** What follows this line in docs/CONFIGURATION.md is made of the table. */
-  static final String MARK = "<!-- made by DocumentsTest from Keys.java: change it there -->\n";
+  static final String MARK =
+      "<!-- made by DocumentsTest from ConfigKeys.java: change it there -->\n";
 
   private static final int WIDTH = 96;
 
@@ -31,9 +32,9 @@ final class KeyDocuments {
             # the environment overrides this file, and ${NAME:default} takes a value from there. See
             # docs/CONFIGURATION.md.
             """);
-    for (Section section : Keys.SECTIONS) {
+    for (Section section : ConfigKeys.SECTIONS) {
       text.append("\n# ---- ").append(section.title()).append(" ----\n");
-      for (Key<?> key : section.keys()) {
+      for (ConfigKey<?> key : section.keys()) {
         text.append('\n');
         wrap(String.join(" ", notes(key))).forEach(l -> text.append("# ").append(l).append('\n'));
         String value = key.isDerived() ? "" : key.defaultText();
@@ -43,7 +44,7 @@ final class KeyDocuments {
     return text.toString();
   }
 
-  private static List<String> notes(Key<?> key) {
+  private static List<String> notes(ConfigKey<?> key) {
     List<String> notes = new ArrayList<>(List.of(key.help()));
     notes.add("Range: " + key.kind().range() + ".");
     if (key.isDerived()) {
@@ -58,16 +59,16 @@ final class KeyDocuments {
     return notes;
   }
 
-  /** Keys with the same meaning share a row. Of those without effect the sample says more. */
+  /** ConfigKeys with the same meaning share a row. Of those without effect the sample says more. */
   static String tables() {
     StringBuilder text = new StringBuilder();
-    for (Section section : Keys.SECTIONS) {
-      List<Key<?>> keys =
+    for (Section section : ConfigKeys.SECTIONS) {
+      List<ConfigKey<?>> keys =
           section.keys().stream().filter(key -> key.effect() == Effect.FULL).toList();
       if (!keys.isEmpty()) {
         text.append("\n### ").append(section.title()).append("\n\n");
         text.append("| key | default | range | meaning |\n|---|---|---|---|\n");
-        for (List<Key<?>> row : rows(keys)) {
+        for (List<ConfigKey<?>> row : rows(keys)) {
           text.append("| ").append(each(row, KeyDocuments::names)).append(" | ");
           text.append(each(row, key -> code(key.defaultText()))).append(" | ");
           text.append(row.get(0).kind().range().replace(UNITS, "")).append(" | ");
@@ -75,7 +76,7 @@ final class KeyDocuments {
         }
       }
     }
-    text.append("\n### Keys without effect\n\n");
+    text.append("\n### ConfigKeys without effect\n\n");
     String named =
         "raled accepts these, and a warning says what to use instead: " + withoutEffect() + ".";
     wrap(named).forEach(line -> text.append(line).append('\n'));
@@ -83,21 +84,21 @@ final class KeyDocuments {
   }
 
   private static String withoutEffect() {
-    return Keys.ALL.stream()
+    return ConfigKeys.ALL.stream()
         .filter(key -> key.effect() == Effect.NONE)
         .map(KeyDocuments::names)
         .collect(Collectors.joining(", "));
   }
 
-  private static Collection<List<Key<?>>> rows(List<Key<?>> keys) {
-    Map<String, List<Key<?>>> rows = new LinkedHashMap<>();
-    for (Key<?> key : keys) {
+  private static Collection<List<ConfigKey<?>>> rows(List<ConfigKey<?>> keys) {
+    Map<String, List<ConfigKey<?>>> rows = new LinkedHashMap<>();
+    for (ConfigKey<?> key : keys) {
       rows.computeIfAbsent(key.help(), help -> new ArrayList<>()).add(key);
     }
     return rows.values();
   }
 
-  private static String each(List<Key<?>> row, Function<Key<?>, String> part) {
+  private static String each(List<ConfigKey<?>> row, Function<ConfigKey<?>, String> part) {
     return row.stream().map(part).distinct().collect(Collectors.joining(", "));
   }
 
@@ -105,13 +106,13 @@ final class KeyDocuments {
     return text.isEmpty() ? "" : "`" + text + "`";
   }
 
-  private static String names(Key<?> key) {
+  private static String names(ConfigKey<?> key) {
     String aliases =
         key.aliases().isEmpty() ? "" : " (`" + String.join("`, `", key.aliases()) + "`)";
     return "`" + key.name() + "`" + aliases;
   }
 
-  private static String meaning(Key<?> key) {
+  private static String meaning(ConfigKey<?> key) {
     return key.help().replace("<", "&lt;") + (key.isReloadable() ? " Reloadable." : "");
   }
 

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.raled.security.SecuritySettings;
+import org.rale.raled.security.SharedSecret;
 import org.rale.settings.Problem;
 
 class SecurityReaderTest {
@@ -41,8 +43,8 @@ class SecurityReaderTest {
 
   @Test
   void withoutKeysNothingIsProtected() {
-    Security security = parse("").config().orElseThrow().security();
-    assertThat(security).isEqualTo(new Security(Optional.empty(), List.of(), false, false));
+    SecuritySettings security = parse("").config().orElseThrow().security();
+    assertThat(security).isEqualTo(new SecuritySettings(Optional.empty(), List.of(), false, false));
   }
 
   @Test
@@ -50,7 +52,7 @@ class SecurityReaderTest {
     Loaded loaded = readSecrets("\uFEFF'" + SECRET + "'\r\n\r\n  another-secret-1  \r\n");
     assertThat(problems(loaded)).isEmpty();
     assertThat(loaded.config().orElseThrow().security().secrets())
-        .containsExactly(new Secret(SECRET), new Secret("another-secret-1"));
+        .containsExactly(new SharedSecret(SECRET), new SharedSecret("another-secret-1"));
   }
 
   @ParameterizedTest
@@ -75,7 +77,7 @@ class SecurityReaderTest {
     assertThat(config.toString()).contains("(a secret)").doesNotContain(SECRET);
     Reload reload = Reload.between(parse("").config().orElseThrow(), config);
     assertThat(reload.changed()).containsExactly("shared_secret: changed");
-    assertThat(reload.config().security().secrets()).containsExactly(new Secret(SECRET));
+    assertThat(reload.config().security().secrets()).containsExactly(new SharedSecret(SECRET));
   }
 
   @Test
@@ -103,7 +105,7 @@ class SecurityReaderTest {
   void aShortSecretInTheConfigurationIsAWarning() {
     Loaded loaded = parse("shared_secret = hidden");
     assertThat(loaded.config().orElseThrow().security().secrets())
-        .containsExactly(new Secret("hidden"));
+        .containsExactly(new SharedSecret("hidden"));
     assertThat(problems(loaded))
         .isEqualTo(
             """
@@ -119,7 +121,7 @@ class SecurityReaderTest {
         .doesNotContain("of the cluster");
     String begins = "#" + SECRET;
     assertThat(readSecrets("'" + begins + "'").config().orElseThrow().security().secrets())
-        .containsExactly(new Secret(begins));
+        .containsExactly(new SharedSecret(begins));
   }
 
   @Test

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.Rale;
 import org.rale.raled.LoneNode;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.io.RequestHandler;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

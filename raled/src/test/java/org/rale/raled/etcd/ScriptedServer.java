@@ -22,12 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
-import org.rale.raled.access.Access;
-import org.rale.raled.clients.RequestHandler;
-import org.rale.raled.config.Security;
+import org.rale.raled.auth.Access;
 import org.rale.raled.etcd.service.ClientUrls;
 import org.rale.raled.http.HttpPort;
-import org.rale.raled.security.Protection;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.security.SecurityContext;
+import org.rale.raled.security.SecuritySettings;
 import org.rale.replica.ClusterView;
 import org.rale.wire.Identity;
 
@@ -66,7 +66,7 @@ final class ScriptedServer implements AutoCloseable {
             appliedIndex,
             loops,
             new ClientUrls.Address(Optional.empty(), HTTP_PORT),
-            new Protection(Security.OFF));
+            new SecurityContext(SecuritySettings.OFF));
     http = new HttpPort(server::route, EtcdServer.JSON_LIMIT, server::acceptGrpc);
     port =
         new ServerBootstrap()

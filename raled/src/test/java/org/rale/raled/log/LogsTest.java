@@ -76,8 +76,8 @@ class LogsTest {
           "org.rale.replica.Replica",
           "org.rale.dstore.Table",
           "org.rale.clusterdb.ClusterDb",
-          "org.rale.raled.net.Links",
-          "org.rale.raled.network",
+          "org.rale.raled.peer.Links",
+          "org.rale.raled.peerwork",
           "io.netty.channel.Loop",
           "com.other"
         }) {
@@ -90,7 +90,7 @@ class LogsTest {
         .isEqualTo(
             """
             raled: from org.rale.raled.Daemon
-            raled: from org.rale.raled.network
+            raled: from org.rale.raled.peerwork
             raled: from com.other
             """);
     assertThat(read("dstore1.log").replaceAll(start, ""))
@@ -103,7 +103,7 @@ class LogsTest {
     assertThat(read("comm1.log").replaceAll(start, ""))
         .isEqualTo(
             """
-            comm: from org.rale.raled.net.Links
+            comm: from org.rale.raled.peer.Links
             comm: from io.netty.channel.Loop
             """);
   }
@@ -116,8 +116,8 @@ class LogsTest {
     context.getLogger("a").warn("2");
     context.getLogger("org.rale.dstore").warn("3");
     context.getLogger("org.rale.dstore").error("4");
-    context.getLogger("org.rale.raled.net").debug("5");
-    context.getLogger("org.rale.raled.net").info("6");
+    context.getLogger("org.rale.raled.peer").debug("5");
+    context.getLogger("org.rale.raled.peer").info("6");
     logs.close();
     assertThat(read("raled1.log")).endsWith("WARNING raled: 2\n").hasLineCount(1);
     assertThat(read("dstore1.log")).endsWith("ERROR dstore: 4\n").hasLineCount(1);
@@ -129,7 +129,7 @@ class LogsTest {
     Logs logs = logs(true, false);
     logs.apply(config(files("raled_log_level = error")));
     context.getLogger("org.rale.a").debug("1");
-    context.getLogger("org.rale.raled.net").debug("2");
+    context.getLogger("org.rale.raled.peer").debug("2");
     context.getLogger("io.netty").debug("3");
     context.getLogger("io.grpc.netty.NettyServerHandler").debug("a frame with a password");
     logs.close();
@@ -189,7 +189,7 @@ class LogsTest {
     logs.reopen();
     assertThat(dir.resolve("raled1.log")).exists();
     assertThat(dir.resolve("dstore1.log")).exists();
-    context.getLogger("org.rale.raled.net").info("2");
+    context.getLogger("org.rale.raled.peer").info("2");
     context.getLogger("org.rale.dstore").info("2");
     logs.close();
     assertThat(read("raled1.log")).endsWith("comm: 2\n");
@@ -230,7 +230,7 @@ class LogsTest {
     logs.apply(config(files("raled_log_file = all\ndstore_log_file = ./all\ncomm_log_file = all")));
     context.getLogger("a").info("1");
     context.getLogger("org.rale.dstore").info("2");
-    context.getLogger("org.rale.raled.net").info("3");
+    context.getLogger("org.rale.raled.peer").info("3");
     logs.close();
     assertThat(read("all").lines().map(line -> line.replaceFirst(".*INFO ", "")))
         .containsExactly("raled: 1", "dstore: 2", "comm: 3");

@@ -16,8 +16,8 @@ import org.rale.raft.Membership;
 import org.rale.raft.PeerStatus;
 import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
-import org.rale.raled.access.AccessCounters;
-import org.rale.raled.security.ShownCertificates;
+import org.rale.raled.auth.AccessCounters;
+import org.rale.raled.security.CertificateUsage;
 import org.rale.replica.ClusterView;
 import org.rale.replica.ReplicaMetrics;
 import org.rale.request.ErrorCode;
@@ -131,8 +131,8 @@ final class FakeNode implements MonitoredNode {
   }
 
   @Override
-  public Map<ShownCertificates.Name, Instant> certificatesUsed() {
-    return Map.of(new ShownCertificates.Name("CN=bob", "CN=ca", Instant.EPOCH), Instant.EPOCH);
+  public Map<CertificateUsage.Name, Instant> certificatesUsed() {
+    return Map.of(new CertificateUsage.Name("CN=bob", "CN=ca", Instant.EPOCH), Instant.EPOCH);
   }
 
   @Override

@@ -169,7 +169,7 @@ class ProbesTest {
   void aStartIsToldToLoadBalancersAndClientsOfEtcd() {
     boolean[] over = new boolean[1];
     HttpPort starting =
-        Starting.port(
+        StartupRoutes.port(
             () -> Failed.of(ErrorCode.SHUTTING_DOWN, "node 1 is starting"), () -> over[0]);
     assertThat(answer(send(starting, "GET /ready"))).isEqualTo("503 node 1 is starting");
     assertThat(answer(send(starting, "GET /leader"))).isEqualTo("503 node 1 is starting");

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.rale.raled.members.NodeReport;
 import org.rale.raled.page.Finding.Level;
 import org.rale.raled.page.RaleCluster.Member;
 

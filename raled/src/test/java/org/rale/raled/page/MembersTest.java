@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
+import org.rale.raled.members.NodeReport;
 import org.rale.replica.ClusterView;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;

@@ -28,7 +28,7 @@ class ChannelBindingTest {
   }
 
   private Tls tls(String name) throws IOException {
-    return new Protection(certificates.security(name)).tls().orElseThrow();
+    return new SecurityContext(certificates.security(name)).tls().orElseThrow();
   }
 
   private Views connect(Tls from, Tls to, String version) {

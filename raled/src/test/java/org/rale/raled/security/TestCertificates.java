@@ -23,8 +23,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.Loaded;
-import org.rale.raled.config.Security;
-import org.rale.raled.config.TlsCredentials;
 
 /** Certificates of an authority in a directory, made by scripts/certificates. */
 public final class TestCertificates {
@@ -154,7 +152,7 @@ public final class TestCertificates {
   }
 
   /** The credentials as they are, even if raled refuses them in its own configuration. */
-  public Security unchecked(String name) throws IOException, GeneralSecurityException {
+  public SecuritySettings unchecked(String name) throws IOException, GeneralSecurityException {
     String pem = Files.readString(file(name + ".key")).replaceAll("-----.*-----", "");
     PrivateKey key =
         KeyFactory.getInstance("EC")
@@ -162,7 +160,7 @@ public final class TestCertificates {
     TlsCredentials credentials =
         new TlsCredentials(
             List.of(certificate(name + ".crt")), key, List.of(certificate("ca.crt")));
-    return new Security(Optional.of(credentials), List.of(), false, false);
+    return new SecuritySettings(Optional.of(credentials), List.of(), false, false);
   }
 
   public X509Certificate certificate(String name) throws IOException, GeneralSecurityException {
@@ -178,7 +176,7 @@ public final class TestCertificates {
   }
 
   /** What raled makes of these lines. */
-  public Security security(String name, String... further) throws IOException {
+  public SecuritySettings security(String name, String... further) throws IOException {
     Path config = Files.createTempFile(directory, name, ".conf");
     Files.writeString(config, config(name) + String.join("\n", further));
     Loaded loaded = ConfigReader.read(config, Map.of());

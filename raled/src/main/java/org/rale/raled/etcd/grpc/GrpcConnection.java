@@ -6,11 +6,11 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import org.rale.MemoryShare;
-import org.rale.raled.access.Caller;
-import org.rale.raled.clients.ClientLimits;
-import org.rale.raled.clients.MemoryBudget;
-import org.rale.raled.clients.Strangers;
-import org.rale.raled.clients.WhileOpen;
+import org.rale.raled.auth.Caller;
+import org.rale.raled.io.ChannelTimers;
+import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.limits.ClientLimits;
+import org.rale.raled.limits.MemoryBudget;
 
 /**
  * What one connection costs. Flow control does not bound that: a connection may have thousands of
@@ -71,7 +71,7 @@ final class GrpcConnection extends ChannelDuplexHandler {
     if (!checking && answers.isShared()) {
       checking = true;
       moved = false;
-      WhileOpen.schedule(channel, ClientLimits.STALL_CHECK_MS, this::check);
+      ChannelTimers.schedule(channel, ClientLimits.STALL_CHECK_MS, this::check);
     }
   }
 
@@ -90,7 +90,9 @@ final class GrpcConnection extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ctx.fireChannelRead(message);
     Http2ConnectionHandler http2 =
-        Strangers.include(channel) ? ctx.pipeline().get(Http2ConnectionHandler.class) : null;
+        AnonymousConnections.include(channel)
+            ? ctx.pipeline().get(Http2ConnectionHandler.class)
+            : null;
     if (!streams.hold(http2 == null ? 0 : http2.connection().numActiveStreams() * STREAM_BYTES)) {
       ctx.close();
     }

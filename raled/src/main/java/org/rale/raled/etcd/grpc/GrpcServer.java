@@ -23,10 +23,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.MemoryShare;
-import org.rale.raled.access.Caller;
-import org.rale.raled.clients.MemoryBudget;
-import org.rale.raled.clients.Strangers;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.service.ClusterService;
+import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.limits.MemoryBudget;
 import org.rale.raled.security.Tls;
 
 /** Serves gRPC on connections that somebody else has accepted. */
@@ -46,7 +46,7 @@ public final class GrpcServer {
   /** Tells connections apart. Two of them may have one client address, if the node has several. */
   private record Ends(@Nullable SocketAddress client, @Nullable SocketAddress own) {}
 
-  private final HandedOver port = new HandedOver();
+  private final AcceptedChannels port = new AcceptedChannels();
   private final MemoryBudget requests = new MemoryBudget(MemoryShare.bytes());
   private final MemoryBudget answers = new MemoryBudget(MemoryShare.bytes());
   private final Server server;
@@ -67,7 +67,7 @@ public final class GrpcServer {
         NettyServerBuilder.forAddress(new LocalAddress("http_port"))
             .channelFactory(() -> port)
             .bossEventLoopGroup(loops)
-            .workerEventLoopGroup(new OwnLoops(loops))
+            .workerEventLoopGroup(new SharedEventLoops(loops))
             .directExecutor()
             // A window that adapts itself sends a ping for each lone request.
             .flowControlWindow(BoundedCall.WINDOW_BYTES)
@@ -104,7 +104,7 @@ public final class GrpcServer {
   public static void recognise(Attributes call) {
     GrpcConnection connection = call.get(GrpcConnection.KEY);
     if (connection != null) {
-      Strangers.recognise(connection.channel);
+      AnonymousConnections.recognise(connection.channel);
     }
   }
 
@@ -177,7 +177,7 @@ public final class GrpcServer {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (event == OwnLoops.Ready.EVENT) {
+      if (event == SharedEventLoops.Ready.EVENT) {
         passedOn = true;
         ctx.fireChannelRead(received);
         ctx.pipeline().remove(this);

@@ -5,7 +5,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.clients.Strangers;
+import org.rale.raled.limits.AnonymousConnections;
 
 /**
  * Counts what one call has received and not passed on. A request without room ends its call, and
@@ -35,7 +35,8 @@ final class RequestMemory extends ServerStreamTracer {
     if (connection == null) {
       return;
     }
-    if (bytes + more > Strangers.MAX_MESSAGE_BYTES && Strangers.include(connection.channel)) {
+    if (bytes + more > AnonymousConnections.MAX_MESSAGE_BYTES
+        && AnonymousConnections.include(connection.channel)) {
       throw Status.UNAUTHENTICATED
           .withDescription("log in before a request of this length")
           .asRuntimeException();

@@ -17,12 +17,12 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.clients.Strangers;
 import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.etcd.service.MaintenanceService;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
+import org.rale.raled.limits.AnonymousConnections;
 
 /** Answers requests for the paths of etcd's JSON interface. */
 public final class JsonRoutes {
@@ -56,7 +56,7 @@ public final class JsonRoutes {
   public static void recognise(Attributes call) {
     Channel connection = call.get(JsonCall.CONNECTION);
     if (connection != null) {
-      Strangers.recognise(connection);
+      AnonymousConnections.recognise(connection);
     }
   }
 
@@ -73,8 +73,8 @@ public final class JsonRoutes {
   private static void call(
       ServerMethodDefinition<?, ?> method, FullHttpRequest request, Answer answer) {
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
-    if (request.content().readableBytes() > Strangers.MAX_MESSAGE_BYTES
-        && Strangers.include(answer.connection())) {
+    if (request.content().readableBytes() > AnonymousConnections.MAX_MESSAGE_BYTES
+        && AnonymousConnections.include(answer.connection())) {
       refuse(answer, token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN);
       return;
     }

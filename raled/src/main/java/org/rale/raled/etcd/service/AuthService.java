@@ -12,9 +12,9 @@ import org.rale.access.Edit;
 import org.rale.access.Users;
 import org.rale.access.Users.User;
 import org.rale.bytes.Bytes;
-import org.rale.command.AccessNames;
-import org.rale.raled.access.Access;
-import org.rale.raled.access.Caller;
+import org.rale.protocol.AccessNames;
+import org.rale.raled.auth.Access;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.AuthGrpc;
 import org.rale.raled.etcd.proto.AuthRequest;
 import org.rale.raled.etcd.proto.AuthResponse;
@@ -180,8 +180,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         () -> {
           String role = own(request.getName());
           Bytes prefix =
-              Permissions.prefix(request.getPerm().getKey(), request.getPerm().getRangeEnd());
-          List<AccessRight> granted = Permissions.rights(request.getPerm().getPermType(), prefix);
+              PermissionCodec.prefix(request.getPerm().getKey(), request.getPerm().getRangeEnd());
+          List<AccessRight> granted =
+              PermissionCodec.rights(request.getPerm().getPermType(), prefix);
           // The list brings this node up to date with what the role has.
           submit(new AccessRequest.ListRoles(), call, list -> replace(role, prefix, granted, call));
         });
@@ -190,7 +191,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private void replace(
       String role, Bytes prefix, List<AccessRight> granted, StreamObserver<AuthResponse> call) {
     Users.Role now = access.users().roles().get(role);
-    List<AccessRight> others = new ArrayList<>(Permissions.both(prefix));
+    List<AccessRight> others = new ArrayList<>(PermissionCodec.both(prefix));
     others.removeAll(granted);
     others.retainAll(now == null ? List.of() : now.rights());
     AccessRequest grant = new AccessRequest.GrantRights(role, granted);
@@ -211,7 +212,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         () ->
             new AccessRequest.RevokeRights(
                 own(request.getRole()),
-                Permissions.both(Permissions.prefix(request.getKey(), request.getRangeEnd()))),
+                PermissionCodec.both(
+                    PermissionCodec.prefix(request.getKey(), request.getRangeEnd()))),
         call);
   }
 
@@ -301,7 +303,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private AuthRoleGetResponse rights(List<AccessRight> rights) {
     return AuthRoleGetResponse.newBuilder()
         .setHeader(node.header())
-        .addAllPerm(Permissions.of(rights))
+        .addAllPerm(PermissionCodec.of(rights))
         .build();
   }
 

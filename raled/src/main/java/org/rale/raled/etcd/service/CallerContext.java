@@ -4,7 +4,7 @@ import io.grpc.Context;
 import io.netty.channel.local.LocalAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.access.Caller;
+import org.rale.raled.auth.Caller;
 
 /** Knows who has sent the call that is being served, wherever its work is done. */
 public final class CallerContext {

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
-import org.rale.raled.access.Access;
-import org.rale.raled.clients.FatalErrors;
-import org.rale.raled.rejoin.LineClient;
-import org.rale.raled.rejoin.Server;
-import org.rale.raled.security.Protection;
+import org.rale.raled.auth.Access;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.members.MemberClient;
+import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -49,7 +49,7 @@ public final class ClientUrls implements AutoCloseable {
   private final Supplier<ClusterView> view;
   private final Address own;
   private final Access access;
-  private final Protection protection;
+  private final SecurityContext protection;
   private final Map<Integer, Address> others = new ConcurrentHashMap<>();
 
   /** Once it is closed, it ignores further tasks. */
@@ -66,7 +66,7 @@ public final class ClientUrls implements AutoCloseable {
   private boolean asksAgain;
 
   private ClientUrls(
-      Supplier<ClusterView> view, Address own, Access access, Protection protection) {
+      Supplier<ClusterView> view, Address own, Access access, SecurityContext protection) {
     this.view = view;
     this.own = own;
     this.access = access;
@@ -79,7 +79,7 @@ public final class ClientUrls implements AutoCloseable {
    * @param protection how they are asked, and whether clients need https
    */
   public static ClientUrls start(
-      Supplier<ClusterView> view, Address own, Access access, Protection protection) {
+      Supplier<ClusterView> view, Address own, Access access, SecurityContext protection) {
     ClientUrls urls = new ClientUrls(view, own, access, protection);
     urls.asker.scheduleWithFixedDelay(
         FatalErrors.guarded(urls::askAll), 0, ASK_AGAIN_S, TimeUnit.SECONDS);
@@ -100,7 +100,7 @@ public final class ClientUrls implements AutoCloseable {
     boolean secure =
         protection.tls().isPresent() && (overTls || !protection.security().allowPlain());
     return (secure ? "https://" : "http://")
-        + new Server(address.ip().orElse(member.host()), address.port());
+        + new MemberAddress(address.ip().orElse(member.host()), address.port());
   }
 
   /** Called on the node's loop with each new view. */
@@ -132,7 +132,7 @@ public final class ClientUrls implements AutoCloseable {
 
   /** Returns whether the member has answered. */
   private boolean ask(Member member) {
-    try (LineClient client = access.dial(Server.of(member), protection)) {
+    try (MemberClient client = access.dial(MemberAddress.of(member), protection)) {
       if (!(client.ask(new Request.Status(), ANSWER_MS) instanceof Response.StatusReport status)) {
         return false;
       }

@@ -11,11 +11,11 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import org.rale.bytes.Bytes;
 import org.rale.raft.Member;
-import org.rale.raled.access.Caller;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.ClusterGrpc;
 import org.rale.raled.etcd.proto.MemberListRequest;
 import org.rale.raled.etcd.proto.MemberListResponse;
-import org.rale.raled.rejoin.Server;
+import org.rale.raled.members.MemberAddress;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
@@ -76,7 +76,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           org.rale.raled.etcd.proto.Member.newBuilder()
               .setID(member.id())
               .setName(member.name())
-              .addPeerURLs("http://" + Server.of(member))
+              .addPeerURLs("http://" + MemberAddress.of(member))
               .addClientURLs(urls.of(member, CALLED_OVER_TLS.get()))
               .setIsLearner(!member.voter()));
     }

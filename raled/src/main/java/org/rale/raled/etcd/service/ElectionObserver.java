@@ -43,7 +43,7 @@ final class ElectionObserver {
     this.node = node;
     this.elections = elections;
     this.call = call;
-    this.prefix = Contest.under(Ranges.bytes(request.getName()));
+    this.prefix = LockContender.under(Ranges.bytes(request.getName()));
     call.setOnCancelHandler(() -> ended = true);
     call.setOnReadyHandler(this::await);
   }

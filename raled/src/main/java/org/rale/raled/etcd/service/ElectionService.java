@@ -43,8 +43,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> call) {
     ServerCallStreamObserver<CampaignResponse> client =
         (ServerCallStreamObserver<CampaignResponse>) call;
-    Contest contest =
-        new Contest(
+    LockContender contest =
+        new LockContender(
             node,
             client,
             Ranges.bytes(request.getName()),
@@ -104,7 +104,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
     Step.Branch txn =
         new Step.Branch(
-            Contest.created(Ranges.bytes(leader.getKey()), leader.getRev()),
+            LockContender.created(Ranges.bytes(leader.getKey()), leader.getRev()),
             List.of(step),
             List.of());
     node.answer(
@@ -117,7 +117,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> call) {
     node.answer(
-        contenders(Contest.under(Ranges.bytes(request.getName()))),
+        contenders(LockContender.under(Ranges.bytes(request.getName()))),
         Response.NestedTxn.class,
         done -> {
           Optional<KeyItem> leader = oldest(items(done));

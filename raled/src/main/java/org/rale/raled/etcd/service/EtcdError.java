@@ -5,7 +5,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
-import org.rale.raled.access.Access;
+import org.rale.raled.auth.Access;
 import org.rale.request.Response.Failed;
 
 /**

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 import org.rale.MemoryShare;
 import org.rale.access.Need;
 import org.rale.dstore.Step;
-import org.rale.raled.access.Access;
-import org.rale.raled.access.Caller;
-import org.rale.raled.clients.FatalErrors;
-import org.rale.raled.clients.RequestHandler;
+import org.rale.raled.auth.Access;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.ResponseHeader;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.RequestHandler;
 import org.rale.replica.ClusterView;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -59,7 +59,7 @@ public final class EtcdNode {
   /** For what anybody may ask while logins are required. */
   private final UnderWay withoutLogin = new UnderWay(MAX_UNDER_WAY / 4, MemoryShare.bytes() / 64);
 
-  final WatchPlaces watches = new WatchPlaces(this);
+  final WatchSlots watches = new WatchSlots(this);
   final Freshness freshness = new Freshness(System::nanoTime, () -> view().term());
 
   private final LongAccumulator highestRevision = new LongAccumulator(Math::max, 0);

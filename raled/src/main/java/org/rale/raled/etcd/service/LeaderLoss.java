@@ -3,7 +3,7 @@ package org.rale.raled.etcd.service;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.rale.raled.clients.FatalErrors;
+import org.rale.raled.io.FatalErrors;
 import org.rale.replica.ClusterView;
 
 /** Notices when this node has known no leader for longer than an election takes. */

@@ -26,8 +26,8 @@ public final class LockService extends LockGrpc.LockImplBase {
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> call) {
     ServerCallStreamObserver<LockResponse> client = (ServerCallStreamObserver<LockResponse>) call;
-    Contest contest =
-        new Contest(
+    LockContender contest =
+        new LockContender(
             node,
             client,
             Ranges.bytes(request.getName()),

@@ -28,7 +28,7 @@
  *       gets.
  * </ul>
  *
- * <p>What RALE does not have is refused by {@link org.rale.raled.etcd.service.Refusals}.
+ * <p>What RALE does not have is refused by {@link org.rale.raled.etcd.service.UnsupportedCalls}.
  */
 @NullMarked
 package org.rale.raled.etcd.service;

@@ -1,0 +1,164 @@
+package org.rale.protocol;
+
+import static org.rale.protocol.RefusedException.badRequest;
+
+import java.util.List;
+import java.util.Locale;
+import org.rale.bytes.Bytes;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessRight;
+import org.rale.request.AccessRight.Kind;
+import org.rale.request.Limits;
+import org.rale.request.Secret;
+
+/** Parses the requests about users, roles and logging in. No message repeats a password. */
+final class AccessCommands {
+  private static final String READWRITE = "READWRITE";
+
+  private AccessCommands() {}
+
+  static AccessRequest parse(Verb verb, Words words) throws RefusedException {
+    if (verb == Verb.USER_LIST || verb == Verb.ROLE_LIST) {
+      end(verb, words);
+      return list(verb);
+    }
+    boolean ofUser = verb == Verb.AUTH || verb.toString().startsWith("USER");
+    String name =
+        name(
+            ofUser ? "user" : "role",
+            TextRequests.required(verb, ofUser ? "a user" : "a role", words));
+    AccessRequest request =
+        switch (verb) {
+          case AUTH -> new AccessRequest.Login(name, password(verb, words));
+          case USER_ADD ->
+              new AccessRequest.AddUser(
+                  name,
+                  words.atEnd() ? null : password(verb, words),
+                  words.atEnd() ? null : name("role", words.text()));
+          case USER_PASSWORD ->
+              new AccessRequest.SetPassword(name, password(verb, words), words.skip("KEEP"));
+          case USER_REMOVE -> new AccessRequest.RemoveUser(name, words.skip("FORCE"));
+          case USER_GRANT -> new AccessRequest.GrantRole(name, role(verb, words));
+          case USER_REVOKE ->
+              new AccessRequest.RevokeRole(name, role(verb, words), words.skip("FORCE"));
+          case ROLE_ADD -> new AccessRequest.AddRole(name);
+          case ROLE_REMOVE -> new AccessRequest.RemoveRole(name);
+          case ROLE_GRANT, ROLE_REVOKE -> {
+            String right = TextRequests.required(verb, "a right", words);
+            yield ofRights(verb, name, right, Arguments.prefix(words.word()));
+          }
+          default -> throw new IllegalStateException(verb + " is read elsewhere");
+        };
+    end(verb, words);
+    return request;
+  }
+
+  static AccessRequest parse(Verb verb, JsonFields fields) throws RefusedException {
+    return switch (verb) {
+      case USER_LIST, ROLE_LIST -> list(verb);
+      case AUTH -> new AccessRequest.Login(user(fields), password(fields));
+      case USER_ADD ->
+          new AccessRequest.AddUser(
+              user(fields),
+              fields.has(JsonMember.PASSWORD) ? password(fields) : null,
+              fields.has(JsonMember.ROLE) ? role(fields) : null);
+      case USER_PASSWORD ->
+          new AccessRequest.SetPassword(
+              user(fields), password(fields), fields.flag(JsonMember.KEEP));
+      case USER_REMOVE -> new AccessRequest.RemoveUser(user(fields), fields.flag(JsonMember.FORCE));
+      case USER_GRANT -> new AccessRequest.GrantRole(user(fields), role(fields));
+      case USER_REVOKE ->
+          new AccessRequest.RevokeRole(user(fields), role(fields), fields.flag(JsonMember.FORCE));
+      case ROLE_ADD -> new AccessRequest.AddRole(role(fields));
+      case ROLE_REMOVE -> new AccessRequest.RemoveRole(role(fields));
+      case ROLE_GRANT, ROLE_REVOKE ->
+          ofRights(
+              verb,
+              role(fields),
+              fields.requiredText(JsonMember.RIGHT),
+              JsonRequests.prefix(fields));
+      default -> throw new IllegalStateException(verb + " is read elsewhere");
+    };
+  }
+
+  /** Reads a login that stands in another request, as USER:PASSWORD. */
+  static AccessRequest.Login login(String text) throws RefusedException {
+    int colon = text.indexOf(':');
+    if (colon < 0) {
+      throw badRequest("'auth' has no colon", "it is \"USER:PASSWORD\"");
+    }
+    return new AccessRequest.Login(
+        name("user", text.substring(0, colon)), password(text.substring(colon + 1)));
+  }
+
+  private static AccessRequest list(Verb verb) {
+    return verb == Verb.USER_LIST ? new AccessRequest.ListUsers() : new AccessRequest.ListRoles();
+  }
+
+  private static AccessRequest ofRights(Verb verb, String role, String word, Bytes prefix)
+      throws RefusedException {
+    List<AccessRight> rights =
+        switch (word.toUpperCase(Locale.ROOT)) {
+          case "READ" -> List.of(new AccessRight(Kind.READ, prefix));
+          case "WRITE" -> List.of(new AccessRight(Kind.WRITE, prefix));
+          case READWRITE ->
+              List.of(new AccessRight(Kind.READ, prefix), new AccessRight(Kind.WRITE, prefix));
+          case "ADMIN" ->
+              throw badRequest(
+                  "only the role admin has the right to administrate",
+                  "give a user that role: USER GRANT user admin");
+          default ->
+              throw badRequest(
+                  "'" + Arguments.shown(word) + "' is no right", "it is READ, WRITE or READWRITE");
+        };
+    return verb == Verb.ROLE_GRANT
+        ? new AccessRequest.GrantRights(role, rights)
+        : new AccessRequest.RevokeRights(role, rights);
+  }
+
+  private static String user(JsonFields fields) throws RefusedException {
+    return name("user", fields.requiredText(JsonMember.USER));
+  }
+
+  private static String role(JsonFields fields) throws RefusedException {
+    return name("role", fields.requiredText(JsonMember.ROLE));
+  }
+
+  private static String role(Verb verb, Words words) throws RefusedException {
+    return name("role", TextRequests.required(verb, "a role", words));
+  }
+
+  private static Secret password(Verb verb, Words words) throws RefusedException {
+    return password(TextRequests.required(verb, "a password", words));
+  }
+
+  private static Secret password(JsonFields fields) throws RefusedException {
+    return password(fields.requiredText(JsonMember.PASSWORD));
+  }
+
+  private static Secret password(String text) throws RefusedException {
+    if (text.isEmpty() || text.length() > Limits.MAX_PASSWORD_CHARS) {
+      throw badRequest(
+          "the password has " + text.length() + " characters",
+          "it has 1 to " + Limits.MAX_PASSWORD_CHARS);
+    }
+    return new Secret(text);
+  }
+
+  private static String name(String what, String name) throws RefusedException {
+    String fault = AccessNames.fault(name);
+    if (fault != null) {
+      throw badRequest("the name of the " + what + " " + fault, AccessNames.RULE);
+    }
+    return name;
+  }
+
+  /** Does not repeat what is too much: it may be the rest of a password. */
+  private static void end(Verb verb, Words words) throws RefusedException {
+    if (!words.atEnd()) {
+      throw badRequest(
+          verb + " has more words than it takes",
+          TextRequests.usage(verb) + "; a password with spaces needs the JSON form");
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package org.rale.protocol;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.bytes.MalformedException;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+
+/** Writes and reads replies about users, roles and logging in, as text and as JSON. */
+final class AccessReplies {
+  private AccessReplies() {}
+
+  static byte[] render(Form form, AccessResponse response) {
+    if (form instanceof Form.Text && response instanceof AccessResponse.Done done) {
+      return Utf8.oneLine("OK: " + done.message()).getBytes(StandardCharsets.UTF_8);
+    }
+    JsonLine line =
+        form instanceof Form.Json json
+            ? JsonReplies.begin(json, "ok", 1024)
+            : new JsonLine(1024).open('{');
+    if (response instanceof AccessResponse.Done done) {
+      line.field("message", done.message());
+    } else if (response instanceof AccessResponse.Users users) {
+      line.name("users").open('[');
+      users.users().forEach(user -> user(line, user));
+      line.close(']');
+    } else if (response instanceof AccessResponse.Roles roles) {
+      line.name("roles").open('[');
+      roles.roles().forEach(role -> role(line, role));
+      line.close(']');
+    } else {
+      throw new IllegalStateException("failures are written elsewhere: " + response);
+    }
+    return line.close('}').toByteArray();
+  }
+
+  private static void user(JsonLine line, AccessResponse.User user) {
+    line.open('{').field("user", user.name()).field("password", user.password());
+    line.name("roles").open('[');
+    user.roles().forEach(line::string);
+    line.close(']').close('}');
+  }
+
+  private static void role(JsonLine line, AccessResponse.Role role) {
+    Rights.write(line.open('{').field("role", role.name()), role.rights()).close('}');
+  }
+
+  /** Reads the reply to a request that succeeded. */
+  static AccessResponse parse(AccessRequest request, JsonObject fields) throws MalformedException {
+    if (request instanceof AccessRequest.ListUsers) {
+      List<AccessResponse.User> users = new ArrayList<>();
+      for (Object element : fields.list("users")) {
+        JsonObject user = JsonObject.of(element);
+        users.add(
+            new AccessResponse.User(user.text("user"), user.flag("password"), user.texts("roles")));
+      }
+      return new AccessResponse.Users(users);
+    }
+    if (request instanceof AccessRequest.ListRoles) {
+      List<AccessResponse.Role> roles = new ArrayList<>();
+      for (Object element : fields.list("roles")) {
+        JsonObject role = JsonObject.of(element);
+        roles.add(new AccessResponse.Role(role.text("role"), Rights.read(role)));
+      }
+      return new AccessResponse.Roles(roles);
+    }
+    return new AccessResponse.Done(fields.text("message"));
+  }
+}

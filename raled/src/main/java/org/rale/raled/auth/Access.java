@@ -1,0 +1,384 @@
+package org.rale.raled.auth;
+
+import io.netty.channel.local.LocalAddress;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.rale.access.Need;
+import org.rale.access.StoredPassword;
+import org.rale.access.Users;
+import org.rale.access.Users.User;
+import org.rale.protocol.AccessNames;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.members.MemberClient;
+import org.rale.raled.security.SecurityContext;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.ErrorCode;
+import org.rale.request.Limits;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+import org.rale.request.Secret;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stands between all clients and the node. It lets a request through if its caller may make it, and
+ * carries out the requests about users, roles and logging in by itself.
+ */
+public final class Access implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Access.class);
+
+  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final int PATIENCE_MS = 4_000;
+
+  /**
+   * After the start, and after {@code require_auth} was turned on or a password ended, clients of
+   * etcd can keep leases alive without a login for so long. Patroni logs in when something else is
+   * refused, but gives up its primary when this is.
+   */
+  private static final long GRACE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** What somebody gets who has to log in first. */
+  public static final Failed NOT_LOGGED_IN =
+      Permissions.forbidden(
+          "only users may do this",
+          "log in first: AUTH user password, \"auth\":\"USER:PASSWORD\" in JSON, or ralectrl"
+              + " --api-key");
+
+  public static final Failed BUSY =
+      Failed.of(
+          ErrorCode.OVERLOADED, "too many clients log in at the same time", "try again later");
+
+  private final LongSupplier appliedIndex;
+  private final CurrentUsers users;
+  private final Logins logins;
+  private final UserAdministration administration;
+  private final AccessCounters counters = new AccessCounters();
+  private final Guard guard = new Guard(this);
+  private final Tokens tokens = new Tokens(System::currentTimeMillis);
+
+  /** Reads the document, and delays the refusals of wrong passwords. */
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(
+          1,
+          new DefaultThreadFactory("rale-users", /* daemon= */ true),
+          new ThreadPoolExecutor.DiscardPolicy());
+
+  private final String firstUserCommand;
+  private volatile boolean required;
+  private volatile long graceBegan = System.nanoTime();
+
+  /** Whether there is an administrator, or the log says how to make one. */
+  private volatile boolean administratorKnown;
+
+  private volatile boolean looking;
+
+  /** Used by the node's loop alone. */
+  private long lookAgainNanos = System.nanoTime();
+
+  /**
+   * @param node carries out what is allowed
+   * @param appliedIndex the revision of the node's table
+   * @param required the setting {@code require_auth}
+   * @param firstUserCommand makes the first user
+   */
+  public Access(
+      RequestHandler node, LongSupplier appliedIndex, boolean required, String firstUserCommand) {
+    SecureRandom random = new SecureRandom();
+    this.appliedIndex = appliedIndex;
+    this.users = new CurrentUsers(node, appliedIndex, timer, () -> graceBegan = System.nanoTime());
+    this.logins = new Logins(users, timer, counters, random);
+    this.administration = new UserAdministration(node, users, logins, random);
+    this.required = required;
+    this.firstUserCommand = firstUserCommand;
+  }
+
+  /** Applies the setting {@code require_auth}. */
+  public void require(boolean on) {
+    if (on && !required) {
+      administratorKnown = false;
+      graceBegan = System.nanoTime();
+    }
+    required = on;
+  }
+
+  /** Whether clients must log in. */
+  public boolean isRequired() {
+    return required;
+  }
+
+  public AccessCounters counters() {
+    return counters;
+  }
+
+  /** Called on the node's loop after each turn. */
+  public void turned() {
+    users.turned();
+    if (required && !administratorKnown && appliedIndex.getAsLong() > 0) {
+      firstUser();
+    }
+  }
+
+  /** Says how to make the first administrator, once it is certain that the cluster has none. */
+  private void firstUser() {
+    long now = System.nanoTime();
+    if (looking || now - lookAgainNanos < 0) {
+      return;
+    }
+    looking = true;
+    lookAgainNanos = now + LOOK_AGAIN_NANOS;
+    users.refresh(
+        PATIENCE_MS,
+        response -> {
+          if (CurrentUsers.tellsOfUsers(response) && !administratorKnown) {
+            administratorKnown = true;
+            if (users().users().values().stream().noneMatch(User::isAdmin)) {
+              log.warn(
+                  "require_auth is on, and there is no administrator yet. Make one on this machine:"
+                      + " {}",
+                  firstUserCommand);
+            }
+          }
+          looking = false;
+        });
+  }
+
+  /** The users and roles as this node knows them. */
+  public Users users() {
+    CurrentUsers.Known known = users.known();
+    return known == null ? Users.NONE : known.users();
+  }
+
+  /** The revision of the users and roles; 0 if there are none. */
+  public long revision() {
+    CurrentUsers.Known known = users.known();
+    return known == null ? 0 : known.revision();
+  }
+
+  /**
+   * Creates the handler for the requests of one connection.
+   *
+   * @param node carries out what is allowed
+   * @param caller who is at its other end at first. A login changes that
+   * @param from its address; null if it has none
+   * @param withSecret returns who the client is if a text proves the shared secret, else nothing
+   * @param loggedIn runs after each login, on any thread
+   */
+  public RequestHandler session(
+      RequestHandler node,
+      Caller caller,
+      @Nullable SocketAddress from,
+      Function<String, Optional<Caller>> withSecret,
+      Runnable loggedIn) {
+    return new ClientSession(
+        this, node, caller, from == null ? LocalAddress.ANY : from, withSecret, loggedIn);
+  }
+
+  /** What came of a login. */
+  public sealed interface Login {
+    /** The password is right. */
+    record In(Caller.User caller) implements Login {}
+
+    /** Nobody is logged in. */
+    record Refused(Failed failure) implements Login {}
+  }
+
+  /**
+   * Checks a password. That of a node is its token.
+   *
+   * @param from where the client is
+   * @param reply gets the outcome, on any thread
+   */
+  public void login(AccessRequest.Login login, SocketAddress from, Consumer<Login> reply) {
+    if (AccessNames.fault(login.user()) != null
+        || login.password().text().isEmpty()
+        || login.password().text().length() > Limits.MAX_PASSWORD_CHARS) {
+      reply.accept(new Login.Refused(wrong("of this name")));
+      return;
+    }
+    if (login.user().equals(AccessRequest.NODE)) {
+      Caller.User node = caller(login.password().text());
+      reply.accept(
+          node != null && node.name().equals(AccessRequest.NODE)
+              ? new Login.In(node)
+              : new Login.Refused(wrong(login.user())));
+      return;
+    }
+    logins.login(
+        login,
+        from,
+        outcome ->
+            reply.accept(
+                outcome instanceof Logins.Outcome.In in
+                    ? new Login.In(in.caller())
+                    : new Login.Refused(refusal(login.user(), outcome))));
+  }
+
+  private static Failed refusal(String user, Logins.Outcome outcome) {
+    if (outcome instanceof Logins.Outcome.Unknown unknown) {
+      return new Failed(
+          unknown.why().code(),
+          "this node can't tell now whether there is a user " + user + " with this password",
+          unknown.why().message(),
+          "ask another node, or try again",
+          0);
+    }
+    return outcome instanceof Logins.Outcome.Busy ? BUSY : wrong(user);
+  }
+
+  private static Failed wrong(String user) {
+    return Permissions.forbidden(
+        "there is no user " + user + " with this password",
+        "check both; an administrator can set a new one: USER PASSWORD " + user + " ...");
+  }
+
+  /** Returns whom a token stands for, or null if it is not valid. */
+  public Caller.@Nullable User caller(String token) {
+    return tokens.caller(token, users(), /* ended= */ false);
+  }
+
+  /** Returns whom a token stands for, or stood for before it ended; null if it is not valid. */
+  public Caller.@Nullable User callerOnce(String token) {
+    return tokens.caller(token, users(), /* ended= */ true);
+  }
+
+  /** Creates a token for a login. It is valid on all nodes, for a day. */
+  public String token(Caller.User login) {
+    return login.proof() instanceof StoredPassword password
+        ? tokens.issue(login.name(), password)
+        : "";
+  }
+
+  /**
+   * Connects to another node of the cluster. There, this node may ask for STATUS and LIST, even
+   * without a shared secret or a certificate.
+   */
+  public MemberClient dial(MemberAddress node, SecurityContext protection) throws IOException {
+    MemberClient client = MemberClient.open(node, protection);
+    Users now = users();
+    if (!now.nodeKey().isEmpty()) {
+      try {
+        client.login(
+            new AccessRequest.Login(AccessRequest.NODE, new Secret(tokens.issueForNode(now))),
+            PATIENCE_MS);
+      } catch (IOException e) {
+        client.close();
+        throw e;
+      }
+    }
+    return client;
+  }
+
+  /**
+   * Carries out a request about users and roles, if the caller is an administrator.
+   *
+   * @param request no login
+   */
+  public void administer(
+      Caller caller,
+      SocketAddress from,
+      AccessRequest request,
+      int timeoutMs,
+      Consumer<AccessResponse> reply) {
+    Failed refusal = refusal(caller, new Need.Admin());
+    if (refusal != null) {
+      reply.accept(new AccessResponse.Refused(refusal));
+      return;
+    }
+    administration.submit(
+        request,
+        required || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
+        timeoutMs,
+        response -> {
+          if (response instanceof AccessResponse.Done done && request.changes()) {
+            log.info("{} (by {})", done.message(), name(caller, from));
+          } else if (response instanceof AccessResponse.Refused refused
+              && refused.failure().code() == ErrorCode.UNKNOWN_OUTCOME) {
+            log.info("{} (by {})", refused.failure().message(), name(caller, from));
+          }
+          reply.accept(response);
+        });
+  }
+
+  private static String name(Caller caller, SocketAddress from) {
+    if (caller.equals(Caller.OWNER)) {
+      return "the control socket";
+    }
+    return (caller instanceof Caller.User user ? "user " + user + " at " : "") + Logins.host(from);
+  }
+
+  /**
+   * Returns why the caller may not do this, or null if it may. What only {@code require_auth} would
+   * refuse is counted, too, so that one sees whether it can be turned on.
+   */
+  public @Nullable Failed refusal(Caller caller, Need need) {
+    boolean nobody = caller.equals(Caller.NOBODY);
+    if (nobody && !(need instanceof Need.Nothing)) {
+      counters.withoutLogin.increment();
+    }
+    if (caller instanceof Caller.User login) {
+      counters.requestOf(login, users());
+    }
+    Failed refusal = Permissions.refusal(caller, need, users());
+    if (refusal != null && !nobody && required && !users.isConfirmed()) {
+      return new Failed(
+          ErrorCode.SHUTTING_DOWN,
+          "this node can't tell now what user " + caller + " may do",
+          "it is in no cluster, or has heard no leader since its start",
+          "ask another node, try again, or use its control socket",
+          0);
+    }
+    if (refusal != null && !nobody) {
+      counters.forbidden.increment();
+    }
+    return required ? refusal : null;
+  }
+
+  /**
+   * Passes a request on if the caller may make it.
+   *
+   * @param node carries it out
+   */
+  public void submit(
+      Caller caller,
+      RequestHandler node,
+      Request request,
+      int timeoutMs,
+      Consumer<Response> reply) {
+    guard.submit(caller, node, request, timeoutMs, reply);
+  }
+
+  /** Whether the value in the key of the users can't be read. */
+  boolean isUnreadable() {
+    CurrentUsers.Known known = users.known();
+    return known != null && known.fault() != null;
+  }
+
+  /** Whether clients may not have noticed yet that they must log in, or do so again. */
+  public boolean isInGrace() {
+    return isInGrace(System.nanoTime());
+  }
+
+  boolean isInGrace(long nowNanos) {
+    return nowNanos - graceBegan < GRACE_NANOS;
+  }
+
+  /** Ends the threads. Called when nobody can ask any more. */
+  @Override
+  public void close() {
+    logins.close();
+    timer.shutdownNow();
+  }
+}

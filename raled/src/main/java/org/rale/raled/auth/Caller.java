@@ -1,0 +1,86 @@
+package org.rale.raled.auth;
+
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.rale.request.Request;
+
+/** Who sends a request. */
+public sealed interface Caller {
+  /** The attribute of a connection that says who is at its other end. */
+  AttributeKey<Caller> ATTRIBUTE = AttributeKey.valueOf(Caller.class, "caller");
+
+  /** Somebody who has not shown who he is. */
+  Caller NOBODY = new Nobody();
+
+  /** May do everything: a client that has proved to be a member. */
+  Caller NODE = new Administrator(/* owner= */ false);
+
+  /** May everything: whoever can open the control socket. */
+  Caller OWNER = new Administrator(/* owner= */ true);
+
+  /**
+   * May everything.
+   *
+   * @param owner whether it may also remove the last administrator, and give the command STOP
+   */
+  record Administrator(boolean owner) implements Caller {}
+
+  /**
+   * A user. What it may do follows from its roles at the time of the request.
+   *
+   * @param proof the stored password that the login matched: the login ends when the user no longer
+   *     has it. Null for a user of a certificate
+   */
+  record User(String name, @Nullable Object proof) implements Caller {
+    /** Creates the caller of a client certificate whose common name is this. */
+    public static User ofCertificate(String commonName) {
+      return new User(commonName, null);
+    }
+
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
+  /**
+   * A node that is not a member, and may make the requests of {@code --rejoin} for itself.
+   *
+   * @param names whether its certificate is for a host
+   * @param isMember whether a node id is that of a member now
+   */
+  record Joining(Predicate<String> names, IntPredicate isMember) implements Caller {
+    boolean mayAsk(Request request) {
+      // A REMOVE of no member only confirms that it is none.
+      return (request instanceof Request.Add add && names.test(add.host()))
+          || (request instanceof Request.Remove remove
+              && remove.incarnation() != 0
+              && !isMember.test(remove.id()));
+    }
+
+    @Override
+    public String toString() {
+      return "a joining node";
+    }
+  }
+
+  /** Nobody in particular. */
+  record Nobody() implements Caller {}
+
+  /**
+   * Says who is at the other end of a connection. Called on its event loop by the layers that find
+   * it out, before the first request is read.
+   */
+  static void set(Channel connection, Caller caller) {
+    connection.attr(ATTRIBUTE).set(caller);
+  }
+
+  /** Returns who is at the other end of a connection, as far as its layers know. */
+  static Caller of(Channel connection) {
+    Caller caller = connection.attr(ATTRIBUTE).get();
+    return caller == null ? NOBODY : caller;
+  }
+}

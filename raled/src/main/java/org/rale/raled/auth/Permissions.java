@@ -1,0 +1,103 @@
+package org.rale.raled.auth;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.rale.access.Need;
+import org.rale.access.StoredPassword;
+import org.rale.access.Users;
+import org.rale.access.Users.User;
+import org.rale.request.AccessRight.Kind;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response.Failed;
+
+/** Judges whether a caller has what a request needs, and says what it lacks. */
+public final class Permissions {
+
+  private Permissions() {}
+
+  /** Returns the refusal, or null if the caller may. */
+  public static @Nullable Failed refusal(Caller caller, Need need, Users users) {
+    if (need instanceof Need.Nothing || caller instanceof Caller.Administrator) {
+      return null;
+    }
+    if (caller instanceof Caller.Joining) {
+      return need instanceof Need.State
+          ? null
+          : forbidden(
+              "the client's certificate is for no member's address, so it may only add its own"
+                  + " node",
+              "an administrator can REMOVE the node's former entry, or log in as a user");
+    }
+    if (!(caller instanceof Caller.User login)) {
+      return Access.NOT_LOGGED_IN;
+    }
+    if (login.proof() != null && login.proof().equals(users.nodeKey())) {
+      return need instanceof Need.State
+          ? null
+          : forbidden("a node may only ask for the state of another", "set shared_secret");
+    }
+    User user = user(login, users);
+    if (user == null && login.proof() == null) {
+      return forbidden(
+          "there is no user " + login + ", whose certificate the client has shown",
+          "an administrator can add it, without a password: USER ADD "
+              + login
+              + ". A node's certificate counts only for a member's address, and with the shared"
+              + " secret if one is set");
+    }
+    if (user == null) {
+      return forbidden(
+          "the login as " + login + " has ended: the user was removed, or its password changed",
+          "log in again");
+    }
+    return user.isAdmin() ? null : refusal(user, need, users);
+  }
+
+  private static @Nullable Failed refusal(User user, Need need, Users users) {
+    if (need instanceof Need.Keys keys) {
+      for (Need.Part part : keys.parts()) {
+        if (!users.allows(user, part.kind(), part.range())) {
+          return lacks(user, part);
+        }
+      }
+      return null;
+    }
+    if (need instanceof Need.AnyWrite && !users.allowsAny(user, Kind.WRITE)) {
+      return forbidden(
+          "user " + user.name() + " may write no key, and so grant no lease",
+          "an administrator can allow it: ROLE GRANT role WRITE prefix");
+    }
+    return need instanceof Need.Admin
+        ? forbidden(
+            "user " + user.name() + " is no administrator",
+            "an administrator can make it one: USER GRANT " + user.name() + " admin")
+        : null;
+  }
+
+  private static Failed lacks(User user, Need.Part part) {
+    String kind = part.kind().name();
+    return forbidden(
+        "user "
+            + user.name()
+            + " may not "
+            + kind.toLowerCase(Locale.ROOT)
+            + " "
+            + Need.words(part.range()),
+        "an administrator can allow it: ROLE GRANT role " + kind + " prefix");
+  }
+
+  /** Returns the user, or null if the login is no longer valid. */
+  static @Nullable User user(Caller.User login, Users users) {
+    User user = users.user(login.name());
+    return user != null
+            && (login.proof() == null
+                || (login.proof() instanceof StoredPassword password
+                    && user.passwords().contains(password)))
+        ? user
+        : null;
+  }
+
+  public static Failed forbidden(String message, String hint) {
+    return Failed.of(ErrorCode.FORBIDDEN, message, hint);
+  }
+}

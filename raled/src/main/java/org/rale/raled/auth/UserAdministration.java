@@ -1,0 +1,203 @@
+package org.rale.raled.auth;
+
+import java.security.SecureRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rale.access.Edit;
+import org.rale.access.Need;
+import org.rale.access.StoredPassword;
+import org.rale.access.Users;
+import org.rale.access.UsersFormat;
+import org.rale.access.UsersKey;
+import org.rale.bytes.Bytes;
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCommand;
+import org.rale.raled.io.RequestHandler;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.AccessResponse.Refused;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+
+/**
+ * Changes users and roles. A change is stored only if nobody else has made one since the document
+ * was read, and otherwise begins again with the new one. So two administrators never undo what the
+ * other has done.
+ */
+final class UserAdministration {
+  /** More than there are administrators. */
+  private static final int MAX_TRIES = 20;
+
+  private static final int NODE_KEY_BYTES = 32;
+
+  private final RequestHandler node;
+  private final CurrentUsers users;
+  private final Logins logins;
+  private final SecureRandom random;
+
+  UserAdministration(RequestHandler node, CurrentUsers users, Logins logins, SecureRandom random) {
+    this.node = node;
+    this.users = users;
+    this.logins = logins;
+    this.random = random;
+  }
+
+  /**
+   * Carries out any request but a login. The caller's right is checked again against the cluster's
+   * users, because those that a cut-off node knows may be old.
+   *
+   * @param caller who must be an administrator
+   */
+  void submit(AccessRequest request, Caller caller, int timeoutMs, Consumer<AccessResponse> reply) {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    AccessRequest.Login login = login(request);
+    if (login == null) {
+      new Change(request, null, caller, end, reply).begin(MAX_TRIES);
+      return;
+    }
+    logins.hash(
+        login,
+        stored -> {
+          if (stored == null) {
+            reply.accept(new Refused(Access.BUSY));
+          } else {
+            new Change(request, stored, caller, end, reply).begin(MAX_TRIES);
+          }
+        });
+  }
+
+  /** Returns what the user will log in with, or null if the request has no password. */
+  private static AccessRequest.@Nullable Login login(AccessRequest request) {
+    if (request instanceof AccessRequest.AddUser add && add.password() != null) {
+      return new AccessRequest.Login(add.user(), add.password());
+    }
+    return request instanceof AccessRequest.SetPassword set
+        ? new AccessRequest.Login(set.user(), set.password())
+        : null;
+  }
+
+  /** One request, which may need several tries. */
+  private final class Change {
+    private final AccessRequest request;
+    private final @Nullable StoredPassword password;
+    private final Caller caller;
+
+    /** When its time is over, as {@link System#nanoTime} counts. */
+    private final long end;
+
+    private final Consumer<AccessResponse> reply;
+
+    Change(
+        AccessRequest request,
+        @Nullable StoredPassword password,
+        Caller caller,
+        long end,
+        Consumer<AccessResponse> reply) {
+      this.request = request;
+      this.password = password;
+      this.caller = caller;
+      this.end = end;
+      this.reply = reply;
+    }
+
+    private int leftMs() {
+      return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()));
+    }
+
+    void begin(int tries) {
+      users.refresh(
+          leftMs(),
+          response -> {
+            CurrentUsers.Known known = users.known();
+            if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
+              reply.accept(new Refused(failed));
+            } else if (known == null || known.fault() != null) {
+              reply.accept(new Refused(unreadable(known)));
+            } else {
+              edit(response instanceof Failed ? 0 : known.revision(), known.users(), tries);
+            }
+          });
+    }
+
+    private void edit(long revision, Users before, int tries) {
+      Failed forbidden = Permissions.refusal(caller, new Need.Admin(), before);
+      if (forbidden != null) {
+        reply.accept(new Refused(forbidden));
+      } else if (request instanceof AccessRequest.ListUsers) {
+        reply.accept(before.listUsers());
+      } else if (request instanceof AccessRequest.ListRoles) {
+        reply.accept(before.listRoles());
+      } else {
+        Edit edit = Edit.of(before, request, password, caller.equals(Caller.OWNER));
+        if (edit instanceof Edit.Made made) {
+          store(revision, made, tries);
+        } else if (edit instanceof Edit.Refused refused) {
+          reply.accept(new Refused(refused.failure()));
+        }
+      }
+    }
+
+    private void store(long revision, Edit.Made made, int tries) {
+      Users next = made.users().nodeKey().isEmpty() ? withNodeKey(made.users()) : made.users();
+      StoreCommand command =
+          new StoreCommand.CompareAndSet(
+              Origin.NONE, UsersKey.KEY, revision, UsersFormat.write(next));
+      node.submit(
+          new Request.Change(command),
+          leftMs(),
+          response -> {
+            if (response instanceof Response.Stored stored) {
+              users.learn(new CurrentUsers.Known(stored.revision(), next, null));
+              reply.accept(new AccessResponse.Done(made.message()));
+            } else if (response instanceof Failed failed) {
+              if (failed.code() == ErrorCode.REVISION_MISMATCH && tries > 1) {
+                begin(tries - 1);
+              } else {
+                reply.accept(new Refused(reworded(failed, made)));
+              }
+            }
+          });
+    }
+  }
+
+  /** The node's own words would be about the key that holds the users. */
+  private static Failed reworded(Failed failed, Edit.Made made) {
+    return switch (failed.code()) {
+      case VALUE_TOO_LARGE -> tooMany(failed);
+      case UNKNOWN_OUTCOME ->
+          Failed.of(
+              ErrorCode.UNKNOWN_OUTCOME,
+              "outcome unknown, not confirmed in time: " + made.message(),
+              "look at USER LIST and ROLE LIST, or give the command again");
+      default -> failed;
+    };
+  }
+
+  private static Failed tooMany(Failed failed) {
+    return new Failed(
+        ErrorCode.VALUE_TOO_LARGE,
+        "there is no room for more users, roles and rights",
+        "they are stored together: " + failed.message(),
+        "remove some, or raise max_value_size if it is below 1 MiB",
+        0);
+  }
+
+  private Users withNodeKey(Users next) {
+    byte[] key = new byte[NODE_KEY_BYTES];
+    random.nextBytes(key);
+    return next.withNodeKey(Bytes.wrap(key));
+  }
+
+  private static Failed unreadable(CurrentUsers.@Nullable Known known) {
+    return new Failed(
+        ErrorCode.NOT_SUPPORTED,
+        "the users and roles can't be read",
+        known == null ? null : known.fault(),
+        "update this node if a later release has written them. To begin anew, delete them over the"
+            + " control socket: {\"command\":\"DELETE\",\"key_base64\":\"AA==\"}",
+        0);
+  }
+}

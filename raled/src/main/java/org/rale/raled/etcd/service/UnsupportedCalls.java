@@ -1,0 +1,42 @@
+package org.rale.raled.etcd.service;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Map;
+
+/** Refuses what etcd has and RALE has not, with a sentence that says what to use instead. */
+public final class UnsupportedCalls implements ServerInterceptor {
+  private static final String MEMBERS =
+      "the members of this cluster are changed by \"ralectrl ADD\" and \"ralectrl REMOVE\"";
+
+  /** By full names of methods. */
+  private static final Map<String, String> INSTEAD =
+      Map.of(
+          "etcdserverpb.Cluster/MemberAdd",
+          MEMBERS,
+          "etcdserverpb.Cluster/MemberRemove",
+          MEMBERS,
+          "etcdserverpb.Cluster/MemberUpdate",
+          MEMBERS,
+          "etcdserverpb.Cluster/MemberPromote",
+          "a learner of this cluster gets its vote by itself, once it has kept up",
+          "etcdserverpb.Maintenance/Snapshot",
+          "this node has no database of etcd: \"ralectrl BACKUP\" makes a backup",
+          "etcdserverpb.Maintenance/Downgrade",
+          "the nodes of this cluster are updated, or set back, one by one");
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    String method = call.getMethodDescriptor().getFullMethodName();
+    String instead = INSTEAD.get(method);
+    if (instead == null) {
+      return next.startCall(call, headers);
+    }
+    call.close(Status.UNIMPLEMENTED.withDescription(instead), new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+}

@@ -1,0 +1,96 @@
+package org.rale.raled.etcd.service;
+
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import org.rale.MemoryShare;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+
+/**
+ * Shares out the node's places for requests that wait for a change. A watch, lock or election
+ * without a place polls, so none of them fails because there are many others.
+ */
+final class WatchSlots {
+  /** With {@link #LOOKS} this leaves some of the node's 1,024 to clients of the text protocol. */
+  private static final int PLACES = 832;
+
+  private static final int LOOKS = 64;
+
+  /** How long a request keeps its place, even if its client has gone. */
+  private static final int WAIT_MS = 10_000;
+
+  private static final int POLL_MS = 100;
+
+  private final EtcdNode node;
+  private final Semaphore places = new Semaphore(PLACES);
+  private final UnderWay looks = new UnderWay(LOOKS, MemoryShare.bytes() / 16);
+
+  WatchSlots(EtcdNode node) {
+    this.node = node;
+  }
+
+  /**
+   * Waits some time for changes.
+   *
+   * @param reply gets events, maybe none, or a failure other than OVERLOADED
+   */
+  void await(Request.Watch request, Consumer<Response> reply) {
+    if (!places.tryAcquire()) {
+      poll(request, reply);
+      return;
+    }
+    node.submit(
+        request,
+        WAIT_MS,
+        response -> {
+          places.release();
+          if (failsWith(response, ErrorCode.OVERLOADED)) {
+            poll(request, reply);
+          } else {
+            reply.accept(response);
+          }
+        });
+  }
+
+  private void poll(Request.Watch request, Consumer<Response> reply) {
+    node.later(POLL_MS, () -> look(request, reply));
+  }
+
+  /** Like {@link #await}, for the changes that are there already. */
+  void look(Request.Watch request, Consumer<Response> reply) {
+    Runnable start =
+        () ->
+            node.submit(
+                request,
+                1,
+                response -> {
+                  looks.end();
+                  // So short a time may not do for a revision that this node has yet to apply.
+                  boolean unseen =
+                      failsWith(response, ErrorCode.OVERLOADED)
+                          || failsWith(response, ErrorCode.TIMEOUT)
+                          || failsWith(response, ErrorCode.NO_LEADER);
+                  reply.accept(
+                      unseen ? noChanges(request, ((Failed) response).revision()) : response);
+                });
+    Consumer<Runnable> later = node.back(Runnable::run);
+    if (!looks.begin(request, start, () -> later.accept(start))) {
+      later.accept(() -> reply.accept(noChanges(request, 0)));
+    }
+  }
+
+  /**
+   * @param seen how far the node has looked before it refused to wait; 0 if it has not. A watch
+   *     that did not move on to there would fall behind the history while it polls
+   */
+  private static Response noChanges(Request.Watch request, long seen) {
+    return new Response.Events(List.of(), Math.max(request.from(), seen));
+  }
+
+  private static boolean failsWith(Response response, ErrorCode code) {
+    return response instanceof Failed failed && failed.code() == code;
+  }
+}

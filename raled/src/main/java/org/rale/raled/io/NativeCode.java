@@ -1,0 +1,116 @@
+package org.rale.raled.io;
+
+import io.netty.channel.epoll.Epoll;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The native libraries of Netty and JNA, which are unpacked to a file and loaded from there.
+ *
+ * <p>Netty takes the directory for temporary files, and JNA one in the user's home. On a hardened
+ * server both are often mounted with {@code noexec}, and no library can be loaded from them. So
+ * both get the first directory that permits it.
+ */
+public final class NativeCode {
+  private static final String NETTY_DIRECTORY = "io.netty.native.workdir";
+  private static final String JNA_DIRECTORY = "jna.tmpdir";
+  private static final String NO_NATIVE = "io.netty.transport.noNative";
+
+  private static final Path MEMORY = Path.of("/dev/shm");
+
+  /** The libraries take a fifth of it. */
+  private static final long ROOM_BYTES = 1 << 20;
+
+  /** What {@code os.arch} is where the jars have a library for epoll. */
+  private static final Set<String> ARCHITECTURES = Set.of("amd64", "aarch64");
+
+  private NativeCode() {}
+
+  /**
+   * Chooses the directory. Must be called before any of the libraries is used. What the operator
+   * has set stays as it is.
+   *
+   * @param own a directory of this node, for the case that the one for temporary files does not
+   *     permit it. If it is missing, the nearest one above it is taken. The last choice is memory,
+   *     which has room when the disks are full
+   */
+  public static void chooseDirectory(Path own) {
+    Path existing = own.toAbsolutePath().normalize();
+    while (existing.getParent() != null && !Files.isDirectory(existing)) {
+      existing = existing.getParent();
+    }
+    Path temporary = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
+    find(List.of(temporary, existing, MEMORY))
+        .ifPresent(directory -> setIfAbsent(NETTY_DIRECTORY, directory));
+    String chosen = System.getProperty(NETTY_DIRECTORY);
+    if (chosen != null) {
+      setIfAbsent(JNA_DIRECTORY, Path.of(chosen));
+    }
+  }
+
+  private static void setIfAbsent(String property, Path directory) {
+    if (System.getProperty(property) == null) {
+      System.setProperty(property, directory.toAbsolutePath().toString());
+    }
+  }
+
+  /** Returns the first of these directories from which a library can be loaded. */
+  static Optional<Path> find(List<Path> directories) {
+    return directories.stream().filter(NativeCode::permits).findFirst();
+  }
+
+  private static boolean permits(Path directory) {
+    try {
+      Path probe =
+          Files.createTempFile(
+              directory,
+              "rale",
+              ".so",
+              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      try {
+        // access(2) denies execution of any file on a file system that is mounted with noexec.
+        return Files.isExecutable(probe) && directory.toFile().getUsableSpace() >= ROOM_BYTES;
+      } finally {
+        Files.delete(probe);
+      }
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns why Netty's library can't be loaded from its directory, and what to do. Empty if it is
+   * loaded, if there is none for this system, or if the operator does without.
+   */
+  public static Optional<String> problem() {
+    if (Epoll.isAvailable()
+        || Boolean.getBoolean(NO_NATIVE)
+        || !ARCHITECTURES.contains(System.getProperty("os.arch", ""))) {
+      return Optional.empty();
+    }
+    String directory =
+        System.getProperty(NETTY_DIRECTORY, System.getProperty("java.io.tmpdir", "/tmp"));
+    if (permits(Path.of(directory))) {
+      // A system without glibc, such as Alpine, can load it from no directory.
+      return Optional.empty();
+    }
+    Throwable cause = Epoll.unavailabilityCause();
+    while (cause != null && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return Optional.of(
+        "Netty's native library can't be loaded from "
+            + directory
+            + " ("
+            + (cause == null ? "no reason is known" : cause.getMessage())
+            + "). It needs a directory with 1 MiB of room that is not mounted with noexec: set one"
+            + " with RALE_JAVA_OPTS=-D"
+            + NETTY_DIRECTORY
+            + "=DIRECTORY");
+  }
+}

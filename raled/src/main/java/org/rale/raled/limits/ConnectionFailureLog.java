@@ -1,0 +1,75 @@
+package org.rale.raled.limits;
+
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+
+/**
+ * Logs what goes wrong with connections before it is known whose they are. Each host gets a warning
+ * a minute, and so do {@value #MAX_HOSTS} hosts at most: whoever can connect must not fill the log.
+ * The hosts of members are not among them, and get a warning a minute for each reason. Any thread
+ * may call this.
+ */
+public final class ConnectionFailureLog {
+  static final int MAX_HOSTS = 20;
+
+  /** More than the members have reasons, unless one of them makes them up. */
+  private static final int MAX_OF_MEMBERS = 100;
+
+  private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final Logger log;
+
+  /** When each host was last warned of. */
+  private final Map<String, Long> strangers = new HashMap<>();
+
+  /** The same by host and reason. */
+  private final Map<String, Long> members = new HashMap<>();
+
+  public ConnectionFailureLog(Logger log) {
+    this.log = log;
+  }
+
+  public void warn(SocketAddress from, String message) {
+    log.atLevel(level(from)).log("{}", message);
+  }
+
+  /** Says why this node closes a connection. Call it before that, while it has an address. */
+  void closes(Channel connection, String reason, String hint) {
+    SocketAddress from = connection.remoteAddress();
+    if (from != null) {
+      warn(from, "a connection from " + host(from) + " is closed: " + reason + "; " + hint);
+    }
+  }
+
+  /** The same as {@link #warn} for the host of a member. */
+  public void warnOfMember(SocketAddress from, String reason, String message) {
+    log.atLevel(levelOfMember(from, reason)).log("{}", message);
+  }
+
+  synchronized Level level(SocketAddress from) {
+    return level(strangers, host(from), MAX_HOSTS);
+  }
+
+  synchronized Level levelOfMember(SocketAddress from, String reason) {
+    return level(members, host(from) + " " + reason, MAX_OF_MEMBERS);
+  }
+
+  private static Level level(Map<String, Long> warned, String what, int max) {
+    long now = System.nanoTime();
+    warned.values().removeIf(nanos -> now - nanos > PAUSE_NANOS);
+    return warned.size() >= max || warned.putIfAbsent(what, now) != null ? Level.DEBUG : Level.WARN;
+  }
+
+  /** What the log calls the machine at this address. */
+  public static String host(SocketAddress from) {
+    return from instanceof InetSocketAddress address
+        ? address.getAddress().getHostAddress()
+        : from.toString();
+  }
+}

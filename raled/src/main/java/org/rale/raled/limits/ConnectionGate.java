@@ -1,0 +1,90 @@
+package org.rale.raled.limits;
+
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Counts the connections of one listening socket. They have a limit of their own, and one that all
+ * sockets share.
+ */
+public final class ConnectionGate {
+  public enum Verdict {
+    /** Below the limits: the client is served. */
+    SERVE,
+    /**
+     * Above the limits, but it may be a node or an operator. Any other client is refused with an
+     * error.
+     */
+    LATE,
+    /** Far above the limits: the connection is closed without an answer. */
+    CLOSE
+  }
+
+  private final int max;
+  private final int maxLate;
+  private final Semaphore sharedPlaces;
+  private final AtomicInteger served = new AtomicInteger();
+  private final AtomicInteger late = new AtomicInteger();
+
+  /**
+   * @param max the most served connections
+   * @param maxLate the most connections beyond those that are served
+   * @param sharedPlaces the connections that all listening sockets may serve together
+   */
+  public ConnectionGate(int max, int maxLate, Semaphore sharedPlaces) {
+    this.max = max;
+    this.maxLate = maxLate;
+    this.sharedPlaces = sharedPlaces;
+  }
+
+  /**
+   * Counts a new connection and decides about it. One thread at a time may call this; {@link
+   * #leave} may be called by any.
+   */
+  public Verdict enter() {
+    if (served.get() < max && sharedPlaces.tryAcquire()) {
+      served.incrementAndGet();
+      return Verdict.SERVE;
+    }
+    if (late.get() < maxLate) {
+      late.incrementAndGet();
+      return Verdict.LATE;
+    }
+    return Verdict.CLOSE;
+  }
+
+  /**
+   * Called when the connection has closed, or no longer counts.
+   *
+   * @param verdict the result of {@link #enter}
+   */
+  public void leave(Verdict verdict) {
+    switch (verdict) {
+      case SERVE -> {
+        served.decrementAndGet();
+        sharedPlaces.release();
+      }
+      case LATE -> late.decrementAndGet();
+      case CLOSE -> {}
+    }
+  }
+
+  /** Whether one more connection would be served. */
+  boolean hasRoom() {
+    return !isAtOwnLimit() && sharedPlaces.availablePermits() > 0;
+  }
+
+  boolean isAtOwnLimit() {
+    return served.get() >= max;
+  }
+
+  /** The connections that are served. */
+  public int served() {
+    return served.get();
+  }
+
+  /** All open connections that are counted. */
+  public int open() {
+    return served.get() + late.get();
+  }
+}

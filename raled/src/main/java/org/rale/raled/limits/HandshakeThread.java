@@ -1,0 +1,47 @@
+package org.rale.raled.limits;
+
+import io.netty.channel.Channel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.rale.raled.io.FatalErrors;
+
+/**
+ * Runs the expensive steps of handshakes that others begin. A flood of them delays only further
+ * handshakes of the same host, and no heartbeat. Its queue is bounded by the connections, which
+ * have one step each at a time.
+ */
+public final class HandshakeThread {
+  private static final int IDLE_S = 10;
+
+  private static final ThreadPoolExecutor THREAD =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          IDLE_S,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          new DefaultThreadFactory("rale-handshakes", /* daemon= */ true));
+
+  private static final FairQueue STEPS =
+      new FairQueue(THREAD, Integer.MAX_VALUE, Integer.MAX_VALUE);
+
+  static {
+    THREAD.allowCoreThreadTimeOut(true);
+  }
+
+  private HandshakeThread() {}
+
+  /** Returns what runs the steps of this connection. */
+  public static Executor executor(Channel connection) {
+    return step -> {
+      // A closed connection must not keep its memory until its turn.
+      FutureTask<Void> task = new FutureTask<>(FatalErrors.guarded(step), null);
+      connection.closeFuture().addListener(closed -> task.cancel(false));
+      STEPS.offer(connection.remoteAddress(), task);
+    };
+  }
+}

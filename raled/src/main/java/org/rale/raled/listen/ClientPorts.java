@@ -1,0 +1,432 @@
+package org.rale.raled.listen;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.DuplexChannelConfig;
+import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.rale.MemoryShare;
+import org.rale.protocol.CommandParser;
+import org.rale.raled.auth.Caller;
+import org.rale.raled.auth.CallerIdentifier;
+import org.rale.raled.io.BindErrors;
+import org.rale.raled.io.EventLoops;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.PortException;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.limits.AnonymousTimeLimit;
+import org.rale.raled.limits.ClientLimits;
+import org.rale.raled.limits.ConnectionFailureLog;
+import org.rale.raled.limits.ConnectionGate;
+import org.rale.raled.limits.ConnectionSlots;
+import org.rale.raled.limits.InFlightLimit;
+import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.limits.OpenFiles;
+import org.rale.raled.peer.NettyTransport;
+import org.rale.raled.security.Layers;
+import org.rale.raled.security.Tls;
+import org.rale.raled.text.OverflowClient;
+import org.rale.raled.text.TextConnection;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The listening sockets for clients: TCP on {@code dstore_port}, which also accepts links from
+ * other nodes, the control socket, and, if it is set, TCP on {@code http_port}.
+ *
+ * <p>They are bound at the start, but accept connections only when the node can answer. Until then,
+ * clients that connect wait in the kernel's backlog.
+ */
+final class ClientPorts {
+  private static final Logger log = LoggerFactory.getLogger(ClientPorts.class);
+
+  private static final int BACKLOG = 512;
+
+  /**
+   * How long to wait after a failed accept, in milliseconds. Short enough for no node to notice.
+   */
+  private static final int ACCEPT_AGAIN_MS = 100;
+
+  private static final AttributeKey<CountedConnection> COUNTED_CONNECTION =
+      AttributeKey.valueOf(ClientPorts.class, "guest");
+
+  private static final WriteBufferWaterMark REPLY_WATER_MARK =
+      new WriteBufferWaterMark(ClientLimits.RESUME_UNREAD_BYTES, ClientLimits.MAX_UNREAD_BYTES);
+
+  private final ClientLimits limits;
+  private final NettyTransport transport;
+  private final Layers layers;
+  private final CommandParser parser;
+  private final MemoryBudget budget = new MemoryBudget(MemoryShare.bytes());
+  private final InFlightLimit inFlight = new InFlightLimit();
+  private final ConnectionGate tcpGate;
+  private final ConnectionGate controlGate;
+  private final ConnectionGate httpGate;
+  private final AtomicInteger plain = new AtomicInteger();
+  private final ConnectionFailureLog failures = new ConnectionFailureLog(log);
+  private final AnonymousConnections strangers;
+  private final AnonymousTimeLimit strangersTime = new AnonymousTimeLimit(System::nanoTime);
+  private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+  private volatile @Nullable Function<Channel, RequestHandler> handlerSupplier;
+  private volatile @Nullable Consumer<Channel> httpConnections;
+
+  ClientPorts(ClientLimits limits, NettyTransport transport, Layers layers) {
+    this.limits = limits;
+    this.transport = transport;
+    this.layers = layers;
+    this.parser = new CommandParser(limits.maxValueBytes());
+    this.strangers = new AnonymousConnections(() -> layers.protection().security().requireAuth());
+    int files = OpenFiles.limit();
+    ConnectionSlots places = ConnectionSlots.within(files);
+    ConnectionSlots.warning(files, limits.maxConnections()).ifPresent(log::warn);
+    Semaphore shared = new Semaphore(places.served());
+    this.tcpGate = new ConnectionGate(limits.maxConnections(), places.late(), shared);
+    this.controlGate = new ConnectionGate(limits.maxConnections(), places.late(), shared);
+    this.httpGate = new ConnectionGate(limits.maxConnections(), 0, shared);
+  }
+
+  Channel bindTcp(EventLoops loops, InetSocketAddress address) throws PortException {
+    return bindTcp(loops, address, "dstore_port", "bind_ip", tcpGate);
+  }
+
+  /** Binds the port for clients of etcd. */
+  Channel bindHttp(EventLoops loops, InetSocketAddress address) throws PortException {
+    return bindTcp(loops, address, "http_port", "http_ip", httpGate);
+  }
+
+  private Channel bindTcp(
+      EventLoops loops,
+      InetSocketAddress address,
+      String portSetting,
+      String ipSetting,
+      ConnectionGate gate)
+      throws PortException {
+    ServerBootstrap bootstrap =
+        server(loops, loops.tcpServer(), gate)
+            // Without it, a restarted daemon could not bind until the old process's connections had
+            // timed out.
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.SO_KEEPALIVE, true);
+    ChannelFuture bound = bootstrap.bind(address).awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      throw BindErrors.taken(portSetting, ipSetting, "tcp", address, bound.cause());
+    }
+    return bound.channel();
+  }
+
+  Channel bindControl(EventLoops loops, SocketFile file) throws PortException {
+    Path bindPath = file.prepare();
+    SocketAddress address = loops.unixAddress(bindPath);
+    ChannelFuture bound =
+        server(loops, loops.unixServer(), controlGate).bind(address).awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      file.removePrivateDirectory(bindPath);
+      throw new PortException(
+          "control socket " + file.path() + " could not be made: " + bound.cause());
+    }
+    try {
+      file.publish(bindPath);
+    } catch (PortException e) {
+      bound.channel().close().awaitUninterruptibly();
+      throw e;
+    }
+    return bound.channel();
+  }
+
+  private ServerBootstrap server(
+      EventLoops loops, Class<? extends ServerChannel> kind, ConnectionGate gate) {
+    return new ServerBootstrap()
+        .group(
+            loops.clientLoop(), gate == tcpGate ? loops.chosenBy(gate::open) : loops.clientLoop())
+        .channel(kind)
+        .option(ChannelOption.AUTO_READ, false)
+        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+        .handler(new AcceptHandler(gate))
+        .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, REPLY_WATER_MARK)
+        .childHandler(
+            new ChannelInitializer<Channel>() {
+              @Override
+              protected void initChannel(Channel channel) {
+
+                channel.attr(COUNTED_CONNECTION).get().begin(channel);
+              }
+            });
+  }
+
+  /**
+   * Begins to answer requests. Must be called before the ports accept connections.
+   *
+   * @param handlers gives each connection its own handler. {@link Caller#of} says who is at the
+   *     other end
+   */
+  void open(Function<Channel, RequestHandler> handlers) {
+    handlerSupplier = handlers;
+  }
+
+  /**
+   * Begins to serve clients of etcd. Must be called before {@code http_port} accepts connections.
+   *
+   * @param connections gets each connection on its event loop, with an empty pipeline
+   */
+  void openHttp(Consumer<Channel> connections) {
+    httpConnections = connections;
+  }
+
+  private TextConnection connection(Channel channel, byte @Nullable [] refusal, boolean local) {
+    Function<Channel, RequestHandler> handlers = handlerSupplier;
+    if (handlers == null) {
+      throw new IllegalStateException("a connection came before the ports were open");
+    }
+    return new TextConnection(
+        handlers.apply(channel), parser, limits, budget, inFlight, local, refusal);
+  }
+
+  /**
+   * Lets the connected clients have the replies that are under way, then closes their connections.
+   * Waits up to {@code timeoutMs} for the replies, then closes what is left.
+   */
+  void finish(long timeoutMs) {
+    clients.forEach(TextConnection::finish);
+    if (!clients.newCloseFuture().awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS)) {
+      clients.close().awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /** Closes all client connections at once, which also ends a waiting {@link #finish}. */
+  void drop() {
+    clients.close();
+  }
+
+  CallerIdentifier callers() {
+    return transport.callers();
+  }
+
+  /** The number of open client connections, for STATUS. */
+  int connections() {
+    return tcpGate.open() + controlGate.open() + httpGate.open();
+  }
+
+  /** How many of them came over TCP without TLS. */
+  int plainConnections() {
+    return plain.get();
+  }
+
+  /**
+   * Accepts a connection or closes it before anything is allocated for it, so that a burst of
+   * connections can't use up the file descriptors that the node needs.
+   */
+  private final class AcceptHandler extends ChannelInboundHandlerAdapter {
+    private final ConnectionGate gate;
+    private boolean warned;
+
+    AcceptHandler(ConnectionGate gate) {
+      this.gate = gate;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      Channel channel = (Channel) message;
+      ConnectionGate.Verdict verdict = strangers.enter(gate);
+      if (verdict == ConnectionGate.Verdict.CLOSE) {
+        channel.unsafe().closeForcibly();
+      } else {
+        channel.attr(COUNTED_CONNECTION).set(new CountedConnection(channel, gate, verdict));
+        ctx.fireChannelRead(channel);
+      }
+    }
+
+    /**
+     * Called when the system has no file descriptor or memory for another connection. Accepting
+     * pauses for {@link #ACCEPT_AGAIN_MS}; meanwhile the connection waits in the kernel's backlog.
+     */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+      FatalErrors.reportIfError(cause);
+      if (!warned) {
+        warned = true;
+        log.warn("no connection can be accepted, and it is tried again: {}", cause.toString());
+      }
+      ctx.channel().config().setAutoRead(false);
+      ctx.executor()
+          .schedule(
+              () -> ctx.channel().config().setAutoRead(ctx.channel().isOpen()),
+              ACCEPT_AGAIN_MS,
+              TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /**
+   * A connection that counts against the client limits until it closes or is admitted as a link
+   * from another node. Confined to the connection's event loop, except for {@link #leave}.
+   */
+  private final class CountedConnection
+      implements ProtocolDetector.Decision, OverflowClient.Decision {
+    private final ConnectionGate gate;
+    private final ConnectionGate.Verdict verdict;
+    private final AtomicBoolean counted = new AtomicBoolean(true);
+
+    CountedConnection(Channel channel, ConnectionGate gate, ConnectionGate.Verdict verdict) {
+      this.gate = gate;
+      this.verdict = verdict;
+      channel.closeFuture().addListener(done -> leave());
+    }
+
+    private boolean isLocal() {
+      return gate == controlGate;
+    }
+
+    void begin(Channel channel) {
+      if (gate != httpGate && channel.config() instanceof DuplexChannelConfig duplex) {
+        duplex.setAllowHalfClosure(true);
+      }
+      if (isLocal()) {
+        enter(channel.pipeline());
+      } else {
+        strangers.add(channel, gate, verdict, this::leave);
+        channel
+            .pipeline()
+            .addLast(
+                new ProtocolDetector(
+                    this,
+                    layers.protection().tls().isPresent()
+                        ? Tls.HANDSHAKE_MS
+                        : ProtocolDetector.NODE_SPEAKS_WITHIN_MS));
+      }
+    }
+
+    @Override
+    public @Nullable ChannelHandler layer(ChannelHandlerContext ctx, byte first) {
+      return layers.accepting(ctx.channel(), first, gate == httpGate);
+    }
+
+    @Override
+    public void failed(ChannelHandlerContext ctx, String reason) {
+      SocketAddress from = ctx.channel().remoteAddress();
+      String port = gate == httpGate ? "http_port" : "dstore_port";
+      String message =
+          "a connection from "
+              + ConnectionFailureLog.host(from)
+              + " to "
+              + port
+              + " has failed: "
+              + reason;
+      if (from instanceof InetSocketAddress host && transport.isMembersHost(host.getAddress())) {
+        failures.warnOfMember(from, reason, message);
+      } else {
+        failures.warn(from, message);
+      }
+    }
+
+    @Override
+    public void node(ChannelHandlerContext ctx) {
+      if (gate == httpGate) {
+        client(ctx, false);
+        return;
+      }
+      if (layers.isSealed(ctx.channel()) || Tls.certificate(ctx.channel()).isPresent()) {
+        AnonymousConnections.recognise(ctx.channel());
+      }
+      // Links have limits of their own, so clients can't keep other nodes out.
+      transport.acceptLink(
+          ctx.channel(),
+          () -> {
+            AnonymousConnections.recognise(ctx.channel());
+            leave();
+          });
+    }
+
+    @Override
+    public void client(ChannelHandlerContext ctx, boolean json) {
+      Channel channel = ctx.channel();
+      if (!Tls.isUsedOn(channel)) {
+        plain.incrementAndGet();
+        channel.closeFuture().addListener(closed -> plain.decrementAndGet());
+      }
+      identify(channel);
+      ctx.pipeline().addLast(strangersTime.meter());
+      boolean refused = layers.refusesClient(channel);
+      if (gate == httpGate && refused) {
+        ctx.pipeline().addLast(new PlainHttpRefusal());
+      } else if (gate == httpGate) {
+        acceptHttp(channel);
+      } else if (refused) {
+        add(ctx.pipeline(), PlainTextRefusal.refusal(json));
+      } else {
+        enter(ctx.pipeline());
+      }
+    }
+
+    private void identify(Channel channel) {
+      Caller caller = transport.callers().of(channel);
+      Caller.set(channel, caller);
+      if (!caller.equals(Caller.NOBODY)) {
+        AnonymousConnections.recognise(channel);
+      }
+    }
+
+    private void acceptHttp(Channel channel) {
+      Consumer<Channel> connections = httpConnections;
+      if (connections == null) {
+        throw new IllegalStateException("a connection came before http_port was open");
+      }
+      connections.accept(channel);
+    }
+
+    private void enter(ChannelPipeline pipeline) {
+      if (verdict == ConnectionGate.Verdict.SERVE) {
+        add(pipeline, null);
+      } else {
+        pipeline.addLast(new OverflowClient(parser, this));
+      }
+    }
+
+    @Override
+    public void serve(ChannelHandlerContext ctx) {
+      add(ctx.pipeline(), null);
+    }
+
+    @Override
+    public void refuse(ChannelHandlerContext ctx, boolean json) {
+      // Over the control socket, this refusal is always text (docs/PROTOCOL.md).
+      boolean inJson = json && !isLocal();
+      add(ctx.pipeline(), TextConnection.tooManyConnections(gate.served(), inJson));
+    }
+
+    private void add(ChannelPipeline pipeline, byte @Nullable [] refusal) {
+      if (isLocal()) {
+        Caller.set(pipeline.channel(), Caller.OWNER);
+      }
+      pipeline.addLast(connection(pipeline.channel(), refusal, isLocal()));
+      clients.add(pipeline.channel());
+    }
+
+    private void leave() {
+      if (counted.getAndSet(false)) {
+        gate.leave(verdict);
+      }
+    }
+  }
+}

@@ -1,0 +1,74 @@
+package org.rale.raled.monitoring;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.rale.raled.http.Answer;
+import org.rale.raled.http.HttpPort;
+import org.rale.raled.http.Route;
+import org.rale.raled.http.Unavailable;
+import org.rale.request.Response.Failed;
+
+/**
+ * Serves {@code http_port} while the node reads its file. Load balancers are told that, and clients
+ * of etcd are turned away at once, so that they try another node.
+ */
+public final class StartupRoutes {
+  private static final String STARTING = Unavailable.json("etcdserver: server is starting");
+
+  private static final HttpPort.BodyLimit LIMIT =
+      new HttpPort.BodyLimit(64 << 10, Unavailable.NOT_DONE, STARTING);
+
+  /** Ends the connection. A client of etcd, which sends a POST, gets an error first. */
+  private static final Route CLOSED =
+      Route.any(
+          (request, answer) -> {
+            if (request.method().equals(HttpMethod.POST)) {
+              answer.unavailable(Unavailable.NOT_DONE, STARTING);
+            } else {
+              answer.close();
+            }
+          });
+
+  private final Supplier<Failed> refusal;
+  private final BooleanSupplier over;
+
+  private StartupRoutes(Supplier<Failed> refusal, BooleanSupplier over) {
+    this.refusal = refusal;
+    this.over = over;
+  }
+
+  /**
+   * @param refusal what the node tells its clients now
+   * @param over whether the node has started. Connections that are still here are closed then
+   */
+  public static HttpPort port(Supplier<Failed> refusal, BooleanSupplier over) {
+    return new HttpPort(new StartupRoutes(refusal, over)::route, LIMIT, StartupRoutes::closeHttp2);
+  }
+
+  private static void closeHttp2(Channel connection, ByteBuf received) {
+    received.release();
+    connection.close();
+  }
+
+  private Route route(String path) {
+    if (over.getAsBoolean()) {
+      return CLOSED;
+    }
+    return switch (path) {
+      case "/health" ->
+          Route.get(
+              (request, answer) ->
+                  answer.whole(
+                      HttpResponseStatus.SERVICE_UNAVAILABLE,
+                      Answer.JSON,
+                      "{\"health\":\"false\"}"));
+      case "/ready", "/leader" ->
+          Route.get((request, answer) -> Probes.answer(answer, false, refusal.get().text()));
+      default -> CLOSED;
+    };
+  }
+}

@@ -1,0 +1,289 @@
+package org.rale.raled.peer;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ScheduledFuture;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.rale.raft.Member;
+import org.rale.raled.io.HostResolver;
+import org.rale.raled.security.Layers;
+
+/**
+ * Keeps a link to one member: dials it, and dials again when the attempt fails or the link breaks.
+ * A host name may have several addresses, of which the member listens on one, so each failed
+ * attempt is followed by one at the next address. Confined to the peer event loop.
+ *
+ * <pre>
+ *   WAITING --timer, wake--> DIALLING --linkOpened--> LINKED --linkLost--> WAITING
+ *                            DIALLING --attemptFailed--> WAITING
+ *                            DIALLING --heardAgain--> DIALLING
+ * </pre>
+ */
+final class Dialer {
+  /** After a link that lasted at least this long, the next wait is the shortest one again. */
+  private static final long GOOD_LINK_NANOS = 1_000_000_000L;
+
+  /** After this time without an answer of the name server, the last known address is dialled. */
+  static final long LOOKUP_PATIENCE_MS = 300;
+
+  private enum State {
+    WAITING,
+    DIALLING,
+    LINKED,
+    STOPPED
+  }
+
+  /** What a dialler needs from the transport. */
+  interface Environment {
+    void resolve(String host, Consumer<HostResolver.Answer> answer);
+
+    /**
+     * The member's host name was resolved. Called for each attempt, and the address may have
+     * changed.
+     */
+    void found(Dialer dialer, InetAddress address);
+
+    /** Connects to the address. The channel starts the handshake itself once it is connected. */
+    ChannelFuture connect(Dialer dialer, InetSocketAddress address);
+
+    void failed(Dialer dialer, String reason);
+
+    @Nullable ScheduledFuture<?> schedule(Runnable work, long delayMs);
+  }
+
+  private final Member member;
+  private final Environment environment;
+  private final Backoff backoff;
+  private State state = State.WAITING;
+  private @Nullable ScheduledFuture<?> retry;
+  private @Nullable Channel attempt;
+
+  /** Whether {@link #heardAgain} has cancelled the current attempt in favour of a new one. */
+  private boolean redial;
+
+  /** Counts the lookups, to tell the answer that the current attempt waits for from older ones. */
+  private int lookups;
+
+  /** The latest ones that are known. They still count while the name server gives no answer. */
+  private List<InetAddress> addresses = List.of();
+
+  /** The address of the last attempt; null before the first one. */
+  private @Nullable InetAddress lastAddress;
+
+  private boolean lastAddressFailed;
+
+  /** The layers that the next attempt goes without, where that is allowed. */
+  private final Set<Layers.Layer> leftOut = EnumSet.noneOf(Layers.Layer.class);
+
+  Dialer(Member member, Environment environment, RandomGenerator random) {
+    this.member = member;
+    this.environment = environment;
+    this.backoff = new Backoff(random);
+  }
+
+  Member member() {
+    return member;
+  }
+
+  /** Dials now instead of waiting for the timer. Does nothing unless the dialler is waiting. */
+  void wake() {
+    if (state == State.WAITING) {
+      ScheduledFuture<?> waiting = retry;
+      if (waiting != null) {
+        waiting.cancel(false);
+      }
+      dial();
+    }
+  }
+
+  /**
+   * Called when datagrams from the member arrive again after a silence.
+   *
+   * <p>A connection attempt that the network has swallowed until now would only succeed when the
+   * kernel repeats its SYN, after a second or more. A new attempt is faster. The name server may
+   * have been behind the same cut, and its answer is not waited for.
+   */
+  void heardAgain() {
+    Channel channel = attempt;
+    if (state == State.DIALLING && channel == null) {
+      dialKnown(lookups);
+    } else if (state == State.DIALLING && channel != null && !channel.isActive()) {
+      redial = true;
+      channel.close();
+    } else {
+      wake();
+    }
+  }
+
+  void stop() {
+    ScheduledFuture<?> waiting = retry;
+    if (waiting != null) {
+      waiting.cancel(false);
+    }
+    boolean trying = state == State.DIALLING;
+    state = State.STOPPED;
+    Channel channel = attempt;
+    if (trying && channel != null) {
+      channel.close();
+    }
+  }
+
+  Set<Layers.Layer> leftOut() {
+    return leftOut;
+  }
+
+  /** Called when this layer has failed. Returns whether attempts had it until now. */
+  boolean leaveOut(Layers.Layer layer) {
+    return leftOut.add(layer);
+  }
+
+  /** Called when the other node did not take the layers of this attempt, or wants some. */
+  void tryOtherWay() {
+    if (leftOut.isEmpty()) {
+      leftOut.addAll(EnumSet.allOf(Layers.Layer.class));
+    } else {
+      leftOut.clear();
+    }
+  }
+
+  /**
+   * Makes a further link with the protection that is in force now, if there is one. It takes the
+   * place of the old one once it stands. If that fails, the old one stays.
+   */
+  void renew() {
+    InetAddress address = lastAddress;
+    if (state == State.LINKED && address != null) {
+      leftOut.clear();
+      environment.connect(this, new InetSocketAddress(address, member.dstorePort()));
+    }
+  }
+
+  boolean isLinked() {
+    return state == State.LINKED;
+  }
+
+  void linkOpened() {
+    state = State.LINKED;
+    attempt = null;
+    lastAddressFailed = false;
+  }
+
+  void linkLost(long stoodNanos) {
+    if (state == State.LINKED) {
+      if (stoodNanos >= GOOD_LINK_NANOS) {
+        backoff.reset();
+      }
+      scheduleRetry();
+    }
+  }
+
+  /**
+   * Called when the attempt ended without a link.
+   *
+   * @param refused whether one of the two nodes refused the other, so that trying again soon is
+   *     useless
+   */
+  void attemptFailed(boolean refused) {
+    if (state == State.DIALLING) {
+      lastAddressFailed = true;
+      if (refused) {
+        backoff.slowest();
+      }
+      scheduleRetry();
+    }
+  }
+
+  private void scheduleRetry() {
+    state = State.WAITING;
+    attempt = null;
+    retry = environment.schedule(this::wake, backoff.nextMs());
+  }
+
+  private void dial() {
+    state = State.DIALLING;
+    retry = null;
+    attempt = null;
+    redial = false;
+    int lookup = ++lookups;
+    environment.resolve(member.host(), answer -> resolved(lookup, answer));
+    if (isLookingUp(lookup) && !addresses.isEmpty()) {
+      environment.schedule(() -> dialKnown(lookup), LOOKUP_PATIENCE_MS);
+    }
+  }
+
+  private boolean isLookingUp(int lookup) {
+    return state == State.DIALLING && lookup == lookups && attempt == null;
+  }
+
+  private void resolved(int lookup, HostResolver.Answer answer) {
+    if (answer instanceof HostResolver.Answer.Found found) {
+      addresses = found.addresses();
+    }
+    if (answer instanceof HostResolver.Answer.Unknown unknown
+        && addresses.isEmpty()
+        && isLookingUp(lookup)) {
+      fail(unknown.reason());
+    } else {
+      dialKnown(lookup);
+    }
+  }
+
+  /** Dials an address that is known, unless that was done while the lookup went on. */
+  private void dialKnown(int lookup) {
+    if (isLookingUp(lookup) && !addresses.isEmpty()) {
+      InetAddress address = next(addresses);
+      lastAddress = address;
+      environment.found(this, address);
+      connect(new InetSocketAddress(address, member.dstorePort()));
+    }
+  }
+
+  private InetAddress next(List<InetAddress> among) {
+    int last = lastAddress == null ? -1 : among.indexOf(lastAddress);
+    boolean stay = last >= 0 && !lastAddressFailed;
+    return among.get(stay ? last : (last + 1) % among.size());
+  }
+
+  private void connect(InetSocketAddress address) {
+    ChannelFuture connecting = environment.connect(this, address);
+    attempt = connecting.channel();
+    connecting.addListener(
+        done -> {
+          if (done.isSuccess() || state != State.DIALLING) {
+            return;
+          }
+          if (redial) {
+            dial();
+          } else {
+            fail(reason(address, done.cause()));
+          }
+        });
+  }
+
+  private void fail(String reason) {
+    environment.failed(this, reason);
+    attemptFailed(false);
+  }
+
+  private static String reason(InetSocketAddress address, @Nullable Throwable cause) {
+    String text = cause == null ? "cancelled" : String.valueOf(cause.getMessage());
+    if (cause instanceof ConnectException && text.contains("refused")) {
+      // Netty's message adds only the name of its own function and the error number.
+      text = "connection refused";
+    } else if (cause instanceof NoRouteToHostException) {
+      // Netty's message begins with "null".
+      text = "the host or its network can't be reached";
+    }
+    String where = address.getAddress().getHostAddress() + ":" + address.getPort();
+    return text.contains(where) ? text : text + " (" + where + ")";
+  }
+}

@@ -1,0 +1,388 @@
+package org.rale.raled.peer;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.MalformedException;
+import org.rale.raled.io.ChannelTimers;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.security.Layers;
+import org.rale.wire.Handshake;
+import org.rale.wire.PeerMessage;
+import org.rale.wire.PeerMessage.KeepAlive;
+import org.rale.wire.PeerMessage.Parting;
+import org.rale.wire.VersionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one link on its channel: first the handshake, then the messages.
+ *
+ * <pre>
+ *   dialled:  HANDSHAKE --Welcome--> DECIDING --open--> OPEN --> CLOSED
+ *   accepted: HANDSHAKE --Hello----> DECIDING --open--> OPEN --> CLOSED
+ * </pre>
+ *
+ * <p>While DECIDING, the {@link LinkOwner} judges the other node.
+ *
+ * <p>A side that hears nothing for the keep-alive interval asks the other one for a sign of life.
+ * It closes the link if nothing arrives within the keep-alive timeout. TCP alone would need minutes
+ * to notice that the other machine has lost power.
+ */
+final class LinkHandler extends ChannelDuplexHandler {
+  private static final Logger log = LoggerFactory.getLogger(LinkHandler.class);
+
+  private enum State {
+    HANDSHAKE,
+    DECIDING,
+    OPEN,
+    CLOSED
+  }
+
+  private record HeldBatch(Link.Batch batch, ChannelPromise promise) {}
+
+  private final LinkOwner owner;
+  private final LinkTiming timing;
+  private final Handshake.@Nullable Hello hello;
+  private final Runnable opened;
+  private final LinkWriter writer = new LinkWriter();
+
+  /**
+   * Batches that arrived before the link was open. The node's loop may send as soon as it is told
+   * of the link, but on the wire its messages must follow the Welcome.
+   */
+  private final List<HeldBatch> held = new ArrayList<>();
+
+  private State state = State.HANDSHAKE;
+  private @Nullable ChannelHandlerContext context;
+  private @Nullable Link link;
+  private boolean started;
+  private long lastHeardNanos;
+
+  /** Whether the peer was asked for a sign of life and has sent nothing since. */
+  private boolean asked;
+
+  private LinkHandler(
+      LinkOwner owner, LinkTiming timing, Handshake.@Nullable Hello hello, Runnable opened) {
+    this.owner = owner;
+    this.timing = timing;
+    this.hello = hello;
+    this.opened = opened;
+  }
+
+  static LinkHandler dialling(LinkOwner owner, LinkTiming timing, Handshake.Hello hello) {
+    return new LinkHandler(owner, timing, hello, () -> {});
+  }
+
+  static LinkHandler accepting(LinkOwner owner, LinkTiming timing, Runnable opened) {
+    return new LinkHandler(owner, timing, null, opened);
+  }
+
+  Channel channel() {
+    return context().channel();
+  }
+
+  /**
+   * Opens the link after its handshake was accepted. Any thread may call this.
+   *
+   * @param welcome the answer to send if the other node dialled, otherwise null
+   */
+  void open(Link openLink, Handshake.@Nullable Welcome welcome) {
+    runInLoop(
+        () -> {
+          if (state == State.CLOSED) {
+            return;
+          }
+          state = State.OPEN;
+          link = openLink;
+          opened.run();
+          if (welcome != null) {
+            context().write(writer.encode(context().alloc(), welcome));
+          }
+          held.forEach(each -> write(each.batch(), each.promise()));
+          held.clear();
+          context().flush();
+        });
+  }
+
+  /** Answers the handshake with a refusal, then closes. Any thread may call this. */
+  void refuse(Handshake.Refused refused) {
+    runInLoop(
+        () -> {
+          if (state == State.CLOSED) {
+            return;
+          }
+          state = State.CLOSED;
+          context()
+              .writeAndFlush(writer.encode(context().alloc(), refused))
+              .addListener(ChannelFutureListener.CLOSE);
+        });
+  }
+
+  /**
+   * Tells the node that this one dialled why it is rejected, then closes. Any thread may call this.
+   */
+  void part(Handshake.Refused refused) {
+    runInLoop(
+        () -> {
+          if (state == State.CLOSED) {
+            return;
+          }
+          state = State.CLOSED;
+          PeerMessage parting = new PeerMessage.Parting(refused.refusal(), refused.reason());
+          context()
+              .writeAndFlush(writer.encode(context().alloc(), parting))
+              .addListener(ChannelFutureListener.CLOSE);
+        });
+  }
+
+  /**
+   * Asks the peer for a sign of life, and closes the link if none arrives within {@link
+   * LinkTiming#PROBE_TIMEOUT_MS}. Any thread may call this.
+   */
+  void probe() {
+    runInLoop(
+        () -> {
+          long probeSent = timing.nanoClock().getAsLong();
+          askForLife();
+          runAfter(
+              LinkTiming.PROBE_TIMEOUT_MS,
+              () -> {
+                if (lastHeardNanos - probeSent <= 0) {
+                  close("the peer dialled anew and this older link is silent");
+                }
+              });
+        });
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    context = ctx;
+    if (ctx.channel().isActive()) {
+      start(ctx);
+    }
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext ctx) {
+    start(ctx);
+    ctx.fireChannelActive();
+  }
+
+  private void start(ChannelHandlerContext ctx) {
+    if (started) {
+      return;
+    }
+    started = true;
+    lastHeardNanos = timing.nanoClock().getAsLong();
+    if (hello != null) {
+      // It is written once the layers around the link stand. They have deadlines of their own.
+      ctx.writeAndFlush(writer.encode(ctx.alloc(), hello)).addListener(sent -> awaitHandshake());
+    } else {
+      awaitHandshake();
+    }
+    runAfter(timing.checkEveryMs(), this::checkSilence);
+  }
+
+  private void awaitHandshake() {
+    runAfter(
+        timing.handshakeTimeoutMs(),
+        () -> {
+          if (state != State.OPEN) {
+            close("no handshake within " + timing.handshakeTimeoutMs() + " ms");
+          }
+        });
+  }
+
+  /**
+   * Checks how long the peer has been silent, and schedules the next check for the earliest time at
+   * which the silence may be long enough.
+   *
+   * <p>The link is closed only if the peer was asked for a sign of life and had time to answer. The
+   * silence alone proves nothing, because the timer itself may have run late.
+   */
+  private void checkSilence() {
+    long silentMs = TimeUnit.NANOSECONDS.toMillis(timing.nanoClock().getAsLong() - lastHeardNanos);
+    long leftMs = timing.keepAliveTimeoutMs() - silentMs;
+    if (leftMs <= 0 && asked) {
+      close("nothing was heard for " + silentMs + " ms");
+    } else if (silentMs < timing.checkEveryMs()) {
+      runAfter(timing.checkEveryMs() - silentMs, this::checkSilence);
+    } else {
+      asked = true;
+      askForLife();
+      runAfter(
+          leftMs > 0 ? Math.min(timing.checkEveryMs(), leftMs) : timing.checkEveryMs(),
+          this::checkSilence);
+    }
+  }
+
+  private void askForLife() {
+    if (state == State.OPEN) {
+      context().writeAndFlush(writer.encode(context().alloc(), new KeepAlive(false)));
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    if (message instanceof Handshake handshake) {
+      handshakeReceived(handshake);
+    } else if (message instanceof KeepAlive keepAlive) {
+      // Skipping answers while the channel is not writable keeps a peer that asks endlessly and
+      // reads nothing from filling the memory.
+      if (!keepAlive.answer() && state == State.OPEN && ctx.channel().isWritable()) {
+        ctx.writeAndFlush(writer.encode(ctx.alloc(), new KeepAlive(true)));
+      }
+    } else if (message instanceof PeerMessage peerMessage) {
+      Link openLink = link;
+      if (state == State.OPEN && openLink != null && message instanceof Parting parting) {
+        owner.parted(openLink, parting);
+        close(parting.reason());
+      } else if (state == State.OPEN && openLink != null) {
+        owner.received(openLink, peerMessage);
+      } else if (state != State.CLOSED) {
+        close("a message came before the handshake was over");
+      }
+    } else {
+      throw new IllegalStateException("no message of a link: " + message);
+    }
+  }
+
+  /** Any bytes count as a sign of life, even a part of a long message. */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    asked = false;
+    lastHeardNanos = timing.nanoClock().getAsLong();
+    Link openLink = link;
+    if (openLink != null) {
+      openLink.heard();
+    }
+    ctx.fireChannelReadComplete();
+  }
+
+  private void handshakeReceived(Handshake handshake) {
+    if (state == State.CLOSED) {
+      return;
+    }
+    boolean expected = (handshake instanceof Handshake.Hello) == (hello == null);
+    if (state != State.HANDSHAKE || !expected) {
+      close("a " + handshake.getClass().getSimpleName() + " came out of turn");
+      return;
+    }
+    state = State.DECIDING;
+    if (handshake instanceof Handshake.Hello greeted) {
+      owner.helloReceived(this, greeted);
+    } else {
+      owner.answerReceived(this, handshake);
+    }
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    if (!(message instanceof Link.Batch batch)) {
+      ctx.write(message, promise);
+    } else if (state == State.DECIDING) {
+      held.add(new HeldBatch(batch, promise));
+    } else {
+      write(batch, promise);
+    }
+  }
+
+  private void write(Link.Batch batch, ChannelPromise promise) {
+    try {
+      writer.write(context(), batch, promise);
+    } catch (RuntimeException e) {
+      // The message is too long for a frame: a bug in this process, not a fault of the network.
+      promise.tryFailure(e);
+      FatalErrors.report(e);
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    ended("the connection was closed before the handshake was over");
+    ctx.fireChannelInactive();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+    FatalErrors.reportIfError(cause);
+    Optional<String> reason = Layers.reason(cause);
+    if (reason.isPresent()) {
+      layerFailed(Layers.failed(cause), reason.get());
+      return;
+    }
+    if (cause instanceof VersionException && state == State.HANDSHAKE) {
+      state = State.DECIDING;
+      owner.noCommonVersion(this, String.valueOf(cause.getMessage()));
+      return;
+    }
+    if (!(cause instanceof MalformedException) && !(cause instanceof IOException)) {
+      log.error("link {}: unexpected failure", ctx.channel(), cause);
+    }
+    close(String.valueOf(cause.getMessage()));
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event instanceof SslHandshakeCompletionEvent completion && !completion.isSuccess()) {
+      Throwable cause = completion.cause();
+      Layers.reason(cause).ifPresent(reason -> layerFailed(Layers.failed(cause), reason));
+    }
+    ctx.fireUserEventTriggered(event);
+  }
+
+  private void layerFailed(Layers.Layer layer, String reason) {
+    if (hello != null && state == State.HANDSHAKE) {
+      state = State.CLOSED;
+      owner.layerFailed(this, layer, reason);
+    }
+    close(reason);
+  }
+
+  private void close(String reason) {
+    log.debug("link {} is closed: {}", channel(), reason);
+    ended(reason);
+    context().close();
+  }
+
+  private void ended(String reason) {
+    State before = state;
+    state = State.CLOSED;
+    held.forEach(each -> each.promise().tryFailure(new ClosedChannelException()));
+    held.clear();
+    if (hello != null && before == State.HANDSHAKE) {
+      owner.handshakeFailed(this, reason);
+    }
+  }
+
+  private ChannelHandlerContext context() {
+    ChannelHandlerContext ctx = context;
+    if (ctx == null) {
+      throw new IllegalStateException("the link is in no pipeline yet");
+    }
+    return ctx;
+  }
+
+  private void runAfter(long delayMs, Runnable work) {
+    ChannelTimers.schedule(channel(), delayMs, work);
+  }
+
+  private void runInLoop(Runnable work) {
+    if (context().executor().inEventLoop()) {
+      work.run();
+    } else {
+      context().executor().execute(FatalErrors.guarded(work));
+    }
+  }
+}

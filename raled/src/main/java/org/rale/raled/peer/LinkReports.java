@@ -1,0 +1,149 @@
+package org.rale.raled.peer;
+
+import java.util.Map;
+import org.rale.PeerEvents;
+import org.rale.raled.io.PeerEventLoop;
+import org.rale.wire.Identity;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the links that stand, and reports to {@link PeerEvents} which nodes are linked. Confined to
+ * the peer event loop.
+ *
+ * <p>Each node has at most two links: the one that this node dialled, and the newest one that it
+ * accepted. {@link PeerEvents} sees only a node that is up or down:
+ *
+ * <ul>
+ *   <li>{@code linkUp} when the first link opens. Again when a later handshake shows that the node
+ *       has joined a cluster in the meantime, or speaks another protocol version.
+ *   <li>{@code linkBroke} when one of two links closes, or a new one replaces it.
+ *   <li>{@code linkDown} when the last link closes.
+ *   <li>{@code linkDown}, then {@code linkUp}, when a later handshake shows another incarnation.
+ *       The older links lead to a node that is gone, and are closed.
+ * </ul>
+ */
+final class LinkReports {
+  private static final Logger log = LoggerFactory.getLogger(LinkReports.class);
+
+  private final Map<Integer, Peer> peers;
+  private final PeerEventLoop peerLoop;
+  private final LinkTiming timing;
+  private final LinkLogLimiter logLimiter;
+  private final PeerEvents events;
+  private boolean closed;
+
+  /**
+   * @param peers by node id. A peer that is neither linked nor dialled any more is removed
+   */
+  LinkReports(
+      Map<Integer, Peer> peers,
+      PeerEventLoop peerLoop,
+      LinkTiming timing,
+      LinkLogLimiter logLimiter,
+      PeerEvents events) {
+    this.peers = peers;
+    this.peerLoop = peerLoop;
+    this.timing = timing;
+    this.logLimiter = logLimiter;
+    this.events = events;
+  }
+
+  /** Adds a link whose handshake has succeeded. */
+  void opened(Peer peer, Link link) {
+    Identity before = peer.reportedIdentity();
+    Identity now = link.peer();
+    if (before != null && before.incarnation() != now.incarnation()) {
+      closeOldLinks(peer, link);
+      peer.reportedIdentity(null);
+      events.linkDown(peer.nodeId());
+      before = null;
+    }
+    peer.process(link.process());
+    Link replaced = peer.put(link);
+    if (replaced != null) {
+      replaced.close();
+      events.linkBroke(peer.nodeId());
+    }
+    boolean isNews =
+        before == null
+            || (now.inCluster() && before.clusterId() != now.clusterId())
+            || peer.version() != link.version();
+    link.report(
+        () -> {
+          if (isNews) {
+            peer.reportedIdentity(now);
+            peer.version(link.version());
+            events.linkUp(now, link.priority(), link.version());
+          }
+        });
+    log.atLevel(logLimiter.levelOfNews(peer.nodeId(), nanos()))
+        .log(
+            "link to node {} stands ({}, {})",
+            peer.nodeId(),
+            link.dialled() ? "dialled" : "accepted",
+            link.channel().remoteAddress());
+  }
+
+  /**
+   * Calls {@link #linkClosed} when the link closes. Must be called after the link was added,
+   * because the listener runs at once if the channel is closed already.
+   */
+  void watchForClose(Peer peer, Link link) {
+    link.channel()
+        .closeFuture()
+        .addListener(done -> peerLoop.execute(() -> linkClosed(peer, link)));
+  }
+
+  private void linkClosed(Peer peer, Link link) {
+    boolean wasInUse = peer.remove(link);
+    Dialer dialer = peer.dialer();
+    if (link.dialled() && dialer != null && wasInUse && !closed) {
+      dialer.linkLost(nanos() - link.upSinceNanos());
+    }
+    if (dialer == null && !peer.linked()) {
+      peers.remove(peer.nodeId(), peer);
+    }
+    if (closed) {
+      return;
+    }
+    if (wasInUse && peer.linked()) {
+      events.linkBroke(peer.nodeId());
+    } else if (!peer.linked() && peer.reportedIdentity() != null) {
+      peer.reportedIdentity(null);
+      log.atLevel(logLimiter.levelOfNews(peer.nodeId(), nanos()))
+          .log("no link to node {} is left", peer.nodeId());
+      events.linkDown(peer.nodeId());
+    }
+  }
+
+  /**
+   * Closes the links to the node's previous {@code cluster.db}, after {@code next} showed a new one
+   * under the same id.
+   */
+  private static void closeOldLinks(Peer peer, Link next) {
+    Link accepted = peer.accepted();
+    if (accepted != null) {
+      peer.remove(accepted);
+      accepted.close();
+    }
+    Link dialled = peer.dialled();
+    if (dialled != null) {
+      peer.remove(dialled);
+      dialled.close();
+      Dialer dialer = peer.dialer();
+      if (dialer != null && !next.dialled()) {
+        dialer.linkLost(0);
+      }
+    }
+  }
+
+  /** From now on nothing is reported. */
+  void close() {
+    closed = true;
+  }
+
+  private long nanos() {
+    return timing.nanoClock().getAsLong();
+  }
+}

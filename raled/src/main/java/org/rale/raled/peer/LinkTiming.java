@@ -1,0 +1,68 @@
+package org.rale.raled.peer;
+
+import java.util.function.LongSupplier;
+
+/** The timeouts of all links of a node. The keep-alive times may change while links are open. */
+final class LinkTiming {
+  static final int HANDSHAKE_TIMEOUT_MS = 2_000;
+
+  /**
+   * How long a peer may take to answer a probe. When a peer dials again, its older link must prove
+   * within this time that it still works.
+   */
+  static final int PROBE_TIMEOUT_MS = 1_000;
+
+  /**
+   * How long the decision waits when a second process dials with the identity of a linked one: the
+   * probe's timeout and a little more.
+   */
+  static final int TWIN_TIMEOUT_MS = PROBE_TIMEOUT_MS + 200;
+
+  private final int handshakeTimeoutMs;
+  private final LongSupplier nanoClock;
+  private volatile KeepAlive keepAlive;
+
+  private record KeepAlive(int intervalMs, int timeoutMs) {}
+
+  /**
+   * @param handshakeTimeoutMs how long a handshake may take
+   * @param keepAliveIntervalMs after this much silence, the peer is asked for a sign of life
+   * @param keepAliveTimeoutMs after this much silence, the link counts as dead
+   * @param nanoClock monotonic
+   */
+  LinkTiming(
+      int handshakeTimeoutMs,
+      int keepAliveIntervalMs,
+      int keepAliveTimeoutMs,
+      LongSupplier nanoClock) {
+    this.handshakeTimeoutMs = handshakeTimeoutMs;
+    this.nanoClock = nanoClock;
+    this.keepAlive = new KeepAlive(keepAliveIntervalMs, keepAliveTimeoutMs);
+  }
+
+  int handshakeTimeoutMs() {
+    return handshakeTimeoutMs;
+  }
+
+  LongSupplier nanoClock() {
+    return nanoClock;
+  }
+
+  int keepAliveTimeoutMs() {
+    return keepAlive.timeoutMs();
+  }
+
+  /**
+   * How often to check for silence, in milliseconds: at least twice within the timeout, whatever
+   * the interval is.
+   */
+  long checkEveryMs() {
+    KeepAlive now = keepAlive;
+    return Math.max(1, Math.min(now.intervalMs(), now.timeoutMs() / 2));
+  }
+
+  /** Changes the keep-alive times. Open links use them from their next check on. */
+  void keepAlive(int intervalMs, int timeoutMs) {
+    keepAlive = new KeepAlive(intervalMs, timeoutMs);
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The datagrams between nodes on {@code rale_port}, and the quality of their paths. {@link
+ * org.rale.raled.peer.udp.DatagramPort} is the socket.
+ */
+@NullMarked
+package org.rale.raled.peer.udp;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,79 @@
+package org.rale.raled.process;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a busy node keep free heap.
+ *
+ * <p>The launcher has Java give nearly all of it back, which suits an idle node. But G1 marks a
+ * heap that is so full after every collection, and shrinks it again after each marking. A busy node
+ * would spend a third of a processor on that.
+ */
+final class HeapHeadroom {
+  private static final Logger log = LoggerFactory.getLogger(HeapHeadroom.class);
+
+  private static final String OPTION = "MaxHeapFreeRatio";
+
+  /** G1 begins to mark when about half of the heap is in use. */
+  private static final int BUSY_FREE_PERCENT = 60;
+
+  /** A node is busy after so many collections in a row, each within {@link #BUSY_MS}. */
+  private static final int BUSY_COLLECTIONS = 5;
+
+  private static final long BUSY_MS = 2_000;
+
+  /** A node is idle again after so long without a collection. */
+  private static final long IDLE_MS = 10_000;
+
+  /** Waits for the collector. */
+  interface Collector {
+    /** Returns whether there was a collection in time. */
+    boolean awaitCollection(long timeoutMs) throws InterruptedException;
+  }
+
+  private HeapHeadroom() {}
+
+  /** Runs until the thread is interrupted. */
+  static void follow() throws InterruptedException {
+    try {
+      follow(HeapHeadroom::awaitCollection);
+    } catch (RuntimeException | LinkageError e) {
+      log.debug("this Java does not let {} be changed", OPTION, e);
+    }
+  }
+
+  static void follow(Collector collector) throws InterruptedException {
+    while (true) {
+      for (int inARow = 0; inARow < BUSY_COLLECTIONS; ) {
+        inARow = collector.awaitCollection(inARow == 0 ? IDLE_MS : BUSY_MS) ? inARow + 1 : 0;
+      }
+      // Not earlier: an idle node does without the memory of these classes.
+      HotSpotDiagnosticMXBean java =
+          ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      String idle = java.getVMOption(OPTION).getValue();
+      java.setVMOption(
+          OPTION, Integer.toString(Math.max(BUSY_FREE_PERCENT, Integer.parseInt(idle))));
+      boolean busy = true;
+      while (busy) {
+        busy = collector.awaitCollection(IDLE_MS);
+      }
+      java.setVMOption(OPTION, idle);
+    }
+  }
+
+  private static boolean awaitCollection(long timeoutMs) throws InterruptedException {
+    ReferenceQueue<Object> collected = new ReferenceQueue<>();
+    Reference<Object> garbage = new WeakReference<>(new Object(), collected);
+    try {
+      return collected.remove(timeoutMs) != null;
+    } finally {
+      Reference.reachabilityFence(garbage);
+    }
+  }
+}

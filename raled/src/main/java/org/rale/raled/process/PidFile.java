@@ -1,0 +1,222 @@
+package org.rale.raled.process;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The file that tells others the process id of this daemon.
+ *
+ * <p>It is often in /tmp, where anybody may have created a file of the same name. So symbolic links
+ * are never followed, and only the file of a dead raled is replaced or removed.
+ *
+ * <p>The file is only for the convenience of scripts. The lock in the data directory prevents two
+ * daemons from using the same {@code cluster.db}.
+ */
+public final class PidFile {
+  /** How long a killed process may take to release its ports and locks. */
+  private static final int EXIT_TIMEOUT_SECONDS = 10;
+
+  private static final int MAX_BYTES = 64;
+  private static final Pattern PID = Pattern.compile("[1-9][0-9]{0,9}\\s*");
+
+  /** What a full disk or a power loss leaves of the file: nothing, or zero bytes. */
+  private static final Pattern UNWRITTEN = Pattern.compile("\\x00*");
+
+  private static final Set<OpenOption> READ = Set.of(StandardOpenOption.READ, NOFOLLOW_LINKS);
+
+  /**
+   * CREATE_NEW (O_EXCL) fails for any existing file and for any symbolic link, even a dangling one.
+   */
+  private static final Set<OpenOption> CREATE =
+      Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+
+  private final Path path;
+  private final long pid;
+  private final Optional<Object> fileKey;
+
+  private PidFile(Path path, long pid, Optional<Object> fileKey) {
+    this.path = path;
+    this.pid = pid;
+    this.fileKey = fileKey;
+  }
+
+  /** Thrown if the file can't be created. The message says why, and what to do. */
+  public static final class RefusedException extends Exception {
+    RefusedException(String message) {
+      super(message);
+    }
+  }
+
+  public static Path defaultPath(int ralePort) {
+    return Path.of("/tmp/raled_" + ralePort + ".pid");
+  }
+
+  /** Creates the file, and replaces one that a dead raled left behind, whole or half-written. */
+  public static PidFile create(Path path, long pid) throws IOException, RefusedException {
+    try {
+      return write(path, pid);
+    } catch (FileAlreadyExistsException e) {
+      check(path, pid);
+      Files.deleteIfExists(path);
+    }
+    try {
+      return write(path, pid);
+    } catch (FileAlreadyExistsException e) {
+      throw new RefusedException("PID file " + path + " was made by another process just now");
+    }
+  }
+
+  /**
+   * Throws if there is a file that must not be replaced.
+   *
+   * @param ownPid this process. In a container, each start may have the same process id, so a file
+   *     with this one does not mean that another process is running.
+   */
+  public static void check(Path path, long ownPid) throws IOException, RefusedException {
+    String content;
+    try {
+      BasicFileAttributes found =
+          Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
+      if (!found.isRegularFile()) {
+        throw new RefusedException(
+            "PID file "
+                + path
+                + " is "
+                + (found.isSymbolicLink() ? "a symbolic link, which is not followed" : "no file")
+                + ": remove it, or choose another with --pid-file");
+      }
+      content = read(path);
+    } catch (NoSuchFileException e) {
+      return;
+    }
+    if (UNWRITTEN.matcher(content).matches()) {
+      return;
+    }
+    Optional<Long> other = pid(content);
+    if (other.isEmpty()) {
+      throw new RefusedException(
+          "PID file "
+              + path
+              + " holds no process id, so it is not raled's: remove it, or choose another with"
+              + " --pid-file");
+    }
+    if (other.get() != ownPid && isRaled(other.get())) {
+      throw new RefusedException(
+          "raled is already running with process id " + other.get() + ", says PID file " + path);
+    }
+  }
+
+  /** Removes the file if it is still the one that this process created. */
+  public void remove() throws IOException {
+    try {
+      boolean isOurs = key(path).equals(fileKey) && pid(read(path)).equals(Optional.of(pid));
+      if (isOurs) {
+        Files.delete(path);
+      }
+    } catch (NoSuchFileException e) {
+      // Another process has already removed it.
+    }
+  }
+
+  private static PidFile write(Path path, long pid) throws IOException {
+    var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r--r--"));
+    try (SeekableByteChannel channel = Files.newByteChannel(path, CREATE, mode)) {
+      ByteBuffer text = ByteBuffer.wrap((pid + "\n").getBytes(StandardCharsets.US_ASCII));
+      try {
+        while (text.hasRemaining()) {
+          channel.write(text);
+        }
+      } catch (IOException e) {
+        Files.delete(path);
+        throw e;
+      }
+    }
+    return new PidFile(path, pid, key(path));
+  }
+
+  private static Optional<Object> key(Path path) throws IOException {
+    return Optional.ofNullable(
+        Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS).fileKey());
+  }
+
+  private static String read(Path path) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
+    try (SeekableByteChannel channel = Files.newByteChannel(path, READ)) {
+      while (bytes.hasRemaining() && channel.read(bytes) >= 0) {}
+    }
+    return new String(bytes.array(), 0, bytes.position(), StandardCharsets.ISO_8859_1);
+  }
+
+  private static Optional<Long> pid(String text) {
+    return PID.matcher(text).matches()
+        ? Optional.of(Long.parseLong(text.strip()))
+        : Optional.empty();
+  }
+
+  /**
+   * Whether the process is running and is raled, not an editor of its configuration or another
+   * program that has its name among the arguments. If its command line can't be read, it counts as
+   * raled.
+   */
+  private static boolean isRaled(long pid) throws IOException {
+    Optional<ProcessHandle> process = ProcessHandle.of(pid).filter(ProcessHandle::isAlive);
+    if (process.isEmpty() || isEnding(process.get())) {
+      return false;
+    }
+    try {
+      Path file = Path.of("/proc", Long.toString(pid), "cmdline");
+      return Stream.of(Files.readString(file, StandardCharsets.ISO_8859_1).split("\0"))
+          .anyMatch(word -> word.equals("org.rale.raled.Main") || word.endsWith("raled.jar"));
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (AccessDeniedException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Whether the process was killed and is about to disappear. A large process takes a moment: its
+   * command line is gone first, its ports and locks a little later, and this method waits for that.
+   * A zombie may stay for a long time if its parent does not collect it, but it no longer holds
+   * anything.
+   */
+  private static boolean isEnding(ProcessHandle process) {
+    try {
+      Path entry = Path.of("/proc", Long.toString(process.pid()));
+      if (Files.readAllBytes(entry.resolve("cmdline")).length > 0) {
+        return false;
+      }
+      if (!Files.readString(entry.resolve("stat"), StandardCharsets.ISO_8859_1).contains(") Z ")) {
+        process.onExit().get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      }
+      return true;
+    } catch (NoSuchFileException | TimeoutException | ExecutionException e) {
+      return true;
+    } catch (IOException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return true;
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package org.rale.raled.process;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+import java.security.NoSuchAlgorithmException;
+import javax.crypto.Cipher;
+import org.rale.InstalledFiles;
+
+/**
+ * Loads the parts of the Java runtime that a node may first need days after its start, when an
+ * update may have replaced their files. See {@link InstalledFiles}.
+ */
+public final class RuntimePreloader {
+  private RuntimePreloader() {}
+
+  /** Returns at once, so that the start is not delayed. */
+  public static void preload() {
+    Thread thread = new Thread(RuntimePreloader::load, "rale-preloading");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private static void load() {
+    // The native libraries behind the first request for metrics.
+    var unusedBean = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    try {
+      // The policy files, for a reload that turns on TLS or a secret.
+      var unusedLength = Cipher.getMaxAllowedKeyLength("AES");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has AES", e);
+    }
+  }
+}

@@ -1,0 +1,167 @@
+package org.rale.raled.process;
+
+import com.sun.jna.LastErrorException;
+import com.sun.jna.Library;
+import com.sun.jna.Native;
+import com.sun.jna.NativeLong;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells systemd how this process is: that it serves, that it makes progress, and that it ends. Each
+ * report is a datagram to the socket that {@code NOTIFY_SOCKET} names, as sd_notify(3) describes.
+ * Where nobody has set that variable, nothing is sent.
+ *
+ * <p>Java has no Unix datagram sockets, so the C library is called.
+ */
+public final class ServiceManager {
+  private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
+
+  private static final short AF_UNIX = 1;
+  private static final int SOCK_DGRAM = 2;
+  private static final int SOCK_CLOEXEC = 0x80000;
+  private static final int MSG_DONTWAIT = 0x40;
+  private static final int MSG_NOSIGNAL = 0x4000;
+
+  /** How often a first report that failed is tried again, if systemd wants no signs of life. */
+  private static final long RETRY_NANOS = 1_000_000_000;
+
+  private static final long NONE = -1;
+  private static final long STOPPED = -2;
+
+  private interface CLibrary extends Library {
+    int socket(int domain, int type, int protocol) throws LastErrorException;
+
+    NativeLong sendto(
+        int socket, byte[] data, NativeLong size, int flags, byte[] address, int addressSize)
+        throws LastErrorException;
+  }
+
+  private final byte @Nullable [] address;
+  private final long watchdogNanos;
+
+  /** Stays open: a system that is out of descriptors must not take the node for dead. */
+  private int socket = -1;
+
+  private boolean readyTold;
+  private boolean stopping;
+
+  private ServiceManager(byte @Nullable [] address, long watchdogNanos) {
+    this.address = address;
+    this.watchdogNanos = watchdogNanos;
+  }
+
+  /**
+   * @param environment the environment of the process
+   * @param pid the id of this process: a watchdog may be meant for another one
+   */
+  public static ServiceManager of(Map<String, String> environment, long pid) {
+    String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
+    // Other kinds of addresses exist, such as vsock: for a virtual machine as a whole.
+    if (!socket.startsWith("/") && !socket.startsWith("@")) {
+      return new ServiceManager(null, 0);
+    }
+    String watched = environment.getOrDefault("WATCHDOG_PID", "");
+    boolean meant = watched.isEmpty() || watched.equals(Long.toString(pid));
+    return new ServiceManager(
+        address(socket), meant ? nanos(environment.getOrDefault("WATCHDOG_USEC", "")) : 0);
+  }
+
+  /** The {@code struct sockaddr_un}. An at sign stands for the zero byte of an abstract address. */
+  private static byte[] address(String socket) {
+    byte[] path = socket.getBytes(StandardCharsets.UTF_8);
+    if (path[0] == '@') {
+      path[0] = 0;
+    }
+    return ByteBuffer.allocate(Short.BYTES + path.length)
+        .order(ByteOrder.nativeOrder())
+        .putShort(AF_UNIX)
+        .put(path)
+        .array();
+  }
+
+  private static long nanos(String micros) {
+    return micros.matches("[0-9]{1,15}") ? Long.parseLong(micros) * 1000 : 0;
+  }
+
+  /**
+   * Reports that the node serves, and tries again until that succeeds. From then on, it reports
+   * regularly that the node makes progress, if systemd wants to know.
+   *
+   * @param turns grows as long as the node makes progress
+   */
+  public void ready(LongSupplier turns) {
+    tellReady();
+    if (watchdogNanos > 0 || !readyTold) {
+      Thread thread = new Thread(() -> watch(turns), "rale-watchdog");
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  private synchronized void tellReady() {
+    readyTold = readyTold || send("READY=1");
+  }
+
+  /** Reports that the process ends. It gives no sign of life from now on. */
+  public synchronized void stopping() {
+    stopping = true;
+    send("STOPPING=1");
+  }
+
+  /** Asks four times in the time that systemd allows, and so tolerates a pause of half of it. */
+  private void watch(LongSupplier turns) {
+    long last = NONE;
+    while (last != STOPPED && (watchdogNanos > 0 || !readyTold)) {
+      last = report(turns.getAsLong(), last);
+      LockSupport.parkNanos(watchdogNanos > 0 ? watchdogNanos / 4 : RETRY_NANOS);
+    }
+  }
+
+  /**
+   * Gives a sign of life if there were turns since the last one.
+   *
+   * @param turns how many there are
+   * @param last how many there were, or {@link #NONE}
+   * @return {@code turns}, or {@link #STOPPED}
+   */
+  synchronized long report(long turns, long last) {
+    if (stopping) {
+      return STOPPED;
+    }
+    tellReady();
+    if (turns != last && watchdogNanos > 0) {
+      send("WATCHDOG=1");
+    }
+    return turns;
+  }
+
+  /** Returns whether there is nothing more to do for this report. */
+  private synchronized boolean send(String state) {
+    if (address == null) {
+      return true;
+    }
+    byte[] data = state.getBytes(StandardCharsets.UTF_8);
+    try {
+      CLibrary c = Native.load("c", CLibrary.class);
+      if (socket < 0) {
+        socket = c.socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+      }
+      // Only the first report is worth waiting for.
+      int flags = MSG_NOSIGNAL | (state.startsWith("READY") ? 0 : MSG_DONTWAIT);
+      c.sendto(socket, data, new NativeLong(data.length), flags, address, address.length);
+      return true;
+    } catch (LastErrorException | LinkageError e) {
+      // A node that can't tell how it is still serves its clients.
+      log.warn("systemd was not told {}: {}", state, e.toString());
+      return false;
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package org.rale.raled.process;
+
+import org.rale.raft.Rehearsal;
+import org.rale.raled.security.seal.SealWarmup;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Does some work in the first seconds after the node is ready, on a thread of its own. The work is
+ * delayed because the first election, and other nodes that start on the same machine, need the
+ * processors first. Then the thread goes on with {@link HeapHeadroom}.
+ */
+public final class Warmup {
+  private static final Logger log = LoggerFactory.getLogger(Warmup.class);
+
+  private static final long REHEARSAL_DELAY_MS = 2_000;
+  private static final long COLLECTION_DELAY_MS = 5_000;
+
+  /** Reading a shorter file leaves little garbage. */
+  private static final long LONG_FILE_BYTES = 64L << 20;
+
+  private Warmup() {}
+
+  /**
+   * @param fileBytes the size of the file that was read at the start
+   * @param sealed whether links are sealed with a shared secret
+   */
+  public static void begin(long fileBytes, boolean sealed) {
+    Thread thread = new Thread(() -> run(fileBytes, sealed), "rale-settling");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private static void run(long fileBytes, boolean sealed) {
+    try {
+      Thread.sleep(REHEARSAL_DELAY_MS);
+      rehearse();
+      if (sealed) {
+        SealWarmup.run();
+      }
+      if (fileBytes >= LONG_FILE_BYTES) {
+        Thread.sleep(COLLECTION_DELAY_MS - REHEARSAL_DELAY_MS);
+        collectGarbage();
+      }
+      Thread.currentThread().setName("rale-heap");
+      HeapHeadroom.follow();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Runs simulated elections, so that the code is already warm when the next real one begins. */
+  private static void rehearse() {
+    long begin = System.nanoTime();
+    try {
+      Rehearsal.run(Rehearsal.ROUNDS);
+    } catch (RuntimeException e) {
+      // The failure does not affect this node. Only its first election may be slower.
+      log.warn("the rehearsal of elections failed; please report it", e);
+      return;
+    }
+    log.debug("rehearsed elections for {} ms", (System.nanoTime() - begin) / 1_000_000);
+  }
+
+  /**
+   * Frees the memory that reading a long file left behind: a third of the memory of a node with a
+   * large table. Without this call, it would stay until the next regular collection.
+   *
+   * <p>Directly after the start, the collector can't tell yet what will stay in use. The launcher
+   * configures a concurrent collection, so the node continues meanwhile. Only the calling thread
+   * waits.
+   */
+  private static void collectGarbage() {
+    System.gc();
+  }
+}

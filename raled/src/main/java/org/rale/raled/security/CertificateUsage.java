@@ -1,0 +1,57 @@
+package org.rale.raled.security;
+
+import io.netty.channel.Channel;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Remembers when clients and other nodes last used their certificates here, so that an operator
+ * sees who still has an old one. Any thread may call all methods.
+ */
+public final class CertificateUsage {
+  /** Beyond so many, the one is forgotten that was not used for longest. */
+  private static final int MAX = 1_000;
+
+  /** What tells certificates apart for people. */
+  public record Name(String subject, String issuer, Instant expires) {}
+
+  private record Use(int connections, Instant last) {}
+
+  private final Map<Name, Use> uses = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+
+  CertificateUsage() {}
+
+  /** Notes a connection whose handshake has succeeded. */
+  void connected(Channel connection) {
+    Tls.certificate(connection)
+        .ifPresent(
+            shown -> {
+              Name name =
+                  new Name(
+                      shown.getSubjectX500Principal().getName(),
+                      shown.getIssuerX500Principal().getName(),
+                      shown.getNotAfter().toInstant());
+              count(name, 1);
+              connection.closeFuture().addListener(closed -> count(name, -1));
+            });
+  }
+
+  private synchronized void count(Name name, int more) {
+    Use before = uses.get(name);
+    uses.put(
+        name,
+        new Use(Math.max(0, more + (before == null ? 0 : before.connections())), Instant.now()));
+    if (uses.size() > MAX) {
+      uses.remove(uses.keySet().iterator().next());
+    }
+  }
+
+  /** When each was last used: now, if a connection with it is open. */
+  public synchronized Map<Name, Instant> lastUsed() {
+    Instant now = Instant.now();
+    Map<Name, Instant> last = new LinkedHashMap<>();
+    uses.forEach((name, use) -> last.put(name, use.connections() > 0 ? now : use.last()));
+    return last;
+  }
+}

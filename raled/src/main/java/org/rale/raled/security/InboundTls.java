@@ -1,0 +1,95 @@
+package org.rale.raled.security;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslHandler;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS on a connection that somebody else has opened. Until the handshake is over, nothing is read
+ * while one of its steps waits for its turn, so that what strangers send does not pile up.
+ */
+final class InboundTls extends SslHandler {
+  private final Steps steps;
+
+  /**
+   * @param thread runs the expensive steps of the handshake
+   */
+  InboundTls(SSLEngine engine, Executor thread) {
+    this(engine, new Steps(thread));
+  }
+
+  private InboundTls(SSLEngine engine, Steps steps) {
+    super(engine, /* startTls= */ false, steps);
+    this.steps = steps;
+    setHandshakeTimeoutMillis(Tls.HANDSHAKE_MS);
+  }
+
+  /** Used by the channel's event loop. */
+  private static final class Steps implements Executor {
+    private final Executor thread;
+    private @Nullable Channel channel;
+    private boolean waiting;
+
+    Steps(Executor thread) {
+      this.thread = thread;
+    }
+
+    @Override
+    public void execute(Runnable step) {
+      Channel connection = channel;
+      waiting = true;
+      thread.execute(
+          () -> {
+            if (connection == null || connection.isOpen()) {
+              step.run();
+            }
+          });
+    }
+  }
+
+  /** Without automatic reading, Netty reads when the handshake needs more. */
+  @Override
+  public void handlerAdded(ChannelHandlerContext ctx) throws Exception {
+    steps.channel = ctx.channel();
+    ctx.channel().config().setAutoRead(false);
+    super.handlerAdded(ctx);
+    handshakeFuture().addListener(done -> ctx.channel().config().setAutoRead(true));
+  }
+
+  /** Netty passes an empty buffer when a step is done. */
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) throws Exception {
+    if (message == Unpooled.EMPTY_BUFFER) {
+      steps.waiting = false;
+    }
+    super.channelRead(ctx, message);
+  }
+
+  /** Here Netty would read on. It also does so by itself after each step. */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+    if (!steps.waiting) {
+      super.channelReadComplete(ctx);
+    }
+  }
+
+  /**
+   * Passes the end of the input on. At that moment Netty drops what it has not decoded yet, so the
+   * event waits for the handshake, behind which there may be a whole request.
+   */
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
+    if (event instanceof ChannelInputShutdownEvent && !handshakeFuture().isDone()) {
+      handshakeFuture()
+          .addListener(
+              done -> ctx.executor().execute(() -> ctx.pipeline().fireUserEventTriggered(event)));
+    } else {
+      super.userEventTriggered(ctx, event);
+    }
+  }
+}

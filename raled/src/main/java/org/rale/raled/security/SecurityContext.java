@@ -1,0 +1,86 @@
+package org.rale.raled.security;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.handler.ssl.SslHandler;
+import java.util.List;
+import java.util.Optional;
+import org.rale.raled.security.seal.SealWarmup;
+import org.rale.raled.security.seal.Secrets;
+
+/**
+ * What protects the node's connections now. A reload changes it for later connections; those that
+ * stand keep what they have. Any thread may call all methods.
+ */
+public final class SecurityContext {
+  private record State(SecuritySettings security, Optional<Tls> tls, Secrets secrets) {
+    static State of(SecuritySettings security, Optional<Tls> tls) {
+      List<String> secrets = security.secrets().stream().map(SharedSecret::text).toList();
+      return new State(security, tls, Secrets.of(secrets));
+    }
+  }
+
+  private final CertificateUsage shown = new CertificateUsage();
+  private volatile State state;
+
+  public SecurityContext(SecuritySettings security) {
+    this.state = State.of(security, security.tls().map(Tls::new));
+  }
+
+  /** Returns whether links would be made otherwise now. Must not be called on an event loop. */
+  public synchronized boolean configure(SecuritySettings next) {
+    State now = state;
+    if (next.equals(now.security)) {
+      return false;
+    }
+    if (now.secrets.isEmpty() && !next.secrets().isEmpty()) {
+      SealWarmup.run();
+    }
+    boolean sameTls = next.tls().equals(now.security.tls());
+    state = State.of(next, sameTls ? now.tls : next.tls().map(Tls::new));
+    return !sameTls
+        || !next.secrets().equals(now.security.secrets())
+        || next.allowPlain() != now.security.allowPlain();
+  }
+
+  public SecuritySettings security() {
+    return state.security;
+  }
+
+  /** The secrets of the cluster, maybe none. */
+  public Secrets secrets() {
+    return state.secrets;
+  }
+
+  /**
+   * The handler for a connection whose first byte is {@link Tls#FIRST_BYTE}. If TLS is off, it
+   * tells the other side so.
+   *
+   * @param http whether it came to {@code http_port}
+   */
+  public ChannelHandler acceptTls(Channel connection, boolean http) {
+    Optional<Tls> tls = state.tls;
+    if (tls.isEmpty()) {
+      return new NoTls();
+    }
+    SslHandler handler = tls.get().accepting(connection, http);
+    handler
+        .handshakeFuture()
+        .addListener(
+            done -> {
+              if (done.isSuccess()) {
+                shown.connected(connection);
+              }
+            });
+    return handler;
+  }
+
+  public CertificateUsage shownCertificates() {
+    return shown;
+  }
+
+  /** Empty if TLS is off. */
+  public Optional<Tls> tls() {
+    return state.tls;
+  }
+}

@@ -1,0 +1,28 @@
+package org.rale.raled.security;
+
+/**
+ * A text that must not be shown: in no message, log or metric.
+ *
+ * @param text at most {@value #MAX_CHARS} characters, none of them a control character
+ */
+public record SharedSecret(String text) {
+  /** A shorter one can be guessed. */
+  public static final int SAFE_CHARS = 16;
+
+  public static final int MAX_CHARS = 1024;
+
+  public SharedSecret {
+    if (text.isEmpty() || text.length() > MAX_CHARS) {
+      throw new IllegalArgumentException("a secret of " + text.length() + " characters");
+    }
+  }
+
+  public boolean canBeGuessed() {
+    return text.length() < SAFE_CHARS;
+  }
+
+  @Override
+  public String toString() {
+    return "(a secret)";
+  }
+}

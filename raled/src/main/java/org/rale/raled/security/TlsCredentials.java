@@ -1,0 +1,87 @@
+package org.rale.raled.security;
+
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.rale.tls.Certificates;
+
+/**
+ * What the three files of TLS hold.
+ *
+ * @param chain this node's certificate, then those that lead to an authority
+ * @param key of the first certificate
+ * @param authorities the certificates that nodes and clients are checked against
+ */
+public record TlsCredentials(
+    List<X509Certificate> chain, PrivateKey key, List<X509Certificate> authorities) {
+  /** How long before its end a certificate is worth a warning. */
+  private static final Duration WARNING = Duration.ofDays(30);
+
+  public TlsCredentials {
+    chain = List.copyOf(chain);
+    authorities = List.copyOf(authorities);
+  }
+
+  public X509Certificate certificate() {
+    return chain.get(0);
+  }
+
+  /** When the node's certificate, or the first one that it hangs on, is no longer valid. */
+  public Instant expires() {
+    Instant end = Instant.MAX;
+    for (X509Certificate each : chain) {
+      end = earlier(end, each);
+      // While an authority is being renewed, the file has it twice.
+      Optional<X509Certificate> authority =
+          authorities.stream()
+              .filter(
+                  issuer -> issuer.getSubjectX500Principal().equals(each.getIssuerX500Principal()))
+              .max(Comparator.comparing(X509Certificate::getNotAfter));
+      if (authority.isPresent()) {
+        return earlier(end, authority.get());
+      }
+    }
+    return end;
+  }
+
+  private static Instant earlier(Instant end, X509Certificate certificate) {
+    Instant own = certificate.getNotAfter().toInstant();
+    return own.isBefore(end) ? own : end;
+  }
+
+  /** What there is to do if the certificate has expired, or will soon. */
+  public Optional<String> expiry(Instant now) {
+    Instant end = expires();
+    if (now.plus(WARNING).isBefore(end)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        (now.isBefore(end)
+                ? "the certificate of this node expires on "
+                : "the certificate of this node has expired on ")
+            + end
+            + ": renew it (rale-certificates renew)");
+  }
+
+  /** Why others would refuse the certificate from a node at this host now. */
+  public Optional<String> fault(String host, Instant now) {
+    Instant from = certificate().getNotBefore().toInstant();
+    Instant until = certificate().getNotAfter().toInstant();
+    if (now.isBefore(from) || now.isAfter(until)) {
+      return Optional.of("is valid only from " + from + " to " + until);
+    }
+    return Certificates.names(certificate(), host)
+        ? Optional.empty()
+        : Optional.of("does not name " + host);
+  }
+
+  /** Without the key: this text may get into a log. */
+  @Override
+  public String toString() {
+    return certificate().getSubjectX500Principal() + ", valid until " + expires();
+  }
+}

@@ -1,0 +1,123 @@
+package org.rale.raled.security.seal;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
+
+/**
+ * One side of the handshake, without I/O. Both sides prove that they know the shared secret, and
+ * agree on new keys. There are four messages:
+ *
+ * <pre>
+ * 1 dialling    8F 52 53 (0x8F "RS"), version u8, public key (32 bytes), 0A
+ * 2 accepting   8F 52 53, version u8, refusal u8, public key (32 bytes)
+ * 3 dialling    8 proofs (32 bytes each), one for each secret that it has, then zeros;
+ *               from version 2 its channel binding (32 bytes), or zeros
+ * 4 accepting   refusal u8, chosen u8 (from 0), proof (32 bytes)
+ * </pre>
+ *
+ * <p>The 0A is a line feed: a raled that takes the first message for a client's line answers at
+ * once. The second message has the lower of the two versions.
+ *
+ * <p>The channel binding names the TLS around the handshake. If the accepting side has the same
+ * one, it says so by the kind of its proof, and the connection is <em>bound</em>: that TLS ends at
+ * two who know the secret, so nothing needs to be encrypted again.
+ */
+sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
+  /**
+   * What to do after a message.
+   *
+   * @param answer to be sent, maybe nothing
+   * @param session set if this was the end
+   * @param refusal set if the connection must be closed behind the answer
+   */
+  record Step(Bytes answer, @Nullable SealKeys session, @Nullable SealException refusal) {}
+
+  byte FIRST_BYTE = (byte) 0x8f;
+  int MAGIC = 0x8f_52_53;
+  int VERSION = 2;
+  int FIRST_VERSION_THAT_BINDS = 2;
+  int VERSION_AT = 3;
+
+  int GREETING_KEY_AT = VERSION_AT + 1;
+  int GREETING_END_AT = GREETING_KEY_AT + KeyAgreement25519.PUBLIC_BYTES;
+  int GREETING_BYTES = GREETING_END_AT + 1;
+
+  int REFUSAL_AT = VERSION_AT + 1;
+  int ANSWER_KEY_AT = REFUSAL_AT + 1;
+  int ANSWER_BYTES = ANSWER_KEY_AT + KeyAgreement25519.PUBLIC_BYTES;
+
+  int PROOF_BYTES = Hkdf.HASH_BYTES;
+  int PROOFS_BYTES = Secrets.MAX * PROOF_BYTES;
+  int BINDING_BYTES = 32;
+
+  int CHOSEN_AT = 1;
+  int LAST_PROOF_AT = 2;
+  int LAST_BYTES = LAST_PROOF_AT + PROOF_BYTES;
+
+  byte WELCOME = 0;
+  byte NO_SECRET_HERE = 1;
+  byte OTHER_SECRET = 2;
+
+  /** What this side says first, maybe nothing. */
+  byte[] begin();
+
+  /**
+   * The length of the next message from the other side.
+   *
+   * @param first its first byte
+   */
+  int wanted(byte first) throws SealException;
+
+  /**
+   * Takes the next message of the other side.
+   *
+   * @param message as long as {@link #wanted} said
+   */
+  Step take(byte[] message) throws SealException;
+
+  static boolean hasMagic(byte[] message) {
+    return ByteBuffer.wrap(message).getInt() >>> Byte.SIZE == MAGIC;
+  }
+
+  /** Begins one of the first two messages. */
+  static void writeHead(byte[] message, int version) {
+    ByteBuffer.wrap(message).putInt(MAGIC << Byte.SIZE | version);
+  }
+
+  /** The version in one of the first two messages. */
+  static int version(byte[] message) {
+    return Byte.toUnsignedInt(message[VERSION_AT]);
+  }
+
+  /** The room for the channel binding in the third message. */
+  static int bindingBytes(byte[] answer) {
+    return version(answer) < FIRST_VERSION_THAT_BINDS ? 0 : BINDING_BYTES;
+  }
+
+  /**
+   * What all keys of a connection are made of. It depends on every byte of the first two messages
+   * and of the binding, so whoever changes one of them ends the connection.
+   *
+   * @param binding as the third message has it
+   * @param shared what the two key pairs have agreed on
+   */
+  static byte[] agreed(
+      byte[] greeting, byte[] answer, byte[] binding, byte[] shared, byte[] secret) {
+    MessageDigest said;
+    try {
+      said = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this Java runtime has no SHA-256", e);
+    }
+    said.update(greeting);
+    said.update(answer);
+    said.update(binding);
+    byte[] all = new byte[shared.length + secret.length];
+    System.arraycopy(shared, 0, all, 0, shared.length);
+    System.arraycopy(secret, 0, all, shared.length, secret.length);
+    return Hkdf.extract(said.digest(), all);
+  }
+}

@@ -1,0 +1,249 @@
+package org.rale.raled.startup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.clusterdb.FileStorage;
+import org.rale.raled.config.LogConfig;
+import org.rale.raled.config.LogDestination;
+import org.rale.raled.config.NodeConfig;
+import org.rale.raled.io.BindAddress;
+import org.rale.raled.io.NativeCode;
+import org.rale.raled.limits.ConnectionSlots;
+import org.rale.raled.limits.OpenFiles;
+import org.rale.raled.process.PidFile;
+
+/**
+ * Carries out {@code raled --check}: finds out whether the node could start on this machine.
+ *
+ * <p>It leaves nothing behind. Ports are bound for a moment and released again, and missing
+ * directories are not created.
+ */
+public final class Preflight {
+  /** What a rewrite may need beside the old file and the log. */
+  private static final long SPARE_BYTES = 128L << 20;
+
+  private final NodeConfig config;
+  private final PrintStream out;
+  private @Nullable String firstProblem;
+
+  private Preflight(NodeConfig config, PrintStream out) {
+    this.config = config;
+    this.out = out;
+  }
+
+  /** A check that returns what is wrong, or null. */
+  @FunctionalInterface
+  private interface Probe {
+    @Nullable String problem() throws IOException;
+  }
+
+  /** Prints one line for each check. Returns true if all have passed. */
+  public static boolean check(NodeConfig config, Path pidFile, PrintStream out) {
+    Preflight preflight = new Preflight(config, out);
+    preflight.run(pidFile);
+    return preflight.firstProblem == null;
+  }
+
+  /**
+   * Returns why the node could not listen on a port or its control socket, or null. What replaces
+   * or deletes data before the node starts asks this first.
+   */
+  public static @Nullable String listeningProblem(NodeConfig config) {
+    Preflight preflight =
+        new Preflight(config, new PrintStream(OutputStream.nullOutputStream(), false, UTF_8));
+    preflight.ports();
+    preflight.controlSocket();
+    return preflight.firstProblem == null
+        ? null
+        : "the node could not start, so nothing was changed: "
+            + preflight.firstProblem
+            + ". If raled still runs, stop it first; otherwise mend the configuration";
+  }
+
+  private void ports() {
+    String host = config.bindIp();
+    report("rale port " + shown(host, config.ralePort()) + "/udp", this::udp);
+    port("dstore port", host, config.dstorePort());
+    if (config.httpPort() != 0) {
+      port("http port", config.httpIp(), config.httpPort());
+    }
+  }
+
+  private void controlSocket() {
+    report("control socket " + config.controlSocket(), () -> socket(config.controlSocket()));
+  }
+
+  private void run(Path pidFile) {
+    config
+        .security()
+        .tls()
+        .ifPresent(credentials -> report("certificate " + credentials, () -> null));
+    ports();
+    report("data directory " + config.dataDirectory(), this::dataDirectory);
+    warnOfLittleRoom();
+    controlSocket();
+    if (config.logging().all().stream().anyMatch(log -> log.destination() == LogDestination.FILE)) {
+      report("log directory " + config.logging().directory(), this::logFiles);
+    }
+    report("PID file " + pidFile, () -> pidFile(pidFile));
+    warnOfOwnName();
+    NativeCode.chooseDirectory(config.dataDirectory());
+    NativeCode.problem().ifPresent(problem -> report("control socket", () -> problem));
+    ConnectionSlots.warning(OpenFiles.limit(), config.maxConnections()).ifPresent(this::warn);
+  }
+
+  private void port(String name, String host, int port) {
+    report(name + " " + shown(host, port) + "/tcp", () -> tcp(host, port));
+  }
+
+  private static String shown(String host, int port) {
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+  }
+
+  private void report(String what, Probe probe) {
+    String problem;
+    try {
+      problem = probe.problem();
+    } catch (IOException e) {
+      problem = e.getMessage() == null ? e.toString() : e.getMessage();
+    }
+    if (problem != null && firstProblem == null) {
+      firstProblem = what + ": " + problem;
+    }
+    out.println(problem == null ? "ok      " + what : "FAILED  " + what + ": " + problem);
+  }
+
+  /** Reports what does not keep the node from starting. */
+  private void warn(String warning) {
+    out.println("WARNING " + warning);
+  }
+
+  private @Nullable String udp() throws IOException {
+    try (DatagramSocket socket = new DatagramSocket(null)) {
+      socket.bind(address(config.bindIp(), config.ralePort()));
+      return null;
+    } catch (BindException e) {
+      return e.getMessage();
+    }
+  }
+
+  private static @Nullable String tcp(String host, int port) throws IOException {
+    try (ServerSocket socket = new ServerSocket()) {
+      // Like the daemon, so that lingering connections of the previous run don't matter.
+      socket.setReuseAddress(true);
+      socket.bind(address(host, port));
+      return null;
+    } catch (BindException e) {
+      return e.getMessage();
+    }
+  }
+
+  private void warnOfOwnName() {
+    try {
+      BindAddress.warning(config.bindIp(), BindAddress.of(config.bindIp())).ifPresent(this::warn);
+    } catch (UnknownHostException e) {
+      // The ports were reported for this reason.
+    }
+  }
+
+  private static InetSocketAddress address(String host, int port) throws IOException {
+    try {
+      return new InetSocketAddress(BindAddress.of(host), port);
+    } catch (UnknownHostException e) {
+      throw new IOException("the host name " + host + " has no address", e);
+    }
+  }
+
+  private @Nullable String dataDirectory() {
+    return DirectoryCheck.problem(
+        config.dataDirectory(), List.of("cluster.db", "cluster.db.new", FileStorage.LOCK_FILE));
+  }
+
+  /** Warns if a rewrite of cluster.db would be given up for lack of space. */
+  private void warnOfLittleRoom() {
+    long free = DirectoryCheck.existing(config.dataDirectory()).toFile().getUsableSpace();
+    long held = config.dataDirectory().resolve("cluster.db").toFile().length();
+    long needed = held + config.rewrite().maxBytes() + SPARE_BYTES;
+    if (free < needed) {
+      warn(
+          "data directory "
+              + config.dataDirectory()
+              + ": "
+              + (free >> 20)
+              + " MiB are free, and a rewrite of cluster.db may need "
+              + (needed >> 20)
+              + " MiB: free some space, or set a lower rewrite_max_size");
+    }
+  }
+
+  /** Checks the directory of each log file, and the file itself if it exists. */
+  private @Nullable String logFiles() {
+    for (LogConfig log : config.logging().all()) {
+      Path file = config.logging().directory().resolve(log.file()).toAbsolutePath().normalize();
+      Path directory = file.getParent();
+      if (log.destination() == LogDestination.FILE && directory != null) {
+        String problem =
+            DirectoryCheck.problem(directory, List.of(String.valueOf(file.getFileName())));
+        if (problem != null) {
+          return problem;
+        }
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable String socket(Path path) throws IOException {
+    Path directory = path.toAbsolutePath().getParent();
+    if (directory == null || !Files.isDirectory(directory)) {
+      return "there is no directory " + directory;
+    }
+    if (!Files.isWritable(directory)) {
+      return directory + " can't be written to";
+    }
+    if (!Files.exists(path, NOFOLLOW_LINKS)) {
+      return null;
+    }
+    boolean isSocket =
+        Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS).isOther();
+    if (!isSocket) {
+      return "there is something else of that name";
+    }
+    try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+      channel.connect(UnixDomainSocketAddress.of(path));
+      return "another process listens on it";
+    } catch (IOException e) {
+      // Nobody listens, so the socket is left from a dead process. The start replaces it.
+      return null;
+    }
+  }
+
+  private static @Nullable String pidFile(Path path) throws IOException {
+    Path directory = path.toAbsolutePath().getParent();
+    if (directory == null || !Files.isDirectory(directory) || !Files.isWritable(directory)) {
+      return "it can't be made in " + directory;
+    }
+    try {
+      PidFile.check(path, ProcessHandle.current().pid());
+      return null;
+    } catch (PidFile.RefusedException e) {
+      return e.getMessage();
+    }
+  }
+}

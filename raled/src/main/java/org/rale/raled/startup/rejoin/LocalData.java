@@ -1,0 +1,92 @@
+package org.rale.raled.startup.rejoin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.ClusterDbFile;
+import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.Survey;
+import org.rale.raft.Membership;
+import org.rale.wire.Identity;
+
+/**
+ * What is left of this node's {@code cluster.db}.
+ *
+ * @param identity null if not even the header is readable
+ * @param membership the last readable one, or one without members if there is none
+ * @param fault what is wrong with the file, or null if the node can start with it
+ */
+record LocalData(
+    State state, @Nullable Identity identity, Membership membership, @Nullable String fault) {
+  static final String FILE = "cluster.db";
+
+  enum State {
+    /** There is no file. */
+    MISSING,
+    /** The node can start with it. */
+    WHOLE,
+    DAMAGED,
+    /**
+     * The file belongs to another node or a newer release. It is left alone, and the node refuses
+     * to start with it.
+     */
+    NOT_OURS
+  }
+
+  /** Reads the file. This process must hold the lock on the directory. */
+  static LocalData read(FileStorage storage, Path directory, int nodeId)
+      throws IOException, RejoinException {
+    if (!storage.exists(FILE)) {
+      return new LocalData(State.MISSING, null, Membership.NONE, null);
+    }
+    try (ClusterDbFile file = ClusterDbFile.open(directory.resolve(FILE))) {
+      if (file.identity().nodeId() != nodeId) {
+        return new LocalData(State.NOT_OURS, null, Membership.NONE, null);
+      }
+      Survey survey = file.survey(/* applyLog= */ true);
+      Survey.Held held = survey.held();
+      ClusterDbException damage = survey.damage();
+      return new LocalData(
+          damage == null ? State.WHOLE : State.DAMAGED,
+          file.identity(),
+          held == null ? Membership.NONE : held.membership(),
+          damage == null ? null : damage.getMessage());
+    } catch (ClusterDbException e) {
+      return unreadable(e);
+    }
+  }
+
+  private static LocalData unreadable(ClusterDbException e) throws RejoinException {
+    return switch (e.kind()) {
+      case DAMAGED -> new LocalData(State.DAMAGED, null, Membership.NONE, e.getMessage());
+      case NOT_OURS ->
+          // The file may be somebody else's, or its first page may be lost. Only a person can tell.
+          throw new RejoinException(
+              RejoinException.Kind.WRONG,
+              e.getMessage()
+                  + ", and is not thrown away. If this is the node's data directory, delete the"
+                  + " file and start raled with --rejoin again");
+      case FOREIGN, BACKUP, REFUSED, NEWER_VERSION, LOCKED ->
+          new LocalData(State.NOT_OURS, null, Membership.NONE, e.getMessage());
+    };
+  }
+
+  boolean isWhole() {
+    return state == State.WHOLE;
+  }
+
+  boolean inCluster() {
+    return clusterId() != 0;
+  }
+
+  /** The cluster's id, or 0 if the node was in none or it is not known. */
+  long clusterId() {
+    return identity == null ? 0 : identity.clusterId();
+  }
+
+  Optional<Long> incarnation() {
+    return Optional.ofNullable(identity).map(Identity::incarnation);
+  }
+}

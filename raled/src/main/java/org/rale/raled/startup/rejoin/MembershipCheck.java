@@ -1,0 +1,197 @@
+package org.rale.raled.startup.rejoin;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.rale.bytes.Bytes;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.startup.rejoin.MemberConnection.OwnIds;
+import org.rale.request.NodeInfo;
+import org.rale.request.Request;
+
+/**
+ * Asks the leader whether this node's {@code cluster.db} is still that of a member. If not, it asks
+ * the leader to remove the node.
+ *
+ * <p>This node deletes nothing until its removal is committed. Until then, the cluster relies on
+ * the votes and acknowledgements that the file holds.
+ */
+final class MembershipCheck {
+  private final LocalData own;
+  private final Request.Add self;
+  private final OwnIds ownIds;
+  private final List<MemberAddress> servers;
+
+  /**
+   * @param self this node, as its configuration describes it
+   */
+  MembershipCheck(LocalData own, Request.Add self, OwnIds ownIds, List<MemberAddress> servers) {
+    this.own = own;
+    this.self = self;
+    this.ownIds = ownIds;
+    this.servers = List.copyOf(servers);
+  }
+
+  /**
+   * The cluster's answer.
+   *
+   * @param isMember true if this node's {@code cluster.db} is that of a member and can be kept;
+   *     false if no {@code cluster.db} of this node counts any more, and that is committed
+   * @param servers the client addresses of the other members at that moment
+   */
+  record Verdict(boolean isMember, long clusterId, List<MemberAddress> servers) {}
+
+  /**
+   * Asks each server once, until one of them leads to the leader and the leader agrees.
+   *
+   * @throws ServerUnavailableException if none did, but a later attempt may succeed
+   * @throws RejoinException if no server is usable, so that asking again is useless
+   */
+  Verdict ask() throws ServerUnavailableException, RejoinException {
+    List<String> reasons = new ArrayList<>();
+    List<RejoinException> unusable = new ArrayList<>();
+    for (MemberAddress server : servers) {
+      try (MemberConnection member = MemberConnection.connect(server, ownIds)) {
+        return askLeaderOf(member);
+      } catch (ServerUnavailableException | IOException e) {
+        reasons.add(server + ": " + reason(e));
+      } catch (RejoinException e) {
+        // Only this address may be wrong; another one may still lead to the right cluster.
+        reasons.add(String.valueOf(e.getMessage()));
+        unusable.add(e);
+      }
+    }
+    if (unusable.size() == servers.size()) {
+      throw unusable.get(0);
+    }
+    throw new ServerUnavailableException(String.join("; ", reasons));
+  }
+
+  /** The JDK's message for this exception differs between releases. */
+  static String reason(Exception e) {
+    return e instanceof ConnectException ? "connection refused" : String.valueOf(e.getMessage());
+  }
+
+  private Verdict askLeaderOf(MemberConnection member)
+      throws IOException, ServerUnavailableException, RejoinException {
+    if (member.leads()) {
+      return askLeader(member);
+    }
+    NodeInfo leader =
+        member.members().stream()
+            .filter(node -> node.role().equals("leader"))
+            .findFirst()
+            .orElseThrow(() -> new ServerUnavailableException("it knows no leader"));
+    if (leader.id() == ownIds.nodeId()) {
+      throw new ServerUnavailableException("it takes this node for the leader still");
+    }
+    MemberAddress address = new MemberAddress(leader.host(), leader.dstorePort());
+    try (MemberConnection leaderConnection =
+        MemberConnection.connect(
+            address, new OwnIds(ownIds.nodeId(), member.clusterId(), ownIds.protection()))) {
+      if (!leaderConnection.leads()) {
+        throw new ServerUnavailableException("its leader, " + address + ", does not lead any more");
+      }
+      return askLeader(leaderConnection);
+    }
+  }
+
+  private Verdict askLeader(MemberConnection leader)
+      throws IOException, ServerUnavailableException, RejoinException {
+    // This read succeeds only if the node still leads. So its list of members is up to date.
+    leader.ask(new Request.Keys(Bytes.EMPTY, 1), MemberConnection.ASK_MS);
+    List<NodeInfo> members = leader.members();
+    Optional<NodeInfo> known =
+        members.stream().filter(node -> node.id() == ownIds.nodeId()).findFirst();
+    List<MemberAddress> others = others(members);
+    if (known.isPresent() && isAccepted(known.get())) {
+      return new Verdict(true, leader.clusterId(), others);
+    }
+    if (known.isPresent() && ownIds.clusterId() == 0 && !isSelf(known.get())) {
+      throw possiblyOtherNode(leader, known.get());
+    }
+    long incarnation = known.isPresent() ? incarnationToRemove(known.get()) : anyIncarnation();
+    leader.ask(new Request.Remove(ownIds.nodeId(), incarnation), MemberConnection.ASK_MS);
+    return new Verdict(false, leader.clusterId(), others);
+  }
+
+  private List<MemberAddress> others(List<NodeInfo> members) {
+    Set<MemberAddress> others = new LinkedHashSet<>();
+    for (NodeInfo node : members) {
+      if (node.id() != ownIds.nodeId()) {
+        others.add(new MemberAddress(node.host(), node.dstorePort()));
+      }
+    }
+    return List.copyOf(others);
+  }
+
+  private boolean isAccepted(NodeInfo known) {
+    return own.isWhole()
+        && !known.lost()
+        && own.incarnation().filter(mine -> mine == known.incarnation()).isPresent();
+  }
+
+  /**
+   * Whether the member has the name and address of this node. Without its {@code cluster.db}, a
+   * node knows only its id. Another cluster may have a node with the same id, which must not be
+   * removed (S-06).
+   */
+  private boolean isSelf(NodeInfo known) {
+    return known.name().equals(self.name())
+        && known.host().equals(self.host())
+        && known.ralePort() == self.ralePort()
+        && known.dstorePort() == self.dstorePort();
+  }
+
+  private RejoinException possiblyOtherNode(MemberConnection leader, NodeInfo known) {
+    return new RejoinException(
+        RejoinException.Kind.WRONG,
+        String.format(
+            Locale.ROOT,
+            "node %d of cluster %016x is \"%s\" at %s, ports %d and %d, and this one is \"%s\" at"
+                + " %s, ports %d and %d: it may be another node, and is not taken out. Correct"
+                + " --server or the configuration; if it was this one, REMOVE %d by hand, and"
+                + " --rejoin again",
+            known.id(),
+            leader.clusterId(),
+            known.name(),
+            known.host(),
+            known.ralePort(),
+            known.dstorePort(),
+            self.name(),
+            self.host(),
+            self.ralePort(),
+            self.dstorePort(),
+            known.id()));
+  }
+
+  /** Returns the incarnation to remove, after checking that no running process uses it. */
+  private long incarnationToRemove(NodeInfo known) throws ServerUnavailableException {
+    if (known.online()) {
+      throw new ServerUnavailableException(
+          "node "
+              + known.id()
+              + " is online there: another process runs under this id, or the end of this one was"
+              + " not noticed yet");
+    }
+    if (known.incarnation() == 0) {
+      throw new ServerUnavailableException(
+          "it does not tell members' incarnations: its release is older");
+    }
+    return known.incarnation();
+  }
+
+  /**
+   * The incarnation to name in the REMOVE if this node is not a member. Any will do: the leader
+   * answers once it is committed that the node is not a member.
+   */
+  private long anyIncarnation() {
+    return own.incarnation().orElseGet(() -> new SplittableRandom().nextLong() | 1);
+  }
+}

@@ -1,0 +1,301 @@
+package org.rale.raled.startup.rejoin;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.rale.RaleConfig;
+import org.rale.RaleConfig.Founder;
+import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.Storage;
+import org.rale.raft.Member;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.security.SecurityContext;
+import org.rale.request.Request;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out {@code raled --rejoin}.
+ *
+ * <ol>
+ *   <li>{@link #prepare} runs before the node starts. It reads what is left of {@code cluster.db}.
+ *       If the file is undamaged and the cluster accepts it, nothing else is to be done.
+ *   <li>Otherwise it asks the cluster to remove the node. Nothing is changed until that is
+ *       committed.
+ *   <li>It writes a {@link RejoinNote} that says where the cluster is, and then deletes the old
+ *       file.
+ *   <li>The node starts as a new one, and {@link #enter} asks the cluster to add it.
+ * </ol>
+ *
+ * <p>After a crash at any point, the same command continues. Before the third step it finds the old
+ * file, and later the note. The cluster then gives the same answers again.
+ */
+public final class Rejoin {
+  private static final Logger log = LoggerFactory.getLogger(Rejoin.class);
+  private static final String UNFINISHED_REWRITE = "cluster.db.new";
+  private static final int PAUSE_MS = 300;
+
+  private final RaleConfig config;
+  private final List<MemberAddress> given;
+  private final Patience patience;
+  private final SecurityContext protection;
+  private final CountDownLatch stop = new CountDownLatch(1);
+  private @Nullable JoinAttempts entering;
+
+  /**
+   * How long to wait for the cluster's agreement.
+   *
+   * @param healthy for a node whose file is undamaged. It starts with that file if nobody answers:
+   *     when all nodes start at once, none can wait for the others.
+   */
+  public record Patience(Duration normal, Duration healthy) {
+    public static final Patience OF_PEOPLE =
+        new Patience(Duration.ofSeconds(20), Duration.ofSeconds(3));
+  }
+
+  /**
+   * @param given the members to ask; if empty, the ones that the configuration and {@code
+   *     cluster.db} name
+   * @param protection how they are dialled
+   */
+  public Rejoin(
+      RaleConfig config, List<MemberAddress> given, Patience patience, SecurityContext protection) {
+    this.config = config;
+    this.given = List.copyOf(given);
+    this.patience = patience;
+    this.protection = protection;
+  }
+
+  /**
+   * Ends {@link #prepare} or {@link #enter}. No file is changed after that. Any thread may call
+   * this.
+   */
+  public void stop() {
+    stop.countDown();
+  }
+
+  /**
+   * Does everything that comes before the start of the node.
+   *
+   * @return whether {@link #enter} must be called once the node has started
+   */
+  public boolean prepare() throws IOException, ClusterDbException, RejoinException {
+    try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+      LocalData own = LocalData.read(storage, config.dataDirectory(), config.nodeId());
+      if (own.state() == LocalData.State.NOT_OURS) {
+        return false;
+      }
+      return prepare(storage, own);
+    }
+  }
+
+  /**
+   * Like {@link #prepare()}, but with the directory already locked. Separate, so that a test can
+   * make the storage fail.
+   */
+  boolean prepare(Storage storage, LocalData own) throws IOException, RejoinException {
+    Optional<RejoinNote> note = RejoinNote.read(storage);
+    List<MemberAddress> servers = servers(own, note);
+    if (servers.isEmpty()) {
+      return noOtherMember(own);
+    }
+    long clusterId = own.inCluster() ? own.clusterId() : note.map(RejoinNote::clusterId).orElse(0L);
+    logState(own, servers);
+    MembershipCheck.Verdict verdict;
+    try {
+      verdict = askUntilAgreed(new MembershipCheck(own, self(), ownIds(clusterId), servers), own);
+    } catch (ServerUnavailableException e) {
+      return startWithoutAgreement(own, e.getMessage());
+    }
+    return verdict.isMember() ? keepData(note, verdict) : discardData(storage, own, verdict);
+  }
+
+  /** The servers that were given, or else all that are known, without this node. */
+  private List<MemberAddress> servers(LocalData own, Optional<RejoinNote> note) {
+    if (!given.isEmpty()) {
+      return given;
+    }
+    Set<MemberAddress> servers = new LinkedHashSet<>();
+    for (Member member : own.membership().members()) {
+      if (member.id() != config.nodeId()) {
+        servers.add(MemberAddress.of(member));
+      }
+    }
+    note.ifPresent(it -> servers.addAll(it.servers()));
+    for (Founder founder : config.founders()) {
+      if (founder.id() != config.nodeId()) {
+        servers.add(new MemberAddress(founder.host(), founder.dstorePort()));
+      }
+    }
+    return new ArrayList<>(servers);
+  }
+
+  private boolean noOtherMember(LocalData own) throws RejoinException {
+    if (own.isWhole() && own.inCluster()) {
+      log.info("nothing to rejoin: node {} is the only member of its cluster", config.nodeId());
+      return false;
+    }
+    if (own.membership().contains(config.nodeId())) {
+      throw new RejoinException(
+          RejoinException.Kind.REFUSED,
+          "node "
+              + config.nodeId()
+              + " can't rejoin: it is the only member of its cluster, so nobody else has the data."
+              + " cluster.db is as it was; \"ralectrl DB check\" says what is readable in it");
+    }
+    throw new RejoinException(
+        RejoinException.Kind.WRONG,
+        "node "
+            + config.nodeId()
+            + " can't rejoin: no member of its cluster is known, neither from cluster_members nor"
+            + " from cluster.db. Name one with --server HOST:PORT");
+  }
+
+  private void logState(LocalData own, List<MemberAddress> servers) {
+    String state =
+        switch (own.state()) {
+          case MISSING -> "there is no cluster.db";
+          case WHOLE -> own.inCluster() ? "cluster.db is whole" : "cluster.db is of no cluster yet";
+          case DAMAGED -> String.valueOf(own.fault());
+          case NOT_OURS -> throw new IllegalStateException("not to be rejoined with");
+        };
+    log.info("rejoin of node {}: {}; asking {}", config.nodeId(), state, servers);
+  }
+
+  private MembershipCheck.Verdict askUntilAgreed(MembershipCheck agreement, LocalData own)
+      throws ServerUnavailableException, RejoinException {
+    boolean healthy = own.isWhole() && own.inCluster();
+    Duration time = healthy ? patience.healthy() : patience.normal();
+    long end = System.nanoTime() + time.toNanos();
+    String lastReason = "";
+    while (true) {
+      try {
+        return agreement.ask();
+      } catch (ServerUnavailableException e) {
+        String reason = String.valueOf(e.getMessage());
+        if (!reason.equals(lastReason)) {
+          log.info("the cluster does not agree yet: {}", reason);
+          lastReason = reason;
+        }
+        if (isStopped(PAUSE_MS)) {
+          throw new RejoinException(
+              RejoinException.Kind.STOPPED,
+              "stopped while it asked the cluster; cluster.db is as it was");
+        }
+        if (System.nanoTime() >= end) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private boolean isStopped(int ms) {
+    try {
+      return stop.await(ms, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("nobody interrupts the main thread", e);
+    }
+  }
+
+  private boolean startWithoutAgreement(LocalData own, @Nullable String reason)
+      throws RejoinException {
+    if (own.isWhole() && own.inCluster()) {
+      log.warn("cluster.db is whole and nobody refuses it: starting with it ({})", reason);
+      return false;
+    }
+    throw new RejoinException(
+        RejoinException.Kind.REFUSED,
+        "node "
+            + config.nodeId()
+            + " can't rejoin: the cluster did not agree. Its data is as it was. ("
+            + reason
+            + ") Bring a majority of the others up and try again; if a majority is lost for good,"
+            + " see raled --force-new-cluster. For the first start of a new cluster leave --rejoin"
+            + " away");
+  }
+
+  /**
+   * Keeps {@code cluster.db}. If there is a note, an earlier attempt may have ended before its ADD
+   * was done, and left the node as a learner. So the ADD is repeated.
+   */
+  private boolean keepData(Optional<RejoinNote> note, MembershipCheck.Verdict verdict) {
+    log.info(
+        "nothing to rejoin: the cluster knows this cluster.db as that of node {}", config.nodeId());
+    if (note.isPresent()) {
+      entering = entering(verdict);
+    }
+    return note.isPresent();
+  }
+
+  private boolean discardData(Storage storage, LocalData own, MembershipCheck.Verdict verdict)
+      throws IOException {
+    log.info(
+        "{}",
+        String.format(
+            Locale.ROOT,
+            "cluster %016x does not count on this node's data any more",
+            verdict.clusterId()));
+    new RejoinNote(verdict.clusterId(), verdict.servers()).write(storage);
+    if (storage.exists(UNFINISHED_REWRITE)) {
+      storage.delete(UNFINISHED_REWRITE);
+    }
+    // A file that is in no cluster is kept: it never promised anything, and nobody knows it.
+    if (storage.exists(LocalData.FILE) && !(own.isWhole() && !own.inCluster())) {
+      storage.delete(LocalData.FILE);
+      log.info("file \"{}\" was deleted", storage.describe(LocalData.FILE));
+    }
+    storage.syncDirectory();
+    entering = entering(verdict);
+    return true;
+  }
+
+  private JoinAttempts entering(MembershipCheck.Verdict verdict) {
+    return new JoinAttempts(ownIds(verdict.clusterId()), verdict.servers(), self());
+  }
+
+  private MemberConnection.OwnIds ownIds(long clusterId) {
+    return new MemberConnection.OwnIds(config.nodeId(), clusterId, protection);
+  }
+
+  /** This node, as the cluster is to know it. */
+  private Request.Add self() {
+    return new Request.Add(
+        config.nodeId(), config.nodeName(), config.host(), config.ralePort(), config.dstorePort());
+  }
+
+  /**
+   * Deletes the note when the directory gets a cluster of its own, since the node then no longer
+   * returns to its former one.
+   */
+  public static void forget(Storage storage) throws IOException {
+    if (storage.exists(RejoinNote.FILE)) {
+      storage.delete(RejoinNote.FILE);
+    }
+  }
+
+  /**
+   * Asks the cluster to add this node. Returns once it is a voting member again, or after {@link
+   * #stop}.
+   */
+  public void enter() throws InterruptedException, IOException {
+    JoinAttempts task = entering;
+    if (task == null) {
+      throw new IllegalStateException("there is nothing to enter");
+    }
+    if (task.run(stop)) {
+      // By now the node has the lock on the directory. If the deletion is lost in a power failure,
+      // the note that comes back does no harm.
+      Files.deleteIfExists(config.dataDirectory().resolve(RejoinNote.FILE));
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package org.rale.raled.io;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NativeCodeTest {
+  @TempDir Path dir;
+
+  @Test
+  void theFirstDirectoryThatTakesALibraryIsChosen() throws IOException {
+    Path missing = dir.resolve("missing");
+    Path file = Files.createFile(dir.resolve("file"));
+    assertThat(NativeCode.find(List.of(missing, file, dir))).contains(dir);
+    assertThat(NativeCode.find(List.of(missing, file))).isEmpty();
+    // On Linux, files of this system never run.
+    assertThat(NativeCode.find(List.of(Path.of("/proc"), dir))).contains(dir);
+    try (var left = Files.list(dir)) {
+      assertThat(left).containsExactly(file);
+    }
+  }
+}

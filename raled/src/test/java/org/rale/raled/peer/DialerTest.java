@@ -1,0 +1,289 @@
+package org.rale.raled.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.rale.raft.Member;
+import org.rale.raled.io.HostResolver;
+
+final class DialerTest {
+  private static final Member MEMBER = new Member(2, "node2", "db2.test", 7410, 7411, 9, true);
+
+  private static final HostResolver.Answer LOOPBACK =
+      new HostResolver.Answer.Found(List.of(InetAddress.getLoopbackAddress()));
+
+  private final FakeEnvironment environment = new FakeEnvironment();
+  private final Dialer dialer = new Dialer(MEMBER, environment, new Random(1));
+
+  @Test
+  void resolvesConnectsAndTellsTheAddress() {
+    dialer.wake();
+    environment.answers.remove(0).accept(LOOPBACK);
+    assertThat(environment.connects)
+        .containsExactly(new InetSocketAddress(InetAddress.getLoopbackAddress(), 7411));
+    assertThat(environment.found).containsExactly(InetAddress.getLoopbackAddress());
+  }
+
+  @Test
+  void aNameThatIsNotKnownIsAFailureAndIsAskedAgain() {
+    dialer.wake();
+    environment.answers.remove(0).accept(new HostResolver.Answer.Unknown("no such name"));
+    assertThat(environment.failures).containsExactly("no such name");
+    environment.runTimer();
+    assertThat(environment.answers).hasSize(1);
+  }
+
+  @Test
+  void aHostWithoutARouteIsTold() {
+    dialer.wake();
+    environment.answers.remove(0).accept(LOOPBACK);
+    // As Netty throws it.
+    environment.lastConnect.setFailure(new NoRouteToHostException("null: /127.0.0.1:7411"));
+    assertThat(environment.failures)
+        .containsExactly("the host or its network can't be reached (127.0.0.1:7411)");
+  }
+
+  @Test
+  void failedConnectionsAreTriedAgainAfterLongerWaits() {
+    dialer.wake();
+    for (int i = 0; i < 10; i++) {
+      connectFails();
+      environment.runTimer();
+    }
+    assertThat(environment.waits.get(0)).isLessThanOrEqualTo(50);
+    assertThat(environment.waits.get(9)).isBetween(500L, 1_000L);
+    assertThat(environment.failures).hasSize(10).allMatch(reason -> reason.contains("refused"));
+  }
+
+  @Test
+  void theAddressesOfANameAreTriedInTurnAndTheOneThatAnsweredIsKept() throws IOException {
+    InetAddress deaf = InetAddress.getByName("192.0.2.1");
+    InetAddress open = InetAddress.getByName("192.0.2.2");
+    HostResolver.Answer both = new HostResolver.Answer.Found(List.of(deaf, open));
+    dialer.wake();
+    environment.answers.remove(0).accept(both);
+    connectFails(environment.lastConnect);
+    environment.runTimer();
+    environment.answers.remove(0).accept(both);
+    dialer.linkOpened();
+    dialer.linkLost(0);
+    environment.runTimer();
+    environment.answers.remove(0).accept(both);
+    connectFails(environment.lastConnect);
+    environment.runTimer();
+    environment.answers.remove(0).accept(both);
+    assertThat(environment.found).containsExactly(deaf, open, open, deaf);
+    assertThat(environment.connects)
+        .extracting(InetSocketAddress::getAddress)
+        .containsExactly(deaf, open, open, deaf);
+  }
+
+  @Test
+  void aMemberIsFoundAtItsNewAddressAndAtItsOldOneWhileNoNameServerAnswers() throws IOException {
+    InetAddress old = InetAddress.getByName("192.0.2.1");
+    InetAddress moved = InetAddress.getByName("192.0.2.2");
+    dialer.wake();
+    environment.answers.remove(0).accept(new HostResolver.Answer.Found(List.of(old)));
+    connectFails(environment.lastConnect);
+    environment.runTimer();
+    environment.answers.remove(0).accept(new HostResolver.Answer.Found(List.of(moved)));
+    connectFails(environment.lastConnect);
+    environment.runTimer();
+    environment.answers.remove(0).accept(new HostResolver.Answer.Unknown("no name server"));
+    assertThat(environment.found).containsExactly(old, moved, moved);
+  }
+
+  @Test
+  void aSlowNameServerDelaysNoLinkToAnAddressThatIsKnown() throws IOException {
+    InetAddress moved = InetAddress.getByName("192.0.2.2");
+    dialer.wake();
+    environment.lookupTimer.run();
+    assertThat(environment.connects).isEmpty();
+    connectFails();
+    environment.runTimer();
+    environment.lookupTimer.run();
+    assertThat(environment.connects).hasSize(2);
+    // The late answer counts for the next attempt.
+    environment.answers.remove(0).accept(new HostResolver.Answer.Found(List.of(moved)));
+    assertThat(environment.connects).hasSize(2);
+    connectFails(environment.lastConnect);
+    environment.runTimer();
+    dialer.heardAgain();
+    assertThat(environment.connects).hasSize(3);
+    assertThat(environment.found.get(2)).isEqualTo(moved);
+  }
+
+  @Test
+  void aWakeUpDialsWithoutWaitingAndOnlyOnce() {
+    dialer.wake();
+    connectFails();
+    dialer.wake();
+    dialer.wake();
+    assertThat(environment.answers).hasSize(1);
+    assertThat(environment.lastTimer.isCancelled()).isTrue();
+  }
+
+  @Test
+  void whoIsHeardAgainIsDialledAnewWhereTheAttemptHangs() {
+    environment.channel = new Connecting();
+    dialer.wake();
+    environment.answers.remove(0).accept(LOOPBACK);
+    ChannelPromise hanging = environment.lastConnect;
+    environment
+        .channel
+        .closeFuture()
+        .addListener(done -> hanging.setFailure(new ClosedChannelException()));
+
+    dialer.heardAgain();
+    environment.channel.runPendingTasks();
+    assertThat(hanging.isDone()).isTrue();
+    assertThat(environment.answers).hasSize(1);
+    assertThat(environment.failures).isEmpty();
+    assertThat(environment.waits).isEmpty();
+    // The next one fails as any other.
+    environment.channel = new EmbeddedChannel();
+    connectFails();
+    assertThat(environment.failures).hasSize(1);
+    assertThat(environment.waits).hasSize(1);
+  }
+
+  @Test
+  void anAttemptThatGotThroughGoesOnWhenItsPeerIsHeardAgain() {
+    dialer.wake();
+    environment.answers.remove(0).accept(LOOPBACK);
+    dialer.heardAgain();
+    assertThat(environment.channel.isOpen()).isTrue();
+    assertThat(environment.answers).isEmpty();
+    connectFails(environment.lastConnect);
+    dialer.heardAgain();
+    assertThat(environment.answers).hasSize(1);
+  }
+
+  /** A channel whose first packet has no answer yet. */
+  private static final class Connecting extends EmbeddedChannel {
+    @Override
+    public boolean isActive() {
+      return false;
+    }
+  }
+
+  @Test
+  void aLinkThatStoodLongIsRedialledSoonAndAShortOneIsNot() {
+    dialer.wake();
+    for (int i = 0; i < 6; i++) {
+      connectFails();
+      environment.runTimer();
+    }
+    dialer.linkOpened();
+    dialer.linkLost(TimeUnit.MILLISECONDS.toNanos(10));
+    assertThat(environment.lastWait()).isGreaterThan(400);
+
+    environment.runTimer();
+    dialer.linkOpened();
+    dialer.linkLost(TimeUnit.SECONDS.toNanos(2));
+    assertThat(environment.lastWait()).isLessThanOrEqualTo(50);
+  }
+
+  @Test
+  void aRefusalIsFollowedByTheLongestWait() {
+    dialer.wake();
+    dialer.attemptFailed(true);
+    assertThat(environment.lastWait()).isBetween(500L, 1_000L);
+  }
+
+  @Test
+  void aStoppedOneDialsNoMore() {
+    dialer.wake();
+    dialer.stop();
+    environment.answers.remove(0).accept(LOOPBACK);
+    dialer.wake();
+    dialer.linkLost(0);
+    dialer.attemptFailed(false);
+    assertThat(environment.connects).isEmpty();
+    assertThat(environment.waits).isEmpty();
+  }
+
+  private void connectFails() {
+    environment.answers.remove(0).accept(LOOPBACK);
+    connectFails(environment.lastConnect);
+  }
+
+  private void connectFails(ChannelPromise connect) {
+    connect.setFailure(new IOException("connection refused"));
+    environment.channel.runPendingTasks();
+  }
+
+  /** The world, as far as a dialler sees it. */
+  private static final class FakeEnvironment implements Dialer.Environment {
+    private EmbeddedChannel channel = new EmbeddedChannel();
+    private final List<Consumer<HostResolver.Answer>> answers = new ArrayList<>();
+    private final List<InetAddress> found = new ArrayList<>();
+    private final List<InetSocketAddress> connects = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
+    private final List<Long> waits = new ArrayList<>();
+    private ChannelPromise lastConnect = channel.newPromise();
+    private Runnable timer = () -> {};
+    private Runnable lookupTimer = () -> {};
+    private ScheduledFuture<?> lastTimer;
+
+    @Override
+    public void resolve(String host, Consumer<HostResolver.Answer> answer) {
+      assertThat(host).isEqualTo("db2.test");
+      answers.add(answer);
+    }
+
+    @Override
+    public void found(Dialer dialer, InetAddress address) {
+      found.add(address);
+    }
+
+    @Override
+    public ChannelFuture connect(Dialer dialer, InetSocketAddress address) {
+      connects.add(address);
+      lastConnect = channel.newPromise();
+      return lastConnect;
+    }
+
+    @Override
+    public void failed(Dialer dialer, String reason) {
+      failures.add(reason);
+    }
+
+    @Override
+    public java.util.concurrent.ScheduledFuture<?> schedule(Runnable work, long delayMs) {
+      if (delayMs == Dialer.LOOKUP_PATIENCE_MS) {
+        lookupTimer = work;
+        return null;
+      }
+      waits.add(delayMs);
+      timer = work;
+      ScheduledFuture<?> future =
+          GlobalEventExecutor.INSTANCE.schedule(() -> {}, 1, TimeUnit.HOURS);
+      lastTimer = future;
+      return future;
+    }
+
+    private void runTimer() {
+      timer.run();
+    }
+
+    private long lastWait() {
+      return waits.get(waits.size() - 1);
+    }
+  }
+}

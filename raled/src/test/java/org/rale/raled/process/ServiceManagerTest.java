@@ -1,0 +1,146 @@
+package org.rale.raled.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.jna.LastErrorException;
+import com.sun.jna.Library;
+import com.sun.jna.Native;
+import com.sun.jna.NativeLong;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What arrives at a socket like that of systemd. */
+class ServiceManagerTest {
+  private static final long PID = 17;
+
+  @TempDir Path dir;
+
+  interface CLibrary extends Library {
+    int socket(int domain, int type, int protocol) throws LastErrorException;
+
+    int bind(int socket, byte[] address, int addressSize) throws LastErrorException;
+
+    NativeLong recv(int socket, byte[] data, NativeLong size, int flags) throws LastErrorException;
+
+    int close(int descriptor);
+  }
+
+  /** The other end: a Unix datagram socket. */
+  private static final class Receiver implements AutoCloseable {
+    private static final CLibrary C = Native.load("c", CLibrary.class);
+    private final int socket = C.socket(1, 2, 0);
+
+    /**
+     * @param name the path, or a name that begins with a zero byte for an abstract address
+     */
+    Receiver(String name) {
+      byte[] path = name.getBytes(StandardCharsets.UTF_8);
+      ByteBuffer address = ByteBuffer.allocate(2 + path.length).order(ByteOrder.nativeOrder());
+      C.bind(socket, address.putShort((short) 1).put(path).array(), 2 + path.length);
+    }
+
+    String next() {
+      byte[] data = new byte[100];
+      int size = C.recv(socket, data, new NativeLong(data.length), 0).intValue();
+      return new String(data, 0, size, StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public void close() {
+      C.close(socket);
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void readyAndStoppingArriveAtAPath() {
+    String path = dir.resolve("notify").toString();
+    try (Receiver receiver = new Receiver(path)) {
+      ServiceManager manager = ServiceManager.of(Map.of("NOTIFY_SOCKET", path), PID);
+      manager.ready(() -> 0);
+      manager.stopping();
+      assertThat(receiver.next()).isEqualTo("READY=1");
+      assertThat(receiver.next()).isEqualTo("STOPPING=1");
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void anAbstractAddressBeginsWithAnAtSign() {
+    String name = "rale-test-" + ProcessHandle.current().pid();
+    try (Receiver receiver = new Receiver("\0" + name)) {
+      ServiceManager.of(Map.of("NOTIFY_SOCKET", "@" + name), PID).stopping();
+      assertThat(receiver.next()).isEqualTo("STOPPING=1");
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void onlyANodeThatMakesProgressGivesASignOfLife() {
+    String path = dir.resolve("notify").toString();
+    try (Receiver receiver = new Receiver(path)) {
+      ServiceManager manager =
+          ServiceManager.of(Map.of("NOTIFY_SOCKET", path, "WATCHDOG_USEC", "3600000000"), PID);
+      assertThat(manager.report(5, 4)).isEqualTo(5);
+      assertThat(manager.report(5, 5)).isEqualTo(5);
+      manager.stopping();
+      assertThat(receiver.next()).isEqualTo("READY=1");
+      assertThat(receiver.next()).isEqualTo("WATCHDOG=1");
+      assertThat(receiver.next()).isEqualTo("STOPPING=1");
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void theWatchdogIsServedAsOftenAsItAsks() {
+    String path = dir.resolve("notify").toString();
+    try (Receiver receiver = new Receiver(path)) {
+      Map<String, String> environment =
+          Map.of("NOTIFY_SOCKET", path, "WATCHDOG_USEC", "40000", "WATCHDOG_PID", "17");
+      AtomicLong turns = new AtomicLong();
+      ServiceManager manager = ServiceManager.of(environment, PID);
+      manager.ready(turns::incrementAndGet);
+      assertThat(receiver.next()).isEqualTo("READY=1");
+      for (int i = 0; i < 3; i++) {
+        assertThat(receiver.next()).isEqualTo("WATCHDOG=1");
+      }
+      manager.stopping();
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void theWatchdogOfAnotherProcessIsLeftAlone() {
+    String path = dir.resolve("notify").toString();
+    try (Receiver receiver = new Receiver(path)) {
+      Map<String, String> environment =
+          Map.of("NOTIFY_SOCKET", path, "WATCHDOG_USEC", "1", "WATCHDOG_PID", "18");
+      AtomicLong asked = new AtomicLong();
+      ServiceManager manager = ServiceManager.of(environment, PID);
+      manager.ready(asked::incrementAndGet);
+      manager.stopping();
+      assertThat(receiver.next()).isEqualTo("READY=1");
+      assertThat(receiver.next()).isEqualTo("STOPPING=1");
+      assertThat(asked).hasValue(0);
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void anAddressOfAnotherKindIsNotUsed() {
+    String path = dir.resolve("notify").toString();
+    try (Receiver receiver = new Receiver(path)) {
+      String relative = Path.of("").toAbsolutePath().relativize(Path.of(path)).toString();
+      ServiceManager.of(Map.of("NOTIFY_SOCKET", relative), PID).stopping();
+      ServiceManager.of(Map.of("NOTIFY_SOCKET", path), PID).ready(() -> 0);
+      assertThat(receiver.next()).isEqualTo("READY=1");
+    }
+  }
+}
