@@ -17,14 +17,14 @@ import org.rale.settings.BadValueException;
 import org.rale.settings.PemFile;
 
 /** scripts/certificates. */
-final class Certificates {
+public final class Certificates {
   private static final String SCRIPT =
       Path.of("../scripts/certificates").toAbsolutePath().normalize().toString();
 
   private Certificates() {}
 
   /** Makes an authority, and a certificate for each of three nodes on this machine. */
-  static Path ofThreeNodes(Path directory) throws IOException, InterruptedException {
+  public static Path ofThreeNodes(Path directory) throws IOException, InterruptedException {
     run("new", directory.toString(), "node1=127.0.0.1", "node2=127.0.0.1", "node3=127.0.0.1");
     return directory;
   }
@@ -61,7 +61,7 @@ final class Certificates {
     return new PemFile(file, Files.readString(file));
   }
 
-  static void run(String... words) throws IOException, InterruptedException {
+  public static void run(String... words) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of(SCRIPT));
     command.addAll(List.of(words));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

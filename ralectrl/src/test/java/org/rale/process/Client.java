@@ -22,7 +22,7 @@ import javax.net.ssl.SSLSocket;
 import org.rale.tls.SecretProof;
 
 /** One connection to a node: lines out, lines in, no more than nc would do. */
-final class Client implements AutoCloseable {
+public final class Client implements AutoCloseable {
   private final AutoCloseable connection;
   private final InputStream in;
   private final OutputStream out;
@@ -34,18 +34,18 @@ final class Client implements AutoCloseable {
   }
 
   /** To a dstore port of this machine. */
-  static Client tcp(int port) throws IOException {
+  public static Client tcp(int port) throws IOException {
     return tcp(Host.LOOPBACK.ip(), port, Until.PATIENCE);
   }
 
   /**
    * @param patience how long to wait for the connection, and for each reply
    */
-  static Client tcp(String ip, int port, Duration patience) throws IOException {
+  public static Client tcp(String ip, int port, Duration patience) throws IOException {
     return tcp(SocketFactory.getDefault(), ip, port, patience);
   }
 
-  static Client tcp(SocketFactory sockets, String ip, int port, Duration patience)
+  public static Client tcp(SocketFactory sockets, String ip, int port, Duration patience)
       throws IOException {
     int millis = (int) patience.toMillis();
     Socket socket = sockets.createSocket();
@@ -81,17 +81,17 @@ final class Client implements AutoCloseable {
     return new Client(channel, Channels.newInputStream(channel), Channels.newOutputStream(channel));
   }
 
-  void send(String line) throws IOException {
+  public void send(String line) throws IOException {
     sendRaw((line + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
-  void sendRaw(byte[] bytes) throws IOException {
+  public void sendRaw(byte[] bytes) throws IOException {
     out.write(bytes);
     out.flush();
   }
 
   /** The next reply; {@link EOFException} where the node closed the connection. */
-  String reply() throws IOException {
+  public String reply() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     for (int b = in.read(); b != '\n'; b = in.read()) {
       if (b < 0) {
@@ -102,7 +102,7 @@ final class Client implements AutoCloseable {
     return line.toString(StandardCharsets.UTF_8);
   }
 
-  String ask(String line) throws IOException {
+  public String ask(String line) throws IOException {
     send(line);
     return reply();
   }

@@ -9,20 +9,20 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The nodes of one cluster; three where nothing else is said. */
-final class Cluster implements AutoCloseable {
-  final List<Daemon> nodes;
+public final class Cluster implements AutoCloseable {
+  public final List<Daemon> nodes;
 
   private Cluster(List<Daemon> nodes) {
     this.nodes = nodes;
   }
 
   /** Three nodes that are not running and in no cluster. */
-  static Cluster of(Path home) throws IOException {
+  public static Cluster of(Path home) throws IOException {
     return of(home, Collections.nCopies(3, Host.LOOPBACK));
   }
 
   /** A node on each host, with ids from 1 on; not running and in no cluster. */
-  static Cluster of(Path home, List<Host> hosts) throws IOException {
+  public static Cluster of(Path home, List<Host> hosts) throws IOException {
     List<Daemon> nodes = new ArrayList<>();
     for (Host host : hosts) {
       nodes.add(new Daemon(home, nodes.size() + 1, host));
@@ -31,12 +31,12 @@ final class Cluster implements AutoCloseable {
   }
 
   /** A cluster that node 1 founded and the others were added to. */
-  static Cluster formed(Path home) throws IOException {
+  public static Cluster formed(Path home) throws IOException {
     return of(home).form();
   }
 
   /** From their next start on, all have TLS, a shared secret and logins. */
-  void secure(Path files) throws IOException, InterruptedException {
+  public void secure(Path files) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("new", files.toString()));
     nodes.forEach(node -> words.add("node" + node.id + "=" + node.host.ip()));
     Certificates.run(words.toArray(String[]::new));
@@ -46,7 +46,7 @@ final class Cluster implements AutoCloseable {
   }
 
   /** Starts all, lets node 1 found a cluster, and adds the others. */
-  Cluster form() throws IOException {
+  public Cluster form() throws IOException {
     startAll();
     for (Daemon node : nodes) {
       add(node);
@@ -69,12 +69,12 @@ final class Cluster implements AutoCloseable {
         });
   }
 
-  Daemon node(int id) {
+  public Daemon node(int id) {
     return nodes.get(id - 1);
   }
 
   /** Starts those that do not run, all at once. */
-  void startAll() throws IOException {
+  public void startAll() throws IOException {
     List<Daemon> down = nodes.stream().filter(node -> !node.isRunning()).toList();
     for (Daemon node : down) {
       node.launch();
@@ -89,7 +89,7 @@ final class Cluster implements AutoCloseable {
   }
 
   /** The node that leads, once all members that run agree on it. */
-  Daemon leader() {
+  public Daemon leader() {
     Daemon[] leader = new Daemon[1];
     Until.holds(
         "one leader, known to all that run",
@@ -111,13 +111,13 @@ final class Cluster implements AutoCloseable {
   }
 
   /** A running node that does not lead. */
-  Daemon follower() {
+  public Daemon follower() {
     Daemon leader = leader();
     return running().filter(node -> node != leader).findFirst().orElseThrow();
   }
 
   /** All run, vote and are heard by their leader. */
-  Cluster whole() throws IOException {
+  public Cluster whole() throws IOException {
     startAll();
     String all = "" + nodes.size();
     Until.holds(

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import javax.net.SocketFactory;
 
 /** One node: its directory, ports and configuration, and its process while there is one. */
-final class Daemon implements AutoCloseable {
+public final class Daemon implements AutoCloseable {
   private static final String SECRET = "a secret that all daemons share";
 
   private static final Path RALED = Path.of("../scripts/raled").toAbsolutePath().normalize();
@@ -28,14 +28,14 @@ final class Daemon implements AutoCloseable {
         .addShutdownHook(new Thread(() -> STARTED.forEach(Process::destroyForcibly)));
   }
 
-  final int id;
-  final Host host;
-  final int ralePort = Ports.free();
-  final int dstorePort = Ports.free();
+  public final int id;
+  public final Host host;
+  public final int ralePort = Ports.free();
+  public final int dstorePort = Ports.free();
   final Path home;
 
   /** For clients of etcd; 0: the node has no such port. */
-  int httpPort;
+  public int httpPort;
 
   private final Map<String, String> settings = new LinkedHashMap<>();
   private Process process;
@@ -52,11 +52,11 @@ final class Daemon implements AutoCloseable {
   /**
    * @param home for all of the node's files; short, since the path of a Unix socket has 107 bytes
    */
-  Daemon(Path home, int id) throws IOException {
+  public Daemon(Path home, int id) throws IOException {
     this(home, id, Host.LOOPBACK);
   }
 
-  Daemon(Path home, int id, Host host) throws IOException {
+  public Daemon(Path home, int id, Host host) throws IOException {
     this.id = id;
     this.host = host;
     this.address = host.ip();
@@ -90,7 +90,7 @@ final class Daemon implements AutoCloseable {
     return home.resolve("data");
   }
 
-  Path clusterDb() {
+  public Path clusterDb() {
     return data().resolve("cluster.db");
   }
 
@@ -103,14 +103,14 @@ final class Daemon implements AutoCloseable {
   }
 
   /** Changes a setting; it holds from the next start or reload on. */
-  Daemon set(String key, String value) throws IOException {
+  public Daemon set(String key, String value) throws IOException {
     settings.put(key, value);
     writeConfig();
     return this;
   }
 
   /** Gives it a file with these secrets; they hold from the next start or reload on. */
-  Daemon secrets(String... secrets) throws IOException {
+  public Daemon secrets(String... secrets) throws IOException {
     Path file = home.resolve("secrets");
     Files.writeString(file, String.join("\n", secrets) + "\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
@@ -122,7 +122,7 @@ final class Daemon implements AutoCloseable {
    *
    * @param files a directory that scripts/certificates has filled
    */
-  Daemon tls(Path files) throws IOException {
+  public Daemon tls(Path files) throws IOException {
     return overSocket()
         .set("enable_tls", "true")
         .set("tls_cert_file", files.resolve("node" + id + ".crt").toString())
@@ -140,13 +140,13 @@ final class Daemon implements AutoCloseable {
   }
 
   /** From the next start on, the node serves clients of etcd too. */
-  Daemon http() throws IOException {
+  public Daemon http() throws IOException {
     httpPort = Ports.free();
     return set("http_port", "" + httpPort);
   }
 
   /** Where {@code http_port} is. */
-  String httpAddress() {
+  public String httpAddress() {
     return settings.getOrDefault("http_ip", host.ip()) + ":" + httpPort;
   }
 
@@ -157,7 +157,7 @@ final class Daemon implements AutoCloseable {
   }
 
   /** With the launcher's own options and the defaults of the timeouts: what is measured is real. */
-  Daemon asShipped() throws IOException {
+  public Daemon asShipped() throws IOException {
     asShipped = true;
     settings.remove("election_timeout_min");
     settings.remove("election_timeout_max");
@@ -166,18 +166,18 @@ final class Daemon implements AutoCloseable {
   }
 
   /** The other nodes are told this address of it, and it goes on listening where it did. */
-  Daemon reachedAt(String ip) throws IOException {
+  public Daemon reachedAt(String ip) throws IOException {
     address = ip;
     return set("bind_ip", host.ip()).set("node_ip", ip);
   }
 
   /** From the next start on, the virtual machine has a heap of so many MiB. */
-  Daemon heap(int mb) {
+  public Daemon heap(int mb) {
     return option("-Xmx" + mb + "m");
   }
 
   /** From the next start on, the virtual machine has this option too. */
-  Daemon option(String option) {
+  public Daemon option(String option) {
     options += " " + option;
     return this;
   }
@@ -195,7 +195,7 @@ final class Daemon implements AutoCloseable {
   }
 
   /** The words of ADD that describe this node. */
-  String words() {
+  public String words() {
     return id + " node" + id + " " + address + " " + ralePort + " " + dstorePort;
   }
 
@@ -204,7 +204,7 @@ final class Daemon implements AutoCloseable {
    *
    * @param patience what it may take; on a busy machine more than the server allows by itself
    */
-  String addRequest(Duration patience) {
+  public String addRequest(Duration patience) {
     return "{\"command\":\"ADD\",\"node_id\":%d,\"name\":\"node%d\",\"ip\":\"%s\",\"rale_port\":%d,\"dstore_port\":%d,\"timeout_ms\":%d}"
         .formatted(id, id, address, ralePort, dstorePort, patience.toMillis());
   }
@@ -215,7 +215,7 @@ final class Daemon implements AutoCloseable {
   }
 
   /** Starts the process and does not wait; what it logs is appended to what it logged before. */
-  Daemon launch(String... more) throws IOException {
+  public Daemon launch(String... more) throws IOException {
     List<String> command = new ArrayList<>();
     if (files > 0) {
       command.addAll(List.of("sh", "-c", "ulimit -n " + files + " && exec \"$0\" \"$@\""));
@@ -234,7 +234,7 @@ final class Daemon implements AutoCloseable {
   }
 
   /** Waits for the ready line. */
-  Daemon awaitReady() throws IOException {
+  public Daemon awaitReady() throws IOException {
     String line = process.inputReader().readLine();
     if (!readyLine().equals(line)) {
       throw new AssertionError("not the ready line: " + line + "\nthe log:\n" + log());
@@ -254,41 +254,41 @@ final class Daemon implements AutoCloseable {
             httpPort == 0 ? "" : ", http " + httpAddress() + "/tcp");
   }
 
-  Daemon start() throws IOException {
+  public Daemon start() throws IOException {
     return launch().awaitReady();
   }
 
   /** For a start that must fail, or after a signal: waits for the end. */
-  int exitCode() throws InterruptedException {
+  public int exitCode() throws InterruptedException {
     return process.waitFor();
   }
 
-  boolean isRunning() {
+  public boolean isRunning() {
     return process != null && process.isAlive();
   }
 
-  long pid() {
+  public long pid() {
     return process.pid();
   }
 
-  Process process() {
+  public Process process() {
     return process;
   }
 
-  void signal(String name) throws IOException, InterruptedException {
+  public void signal(String name) throws IOException, InterruptedException {
     if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid()).start().waitFor() != 0) {
       throw new AssertionError("node " + id + " can't be sent " + name);
     }
   }
 
   /** As a power failure of the process: nothing of its own runs any more. */
-  void kill9() throws IOException, InterruptedException {
+  public void kill9() throws IOException, InterruptedException {
     signal("KILL");
     process.waitFor();
   }
 
   /** All that it has logged. */
-  String log() {
+  public String log() {
     try {
       return Files.exists(errors()) ? Files.readString(errors()) : "";
     } catch (IOException e) {
@@ -297,21 +297,21 @@ final class Daemon implements AutoCloseable {
   }
 
   /** What the process holds in memory, in MB. */
-  long residentMb() throws IOException {
+  public long residentMb() throws IOException {
     try (var lines = Files.lines(Path.of("/proc/" + pid() + "/status"))) {
       String line = lines.filter(each -> each.startsWith("VmRSS:")).findFirst().orElseThrow();
       return Long.parseLong(line.replaceAll("[^0-9]", "")) * 1024 / 1_000_000;
     }
   }
 
-  Client connect() throws IOException {
+  public Client connect() throws IOException {
     return connect(Until.PATIENCE);
   }
 
   /**
    * @param patience how long to wait for the connection, and for each reply
    */
-  Client connect(Duration patience) throws IOException {
+  public Client connect(Duration patience) throws IOException {
     if (overSocket) {
       return Client.unix(socket());
     }
@@ -320,22 +320,22 @@ final class Daemon implements AutoCloseable {
   }
 
   /** One request over a connection of its own. */
-  String ask(String line) throws IOException {
+  public String ask(String line) throws IOException {
     return ask(line, Until.PATIENCE);
   }
 
-  String ask(String line, Duration patience) throws IOException {
+  public String ask(String line, Duration patience) throws IOException {
     try (Client client = connect(patience)) {
       return client.ask(line);
     }
   }
 
   /** The fields of STATUS. */
-  Map<String, String> status() throws IOException {
+  public Map<String, String> status() throws IOException {
     return status(Until.PATIENCE);
   }
 
-  Map<String, String> status(Duration patience) throws IOException {
+  public Map<String, String> status(Duration patience) throws IOException {
     String reply = ask("STATUS", patience);
     if (!reply.startsWith("STATUS: ")) {
       throw new AssertionError("no status: " + reply);
@@ -348,7 +348,7 @@ final class Daemon implements AutoCloseable {
     return fields;
   }
 
-  boolean says(String field, String value) throws IOException {
+  public boolean says(String field, String value) throws IOException {
     return value.equals(status().get(field));
   }
 

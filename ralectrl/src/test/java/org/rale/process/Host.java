@@ -10,14 +10,14 @@ import java.util.List;
  * @param ip its address there
  * @param entry the words in front of a command that let it run there
  */
-record Host(String ip, List<String> entry) {
-  static final Host LOOPBACK = new Host("127.0.0.1", hearingInt());
+public record Host(String ip, List<String> entry) {
+  public static final Host LOOPBACK = new Host("127.0.0.1", hearingInt());
 
-  Host {
+  public Host {
     entry = List.copyOf(entry);
   }
 
-  static Host namespace(String name, String ip) {
+  public static Host namespace(String name, String ip) {
     return new Host(ip, List.of("ip", "netns", "exec", name));
   }
 
@@ -39,7 +39,7 @@ record Host(String ip, List<String> entry) {
     }
   }
 
-  List<String> command(List<String> words) {
+  public List<String> command(List<String> words) {
     List<String> all = new ArrayList<>(entry);
     all.addAll(words);
     return all;

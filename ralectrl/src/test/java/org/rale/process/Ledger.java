@@ -14,7 +14,7 @@ import java.util.Set;
  * What became of each write, as its client was told. Each key has one writer, whose values rise; a
  * key is given up after a write with an unknown outcome, since that write may take effect later.
  */
-final class Ledger {
+public final class Ledger {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Requests that are sent before the first reply is read. */
@@ -33,7 +33,7 @@ final class Ledger {
   /**
    * @param after the revision of the last write that ended before this one began
    */
-  synchronized void acknowledged(String key, long value, long revision, long after) {
+  public synchronized void acknowledged(String key, long value, long revision, long after) {
     last.put(key, new Acknowledged(value, revision));
     if (revision <= after) {
       faults.add(key + "=" + value + " got revision " + revision + ", not above " + after);
@@ -43,12 +43,12 @@ final class Ledger {
     }
   }
 
-  synchronized void unknown() {
+  public synchronized void unknown() {
     unknown++;
   }
 
   /** The node said that nothing was done. */
-  synchronized void refused(String key, long value) {
+  public synchronized void refused(String key, long value) {
     refused++;
     refusedValues.computeIfAbsent(key, none -> new HashSet<>()).add(value);
   }
@@ -57,15 +57,15 @@ final class Ledger {
     faults.add(sentence);
   }
 
-  synchronized List<String> faults() {
+  public synchronized List<String> faults() {
     return List.copyOf(faults);
   }
 
-  synchronized long acknowledgements() {
+  public synchronized long acknowledgements() {
     return revisions.size();
   }
 
-  synchronized String counts() {
+  public synchronized String counts() {
     return revisions.size() + " acknowledged, " + unknown + " unknown, " + refused + " refused";
   }
 
@@ -78,7 +78,7 @@ final class Ledger {
   }
 
   /** Reads every key that has an acknowledged write; returns how many those are. */
-  int check(Client client) throws IOException {
+  public int check(Client client) throws IOException {
     Map<String, Acknowledged> expected = copy();
     List<String> keys = new ArrayList<>(expected.keySet());
     for (int from = 0; from < keys.size(); from += BATCH) {

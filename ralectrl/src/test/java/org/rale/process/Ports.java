@@ -13,7 +13,7 @@ import java.net.ServerSocket;
  * <p>They lie below those that Linux gives to connections: one that a client happened to get would
  * be taken when its node starts again.
  */
-final class Ports implements AutoCloseable {
+public final class Ports implements AutoCloseable {
   private static final int FIRST = 20_000;
   private static final int END = 32_000;
   private static final int BLOCK = 1_000;
@@ -34,7 +34,7 @@ final class Ports implements AutoCloseable {
   }
 
   /** A port that is free for UDP and for TCP, and is given to nobody else. */
-  static int free() {
+  public static int free() {
     return OWN.next();
   }
 

@@ -5,8 +5,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 
 /** Waiting for what a process says, as long as a slow machine may need. */
-final class Until {
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+public final class Until {
+  public static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** Between two questions, so that the asking does not slow down what it waits for. */
   private static final Duration PAUSE = Duration.ofMillis(25);
@@ -17,7 +17,7 @@ final class Until {
    * Asks until the answer is true. A question that can't be asked yet, since nobody listens, is one
    * without an answer.
    */
-  static void holds(String what, Callable<Boolean> question) {
+  public static void holds(String what, Callable<Boolean> question) {
     long end = System.nanoTime() + PATIENCE.toNanos();
     Exception last = null;
     while (System.nanoTime() < end) {

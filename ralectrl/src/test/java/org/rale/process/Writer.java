@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 
 /** A client that writes without a rest, one write at a time, to whichever node takes it. */
-final class Writer implements Runnable {
+public final class Writer implements Runnable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int KEYS = 8;
 
@@ -20,14 +20,14 @@ final class Writer implements Runnable {
   private long value;
   private long lastRevision;
 
-  Writer(int number, List<Daemon> nodes, Ledger ledger, Random random) {
+  public Writer(int number, List<Daemon> nodes, Ledger ledger, Random random) {
     this.number = number;
     this.nodes = nodes;
     this.ledger = ledger;
     this.random = random;
   }
 
-  void stop() {
+  public void stop() {
     stopping = true;
   }
 

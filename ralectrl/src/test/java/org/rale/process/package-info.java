@@ -8,11 +8,6 @@
  * here sleeps in the hope that something is done by then: a start is awaited by its ready line,
  * anything else by what the nodes say ({@link org.rale.process.Until}).
  *
- * <p>scripts/torture is {@link org.rale.process.Torture}. scripts/chaos is {@link
- * org.rale.process.Chaos}: a {@link org.rale.process.Stage} is a cluster and what is wrong with it
- * right now ({@link org.rale.process.Net} cuts its links), {@link org.rale.process.Scenarios},
- * {@link org.rale.process.Disturbance} and {@link org.rale.process.Operator} are what happens to
- * it, and a {@link org.rale.process.Recorder} keeps what each {@link org.rale.process.Caller} was
- * told.
+ * <p>The packages {@code chaos} and {@code bench} build fault tests and benchmarks on this harness.
  */
 package org.rale.process;

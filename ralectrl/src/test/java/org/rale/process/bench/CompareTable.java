@@ -1,0 +1,158 @@
+package org.rale.process.bench;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * What scripts/bench/compare found out.
+ *
+ * @param seconds of each turn
+ * @param names of those that were compared, RALE first; all lists below have this order
+ * @param resting empty if idle nodes were not measured
+ */
+record CompareTable(
+    MachineLimits limits,
+    int valueBytes,
+    int keys,
+    int seconds,
+    List<Name> names,
+    List<Resting> resting,
+    List<Row> rows) {
+
+  /** What JSON and people call it. */
+  record Name(String key, String label) {}
+
+  record Row(CompareCase one, List<Turn> turns) {}
+
+  /**
+   * @param rate operations a second
+   * @param p50 milliseconds, and so is p99
+   * @param processor what the nodes together took for one operation, in milliseconds
+   * @param client what the client's process took for it
+   */
+  record Turn(double rate, double p50, double p99, double processor, double client) {}
+
+  String text() {
+    StringBuilder text = new StringBuilder(4096);
+    line(
+        text,
+        "%d processors, Java %d; values of %d bytes over %d keys; %d s each",
+        Runtime.getRuntime().availableProcessors(),
+        Runtime.version().feature(),
+        valueBytes,
+        keys,
+        seconds);
+    line(
+        text,
+        "The machine: 4 KiB written and synced in %.0f us; echo over loopback in %.0f us, with 64"
+            + " under way %.0f/s",
+        limits.syncMicros(),
+        limits.echoMicros(),
+        limits.echoes64());
+    if (!resting.isEmpty()) {
+      line(text, "");
+      line(text, "%-34s %9s %9s %9s %9s", "an idle node", "% of core", "MB", "own MB", "wakes/s");
+      for (int index = 0; index < resting.size(); index++) {
+        Resting one = resting.get(index);
+        line(
+            text,
+            "%-16s %-17s %9.2f %9.0f %9.0f %9.0f",
+            "",
+            names.get(index).label(),
+            one.corePercent(),
+            one.residentMb(),
+            one.ownMb(),
+            one.wakeUps());
+      }
+    }
+    if (!rows.isEmpty()) {
+      line(text, "");
+      line(
+          text,
+          "%-34s %9s %9s %9s %9s %9s %9s %9s",
+          "under way",
+          "op/s",
+          "p50 ms",
+          "p99 ms",
+          "CPU ms/op",
+          "client's",
+          "of limit",
+          "RALE is");
+      rows.forEach(row -> rows(text, row));
+    }
+    return text.toString().stripTrailing();
+  }
+
+  private void rows(StringBuilder text, Row row) {
+    for (int index = 0; index < names.size(); index++) {
+      Turn turn = row.turns().get(index);
+      line(
+          text,
+          "%-16s %-17s %9.0f %9.3f %9.3f %9.3f %9.3f %9s %9s",
+          index == 0 ? row.one().name() : "",
+          names.get(index).label(),
+          turn.rate(),
+          turn.p50(),
+          turn.p99(),
+          turn.processor(),
+          turn.client(),
+          row.one().hasLimit() ? decimal("%.3f", turn.rate() / limit(row)) : "",
+          index == 0 ? "" : decimal("%.2f x", ratio(row, turn)));
+    }
+  }
+
+  private double limit(Row row) {
+    return limits.rate(row.one().operation(), row.one().outstanding());
+  }
+
+  /** How many times as many operations RALE takes. */
+  private static double ratio(Row row, Turn turn) {
+    return row.turns().get(0).rate() / turn.rate();
+  }
+
+  private static String decimal(String format, double number) {
+    return String.format(Locale.ROOT, format, number);
+  }
+
+  private static void line(StringBuilder text, String format, Object... values) {
+    text.append(String.format(Locale.ROOT, format, values).stripTrailing()).append('\n');
+  }
+
+  /** One object on one line. */
+  String json() {
+    ObjectNode json = new ObjectMapper().createObjectNode();
+    json.put("processors", Runtime.getRuntime().availableProcessors());
+    json.put("java", Runtime.version().feature());
+    json.put("value_size", valueBytes).put("keys", keys).put("seconds", seconds);
+    json.put("sync_us", limits.syncMicros()).put("echo_us", limits.echoMicros());
+    json.put("echoes_64_per_second", limits.echoes64());
+    names.forEach(name -> json.withObject("/names").put(name.key(), name.label()));
+    for (int index = 0; index < resting.size(); index++) {
+      Resting one = resting.get(index);
+      ObjectNode idle = json.withObject("/idle").putObject(names.get(index).key());
+      idle.put("core_percent", one.corePercent()).put("resident_mb", one.residentMb());
+      idle.put("own_mb", one.ownMb()).put("wake_ups_per_second", one.wakeUps());
+    }
+    for (Row row : rows) {
+      ObjectNode one = json.withArray("cases").addObject();
+      one.put("operation", row.one().operation()).put("outstanding", row.one().outstanding());
+      one.put("connections", row.one().connections());
+      if (row.one().hasLimit()) {
+        one.put("limit_per_second", limit(row));
+      }
+      for (int index = 0; index < names.size(); index++) {
+        Turn turn = row.turns().get(index);
+        ObjectNode side = one.putObject(names.get(index).key());
+        side.put("operations_per_second", turn.rate()).put("p50_ms", turn.p50());
+        side.put("p99_ms", turn.p99()).put("processor_ms", turn.processor());
+        side.put("client_ms", turn.client());
+        if (index > 0) {
+          side.put("ratio", ratio(row, turn));
+        }
+      }
+    }
+    return json.toString();
+  }
+}

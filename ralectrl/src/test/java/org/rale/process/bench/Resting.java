@@ -1,0 +1,93 @@
+package org.rale.process.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What a node costs while nobody asks it: the mean of all nodes of a cluster.
+ *
+ * @param corePercent the share of one core
+ * @param residentMb memory, in MB
+ * @param ownMb the part of it that is no mapped file, which the system could take back
+ * @param wakeUps how often a second one of its threads slept and went on
+ */
+record Resting(double corePercent, double residentMb, double ownMb, double wakeUps) {
+
+  /** What a process has used since it began; the wake-ups are those of each thread. */
+  private record Use(Duration processor, Map<String, Long> wakeUps) {
+    static Use of(ProcessHandle node) throws IOException {
+      Map<String, Long> wakeUps = new HashMap<>();
+      Path threads = Path.of("/proc/" + node.pid() + "/task");
+      try (Stream<Path> each = Files.list(threads)) {
+        for (Path thread : each.toList()) {
+          try {
+            wakeUps.put(
+                thread.toString(), number(thread.resolve("status"), "voluntary_ctxt_switches"));
+          } catch (NoSuchFileException e) {
+            // It has ended since.
+          }
+        }
+      }
+      return new Use(node.info().totalCpuDuration().orElseThrow(), wakeUps);
+    }
+  }
+
+  private static long number(Path status, String field) throws IOException {
+    return Files.readAllLines(status).stream()
+        .filter(line -> line.startsWith(field + ":"))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /**
+   * @param clusters the nodes of each
+   * @return the same order
+   */
+  static List<Resting> measure(List<List<ProcessHandle>> clusters, Duration time)
+      throws IOException, InterruptedException {
+    Map<ProcessHandle, Use> before = new HashMap<>();
+    long start = System.nanoTime();
+    for (List<ProcessHandle> nodes : clusters) {
+      for (ProcessHandle node : nodes) {
+        before.put(node, Use.of(node));
+      }
+    }
+    Thread.sleep(time.toMillis());
+    double seconds = (System.nanoTime() - start) / 1e9;
+    List<Resting> all = new ArrayList<>();
+    for (List<ProcessHandle> nodes : clusters) {
+      double processor = 0;
+      long kilobytes = 0;
+      long ownKilobytes = 0;
+      long wakeUps = 0;
+      for (ProcessHandle node : nodes) {
+        Use first = before.get(node);
+        Use last = Use.of(node);
+        processor += last.processor().minus(first.processor()).toNanos() / 1e9;
+        Path status = Path.of("/proc/" + node.pid() + "/status");
+        kilobytes += number(status, "VmRSS");
+        ownKilobytes += number(status, "RssAnon");
+        for (Map.Entry<String, Long> thread : last.wakeUps().entrySet()) {
+          wakeUps += thread.getValue() - first.wakeUps().getOrDefault(thread.getKey(), 0L);
+        }
+      }
+      int count = nodes.size();
+      all.add(
+          new Resting(
+              100 * processor / seconds / count,
+              kilobytes * 1024.0 / 1e6 / count,
+              ownKilobytes * 1024.0 / 1e6 / count,
+              wakeUps / seconds / count));
+    }
+    return all;
+  }
+}
