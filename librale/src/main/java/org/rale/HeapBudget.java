@@ -1,0 +1,90 @@
+package org.rale;
+
+/**
+ * Divides the Java heap among the parts of a node (S-16). Every limit on memory derives from this
+ * class, and from 64 MiB on, the parts add up to the heap. All sizes are in bytes.
+ *
+ * <p>G1 gives whole regions to an array of half a region or more, so a value of 1 MiB can occupy 2
+ * MiB. The table and the history count what their arrays occupy. The queues count lengths, so their
+ * part is twice their limits.
+ *
+ * @param heapBytes the maximum size of the heap
+ */
+public record HeapBudget(long heapBytes) {
+  private static final long MIB = 1L << 20;
+
+  /** The live objects of an idle daemon, and the fixed buffers for the disk and for snapshots. */
+  static final long RUNTIME_BYTES = 10 * MIB;
+
+  /** While a peer receives a snapshot, Raft keeps this many times {@link #trailingLogBytes}. */
+  private static final int HELD_LOG_FACTOR = 4;
+
+  /** Returns the budget of this process. */
+  public static HeapBudget ofProcess() {
+    return new HeapBudget(Runtime.getRuntime().maxMemory());
+  }
+
+  /**
+   * Returns the memory for the requests and replies of all clients of this process, whatever their
+   * protocol: an eighth of the heap, at most 256 MiB.
+   */
+  public static long clientBytes() {
+    return ofProcess().clientBufferBytes();
+  }
+
+  long clientBufferBytes() {
+    return Math.min(256 * MIB, heapBytes / 8);
+  }
+
+  /** The limit for requests that wait for a turn, and for entries that no majority has yet. */
+  long queueBytes() {
+    return clamp(heapBytes / 32, 3 * MIB, 64 * MIB);
+  }
+
+  /**
+   * The limit for requests in progress. It is below {@link #queueBytes}, so that a flood of long
+   * values is refused at the node that receives it, and leaves room at the leader.
+   */
+  long operationBytes() {
+    return queueBytes() * 7 / 8;
+  }
+
+  /** The limit for applied entries that stay in memory for peers that lag. */
+  long trailingLogBytes() {
+    return clamp(heapBytes / 128, MIB, 32 * MIB);
+  }
+
+  /**
+   * The part for the inbox, the requests in progress and the log. Messages and disk batches refer
+   * to the same arrays. Long requests may fill only seven eighths of a quota.
+   */
+  long queuesPartBytes() {
+    long requests = (queueBytes() + operationBytes()) * 7 / 8;
+    return 2 * (requests + queueBytes() + HELD_LOG_FACTOR * trailingLogBytes());
+  }
+
+  /** The history's own part. It also uses the room that the table leaves free. */
+  long historyBytes() {
+    return Math.min(18 * MIB, heapBytes / 64);
+  }
+
+  /** The free regions that the garbage collector needs to move objects. */
+  long collectorBytes() {
+    return heapBytes / 16;
+  }
+
+  /**
+   * Returns the size of the table from which writes that add data are refused. The same amount
+   * again is reserved for snapshots: for the rows that a frozen image keeps alive, or for the
+   * second table while a snapshot is received.
+   */
+  public long tableBytes() {
+    long others =
+        RUNTIME_BYTES + clientBufferBytes() + queuesPartBytes() + historyBytes() + collectorBytes();
+    return Math.max(heapBytes / 16, (heapBytes - others) / 2);
+  }
+
+  private static long clamp(long value, long min, long max) {
+    return Math.max(min, Math.min(max, value));
+  }
+}

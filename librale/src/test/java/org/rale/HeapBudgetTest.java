@@ -1,0 +1,37 @@
+package org.rale;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class HeapBudgetTest {
+  private static final long MIB = 1L << 20;
+
+  @Test
+  void thePartsAddUpToTheHeap() {
+    for (long heap = 64 * MIB; heap < 1L << 38; heap += heap / 50) {
+      HeapBudget budget = new HeapBudget(heap);
+      long sum =
+          HeapBudget.RUNTIME_BYTES
+              + budget.clientBufferBytes()
+              + budget.queuesPartBytes()
+              + budget.historyBytes()
+              + budget.collectorBytes()
+              + 2 * budget.tableBytes();
+      assertThat(sum).as("a heap of %d bytes", heap).isBetween(heap - 1, heap);
+    }
+  }
+
+  @Test
+  void clientsGetAnEighthOfTheHeapUpTo256MiB() {
+    assertThat(new HeapBudget(64 * MIB).clientBufferBytes()).isEqualTo(8 * MIB);
+    assertThat(new HeapBudget(8_192 * MIB).clientBufferBytes()).isEqualTo(256 * MIB);
+  }
+
+  @Test
+  void theTableGetsAGoodShareOfTheHeap() {
+    assertThat(new HeapBudget(64 * MIB).tableBytes()).isGreaterThan(8 * MIB + MIB / 4);
+    assertThat(new HeapBudget(128 * MIB).tableBytes()).isGreaterThan(30 * MIB + MIB / 4);
+    assertThat(new HeapBudget(4_096 * MIB).tableBytes()).isGreaterThan(1_400 * MIB);
+  }
+}
