@@ -21,6 +21,8 @@ import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.listen.Network;
+import org.rale.raled.members.MemberClient;
+import org.rale.raled.members.MemberStatuses;
 import org.rale.raled.monitoring.Monitoring;
 import org.rale.raled.page.Page;
 import org.rale.raled.security.SecurityContext;
@@ -36,6 +38,7 @@ final class HttpServices {
   private static final Need READS_ALL =
       new Need.Keys(List.of(new Need.Part(AccessRight.Kind.READ, KeyRange.ALL)));
 
+  private final MemberStatuses members;
   private final EtcdServer etcd;
   private final Monitoring monitoring;
   private final Page page;
@@ -43,7 +46,13 @@ final class HttpServices {
   private final HttpPort port;
 
   private HttpServices(
-      EtcdServer etcd, Monitoring monitoring, Page page, HttpGate gate, AllowedHosts names) {
+      MemberStatuses members,
+      EtcdServer etcd,
+      Monitoring monitoring,
+      Page page,
+      HttpGate gate,
+      AllowedHosts names) {
+    this.members = members;
     this.gate = gate;
     this.etcd = etcd;
     this.monitoring = monitoring;
@@ -57,14 +66,18 @@ final class HttpServices {
       Rale node,
       Network net,
       NodeConfig config,
-      SecurityContext protection,
+      SecurityContext security,
       AllowedHosts names) {
-    ClientUrls.Address own = new ClientUrls.Address(config.ownHttpIp(), config.httpPort());
+    MemberStatuses members =
+        new MemberStatuses(new MemberClient(net.loops(), security, access::nodeLogin), node.view());
+    ClientUrls urls =
+        new ClientUrls(
+            config.nodeId(), config.ownHttpIp(), config.httpPort(), members::latest, security);
     return new HttpServices(
-        EtcdServer.start(
-            requests, access, node::view, node::appliedIndex, net.threads(), own, protection),
-        new Monitoring(new RunningNode(requests, access.counters(), node, net, config, protection)),
-        Page.start(requests, node::view, config, access, protection),
+        members,
+        EtcdServer.start(requests, access, node::view, node::appliedIndex, net.threads(), urls),
+        new Monitoring(new RunningNode(requests, access.counters(), node, net, config, security)),
+        Page.start(requests, node::view, config, members),
         new HttpGate(access),
         names);
   }
@@ -107,6 +120,7 @@ final class HttpServices {
   /** Called on the node's loop with each new view. */
   void viewChanged(ClusterView view) {
     etcd.viewChanged(view);
+    members.viewChanged(view);
   }
 
   /** Turns new calls away and ends those that last, such as watches. Returns at once. */
@@ -124,6 +138,7 @@ final class HttpServices {
     port.stop(timeoutMs);
     monitoring.close();
     page.close();
+    members.close();
     etcd.awaitEnd(Math.max(0, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime())));
   }
 

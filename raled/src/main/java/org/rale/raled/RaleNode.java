@@ -78,7 +78,7 @@ public final class RaleNode implements Node {
   private static final Duration HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
   private final NodeConfig config;
-  private final SecurityContext protection;
+  private final SecurityContext security;
   private final AllowedHosts names;
   private final StartProgress progress;
   private final Hooks hooks;
@@ -95,8 +95,8 @@ public final class RaleNode implements Node {
 
   RaleNode(NodeConfig config) {
     this.config = config;
-    this.protection = new SecurityContext(config.security());
-    this.names = new AllowedHosts(config, protection);
+    this.security = new SecurityContext(config.security());
+    this.names = new AllowedHosts(config, security);
     this.progress = new StartProgress(config.nodeId(), config.nodeName(), System::nanoTime);
     this.hooks = new Hooks(config.nodeName(), config.clusterName(), config.hooks());
     this.access =
@@ -135,11 +135,11 @@ public final class RaleNode implements Node {
                 node,
                 net,
                 config,
-                protection,
+                security,
                 names);
       }
       node.runOn(net.scheduler(this::turnFailed));
-      CertificateExpiry.watch(protection, net.threads());
+      CertificateExpiry.watch(security, net.threads());
       Warmup.begin(progress.fileBytes(), isSealed());
       hooks.start();
       return ready(net);
@@ -245,7 +245,7 @@ public final class RaleNode implements Node {
             config.maxConnections(),
             Math.toIntExact(config.requestTimeout().toMillis()),
             config.maxValueBytes()),
-        protection);
+        security);
   }
 
   private String ready(Network net) {
@@ -311,7 +311,7 @@ public final class RaleNode implements Node {
     List<Response.Field> fields = new ArrayList<>(report.fields());
     fields.add(Response.Field.of("leader_known_ms", leaderAge.ms()));
     fields.add(Response.Field.of("pid", ProcessHandle.current().pid()));
-    fields.addAll(protectionFields());
+    fields.addAll(securityFields());
     if (config.httpPort() != 0) {
       fields.add(Response.Field.of("http_port", config.httpPort()));
       config.ownHttpIp().ifPresent(ip -> fields.add(Response.Field.of("http_ip", ip)));
@@ -319,20 +319,20 @@ public final class RaleNode implements Node {
     return new Response.StatusReport(fields);
   }
 
-  private List<Response.Field> protectionFields() {
+  private List<Response.Field> securityFields() {
     List<Response.Field> fields = new ArrayList<>();
     Network net = network;
-    if (net != null && !protection.security().isOpen()) {
-      if (protection.tls().isPresent()) {
+    if (net != null && !security.settings().isOpen()) {
+      if (security.tls().isPresent()) {
         fields.add(Response.Field.of("clients_plain", net.plainConnections()));
       }
       fields.add(Response.Field.of("links_unprotected", net.transport().unprotectedLinks()));
     }
-    protection
+    security
         .tls()
         .map(tls -> tls.credentials().expires())
         .ifPresent(end -> fields.add(Response.Field.of("certificate_expires", end.toString())));
-    if (protection.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).isPresent()) {
+    if (security.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).isPresent()) {
       fields.add(Response.Field.of("certificate_warning", "renew_it"));
     }
     return fields;
@@ -403,8 +403,8 @@ public final class RaleNode implements Node {
               Math.toIntExact(next.keepAlive().interval().toMillis()),
               Math.toIntExact(next.keepAlive().timeout().toMillis()));
     }
-    if (protection.configure(next.security()) && net != null) {
-      net.transport().protectionChanged();
+    if (security.configure(next.security()) && net != null) {
+      net.transport().securityChanged();
     }
   }
 

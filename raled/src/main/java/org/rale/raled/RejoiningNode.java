@@ -25,7 +25,7 @@ final class RejoiningNode implements Node {
 
   private final NodeConfig config;
   private final Function<NodeConfig, Node> nodeFactory;
-  private final SecurityContext protection;
+  private final SecurityContext security;
   private final Rejoin rejoin;
   private @Nullable Node node;
 
@@ -39,8 +39,8 @@ final class RejoiningNode implements Node {
       NodeConfig config, List<MemberAddress> servers, Function<NodeConfig, Node> nodeFactory) {
     this.config = config;
     this.nodeFactory = nodeFactory;
-    this.protection = new SecurityContext(config.security());
-    this.rejoin = new Rejoin(config.raleConfig(), servers, Rejoin.Patience.OF_PEOPLE, protection);
+    this.security = new SecurityContext(config.security());
+    this.rejoin = new Rejoin(config.raleConfig(), servers, Rejoin.Timeouts.DEFAULT, security);
   }
 
   @Override
@@ -88,8 +88,7 @@ final class RejoiningNode implements Node {
   private void enter() {
     try {
       rejoin.enter();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+
     } catch (IOException e) {
       log.warn("what --rejoin left in the data directory was not deleted: {}", e.toString());
     }
@@ -139,7 +138,7 @@ final class RejoiningNode implements Node {
 
   @Override
   public void reload(NodeConfig fresh) {
-    protection.configure(fresh.security());
+    security.configure(fresh.security());
     Node current;
     synchronized (this) {
       reloaded = fresh;

@@ -26,7 +26,7 @@ record RunningNode(
     Rale rale,
     Network net,
     NodeConfig config,
-    SecurityContext protection)
+    SecurityContext security)
     implements MonitoredNode {
   @Override
   public void submit(Request request, int timeoutMs, Consumer<Response> reply) {
@@ -75,12 +75,12 @@ record RunningNode(
 
   @Override
   public Optional<Instant> certificateExpires() {
-    return protection.tls().map(tls -> tls.credentials().expires());
+    return security.tls().map(tls -> tls.credentials().expires());
   }
 
   @Override
   public Map<CertificateUsage.Name, Instant> certificatesUsed() {
-    return protection.shownCertificates().lastUsed();
+    return security.certificateUsage().lastUsed();
   }
 
   @Override

@@ -2,7 +2,6 @@ package org.rale.raled.auth;
 
 import io.netty.channel.local.LocalAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.IOException;
 import java.net.SocketAddress;
 import java.security.SecureRandom;
 import java.util.Optional;
@@ -19,9 +18,6 @@ import org.rale.access.Users;
 import org.rale.access.Users.User;
 import org.rale.protocol.AccessNames;
 import org.rale.raled.io.RequestHandler;
-import org.rale.raled.members.MemberAddress;
-import org.rale.raled.members.MemberClient;
-import org.rale.raled.security.SecurityContext;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
@@ -262,23 +258,15 @@ public final class Access implements AutoCloseable {
   }
 
   /**
-   * Connects to another node of the cluster. There, this node may ask for STATUS and LIST, even
-   * without a shared secret or a certificate.
+   * The login with which this node may ask other nodes for STATUS and LIST, even without a shared
+   * secret or a certificate. Empty while the cluster has no users.
    */
-  public MemberClient dial(MemberAddress node, SecurityContext protection) throws IOException {
-    MemberClient client = MemberClient.open(node, protection);
+  public Optional<AccessRequest.Login> nodeLogin() {
     Users now = users();
-    if (!now.nodeKey().isEmpty()) {
-      try {
-        client.login(
-            new AccessRequest.Login(AccessRequest.NODE, new Secret(tokens.issueForNode(now))),
-            PATIENCE_MS);
-      } catch (IOException e) {
-        client.close();
-        throw e;
-      }
-    }
-    return client;
+    return now.nodeKey().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new AccessRequest.Login(AccessRequest.NODE, new Secret(tokens.issueForNode(now))));
   }
 
   /**

@@ -71,7 +71,7 @@ public final class CallerIdentifier {
     Optional<X509Certificate> client = Tls.certificate(channel);
     Optional<Certificate> own = Tls.ownCertificate(channel);
     List<String> secrets =
-        protection.security().secrets().stream().map(SharedSecret::text).toList();
+        protection.settings().secrets().stream().map(SharedSecret::text).toList();
     return client.isPresent()
             && own.isPresent()
             && SecretProof.proves(proof, secrets, client.get(), own.get())
@@ -80,7 +80,7 @@ public final class CallerIdentifier {
   }
 
   private Caller of(Channel channel, boolean hasSecret) {
-    SecuritySettings security = protection.security();
+    SecuritySettings security = protection.settings();
     if (hasSecret && (security.tls().isEmpty() || security.allowPlain())) {
       return Caller.NODE;
     }
@@ -121,7 +121,7 @@ public final class CallerIdentifier {
    * would protect nothing, since every client may add a node.
    */
   public Optional<String> unknownNode(Channel channel) {
-    SecuritySettings security = protection.security();
+    SecuritySettings security = protection.settings();
     Known now = known;
     if (!security.requireAuth()
         || security.allowPlain()

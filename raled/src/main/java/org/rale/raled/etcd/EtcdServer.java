@@ -31,7 +31,6 @@ import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.RequestHandler;
-import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.Response.Failed;
 
@@ -44,15 +43,14 @@ public final class EtcdServer {
       JsonRoutes.bodyLimit(MAX_REQUEST_BYTES / 3 * 4);
 
   private final OpenCalls calls;
-  private final ClientUrls urls;
+
   private final GrpcServer grpc;
   private final JsonRoutes json;
   private final Route health;
 
-  private EtcdServer(
-      OpenCalls calls, ClientUrls urls, GrpcServer grpc, JsonRoutes json, Route health) {
+  private EtcdServer(OpenCalls calls, GrpcServer grpc, JsonRoutes json, Route health) {
     this.calls = calls;
-    this.urls = urls;
+
     this.grpc = grpc;
     this.json = json;
     this.health = health;
@@ -63,8 +61,7 @@ public final class EtcdServer {
    * @param view what the node knows of its cluster
    * @param appliedIndex the revision of the node's table
    * @param loops the threads that the connections have
-   * @param own where clients reach this node
-   * @param protection how the other members are asked for their addresses
+   * @param urls where clients reach the members
    */
   public static EtcdServer start(
       RequestHandler requests,
@@ -72,11 +69,10 @@ public final class EtcdServer {
       Supplier<ClusterView> view,
       LongSupplier appliedIndex,
       EventLoopGroup loops,
-      ClientUrls.Address own,
-      SecurityContext protection) {
+      ClientUrls urls) {
     EtcdNode node = new EtcdNode(requests, access, view, appliedIndex, loops);
     OpenCalls calls = new OpenCalls(node, loops.next());
-    ClientUrls urls = ClientUrls.start(view, own, access, protection);
+
     List<BindableService> services =
         List.of(
             new KvService(node),
@@ -105,7 +101,6 @@ public final class EtcdServer {
     calls.viewChanged(view.get());
     return new EtcdServer(
         calls,
-        urls,
         new GrpcServer(guarded, loops, MAX_REQUEST_BYTES),
         new JsonRoutes(guarded),
         Route.get((request, answer) -> askHealth(node, answer)));
@@ -136,7 +131,6 @@ public final class EtcdServer {
   /** Called on the node's loop with each new view. */
   public void viewChanged(ClusterView view) {
     calls.viewChanged(view);
-    urls.viewChanged(view);
   }
 
   /**
@@ -149,7 +143,7 @@ public final class EtcdServer {
 
   /** Accepts no further calls over gRPC, and closes each connection once it has none. */
   public void endConnections() {
-    urls.close();
+
     grpc.beginStop();
   }
 

@@ -97,7 +97,7 @@ final class ClientPorts {
     this.transport = transport;
     this.layers = layers;
     this.parser = new CommandParser(limits.maxValueBytes());
-    this.strangers = new AnonymousConnections(() -> layers.protection().security().requireAuth());
+    this.strangers = new AnonymousConnections(() -> layers.security().settings().requireAuth());
     int files = OpenFiles.limit();
     ConnectionSlots places = ConnectionSlots.within(files);
     ConnectionSlots.warning(files, limits.maxConnections()).ifPresent(log::warn);
@@ -311,7 +311,7 @@ final class ClientPorts {
             .addLast(
                 new ProtocolDetector(
                     this,
-                    layers.protection().tls().isPresent()
+                    layers.security().tls().isPresent()
                         ? Tls.HANDSHAKE_MS
                         : ProtocolDetector.NODE_SPEAKS_WITHIN_MS));
       }

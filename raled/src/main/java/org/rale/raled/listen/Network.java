@@ -108,6 +108,10 @@ public final class Network implements AutoCloseable {
     port.config().setAutoRead(true);
   }
 
+  public EventLoops loops() {
+    return loops;
+  }
+
   /** The thread that serves {@code http_port}. */
   public EventLoopGroup threads() {
     return loops.clientLoop();
@@ -233,7 +237,7 @@ public final class Network implements AutoCloseable {
           DatagramPort.bind(loops, new InetSocketAddress(host, config.ralePort()), counters);
       datagrams = udp;
       SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
-      Layers layers = new Layers(config.protection());
+      Layers layers = new Layers(config.security());
       NettyTransport links =
           new NettyTransport(loops, config, layers, udp, counters, System::nanoTime, random);
       transport = links;

@@ -14,7 +14,7 @@ import org.rale.raft.Member;
 public record MemberAddress(String host, int port) {
   private static final Pattern HOST_AND_PORT =
       Pattern.compile("(?:\\[([^\\]]+)]|([^:\\[\\]]+)):([0-9]{1,5})");
-  private static final int MAX_PORT = 65_535;
+  static final int MAX_PORT = 65_535;
 
   public static MemberAddress of(Member member) {
     return new MemberAddress(member.host(), member.dstorePort());

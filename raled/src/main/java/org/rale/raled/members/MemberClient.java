@@ -1,175 +1,186 @@
 package org.rale.raled.members;
 
-import java.io.ByteArrayOutputStream;
-import java.io.Closeable;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import org.rale.bytes.MalformedException;
-import org.rale.protocol.ReplyParser;
-import org.rale.protocol.RequestWriter;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.rale.raled.io.ConnectErrors;
+import org.rale.raled.io.EventLoops;
+import org.rale.raled.io.HostResolver;
+import org.rale.raled.io.PeerEventLoop;
+import org.rale.raled.security.Layers;
+import org.rale.raled.security.Layers.Layer;
 import org.rale.raled.security.SecurityContext;
-import org.rale.raled.security.Tls;
-import org.rale.raled.security.TlsFailure;
-import org.rale.raled.security.seal.SealedStreams;
 import org.rale.request.AccessRequest;
-import org.rale.request.Request;
-import org.rale.request.Response;
 
-/** A client connection to one server. It sends requests as lines of JSON, one at a time. */
-public final class MemberClient implements Closeable {
-  private static final int CONNECT_MS = 2_000;
+/**
+ * Opens client connections to other nodes, through the same {@link Layers} as links. Any thread may
+ * call it.
+ */
+public final class MemberClient implements AutoCloseable {
+  private static final int CONNECT_TIMEOUT_MS = 2_000;
 
-  /** How much longer than the request's own timeout this client waits for the reply. */
-  private static final int MARGIN_MS = 2_000;
-
-  /**
-   * Lists of members and statuses are short. A longer reply does not come from a RALE server
-   * (S-17).
-   */
-  private static final int MAX_REPLY_BYTES = 1 << 20;
-
-  /** For its timeout; what is said goes through the streams. */
-  private final Socket socket;
-
-  private final InputStream in;
-  private final OutputStream out;
-  private final ReplyParser parser = new ReplyParser();
-
-  private MemberClient(Socket socket, InputStream in, OutputStream out) {
-    this.socket = socket;
-    this.in = in;
-    this.out = out;
-  }
-
-  /** Connects; the addresses of a name are tried in turn. */
-  public static MemberClient open(MemberAddress server, SecurityContext protection)
-      throws IOException {
-    InetAddress[] addresses;
-    try {
-      addresses = InetAddress.getAllByName(server.host());
-    } catch (UnknownHostException e) {
-      throw new IOException("unknown host name", e);
-    }
-    for (int index = 0; index < addresses.length - 1; index++) {
-      try {
-        return open(new InetSocketAddress(addresses[index], server.port()), server, protection);
-      } catch (IOException ignored) {
-        // The next address may be the one that listens; the last one's failure is told.
-      }
-    }
-    return open(
-        new InetSocketAddress(addresses[addresses.length - 1], server.port()), server, protection);
-  }
-
-  private static MemberClient open(
-      InetSocketAddress address, MemberAddress server, SecurityContext protection)
-      throws IOException {
-    Socket socket = connect(address);
-    try {
-      return withLayers(socket, server.host(), protection);
-    } catch (IOException e) {
-      socket.close();
-      if (protection.security().allowPlain()) {
-        Socket plain = connect(address);
-        return new MemberClient(plain, plain.getInputStream(), plain.getOutputStream());
-      }
-      throw TlsFailure.reason(e).map(reason -> new IOException(reason, e)).orElse(e);
-    }
-  }
-
-  private static Socket connect(InetSocketAddress address) throws IOException {
-    Socket socket = new Socket();
-    try {
-      socket.connect(address, CONNECT_MS);
-      return socket;
-    } catch (IOException e) {
-      socket.close();
-      throw e;
-    }
-  }
-
-  /** The same layers as around a link, the outermost first. */
-  private static MemberClient withLayers(Socket connected, String host, SecurityContext protection)
-      throws IOException {
-    Optional<Tls> tls = protection.tls();
-    Socket socket = tls.isPresent() ? tls.get().dial(connected, host) : connected;
-    InputStream in = socket.getInputStream();
-    OutputStream out = socket.getOutputStream();
-    if (protection.secrets().isEmpty()) {
-      return new MemberClient(socket, in, out);
-    }
-    socket.setSoTimeout(CONNECT_MS);
-    SealedStreams sealed = SealedStreams.dial(in, out, protection.secrets());
-    return new MemberClient(socket, sealed.in(), sealed.out());
-  }
+  private final PeerEventLoop loop;
+  private final Bootstrap bootstrap;
+  private final HostResolver resolver;
+  private final Layers layers;
+  private final Supplier<Optional<AccessRequest.Login>> login;
+  private @Nullable EventLoopGroup ownThread;
 
   /**
-   * Sends a request and waits for the reply.
+   * A client of a running node, on the event loop that no heartbeat waits for.
    *
-   * @param timeoutMs how long the server may take
+   * @param login supplies the node's login, if the cluster has users
    */
-  public Response ask(Request request, int timeoutMs) throws IOException {
-    send(RequestWriter.toJson(request, OptionalInt.of(timeoutMs)));
-    try {
-      return parser.parse(request, reply(timeoutMs + MARGIN_MS));
-    } catch (MalformedException e) {
-      throw new IOException("it answers otherwise than raled does: " + e.getMessage(), e);
-    } catch (SocketTimeoutException e) {
-      throw new IOException("it did not answer in time", e);
-    }
+  public MemberClient(
+      EventLoops loops, SecurityContext security, Supplier<Optional<AccessRequest.Login>> login) {
+    this(loops.clientLoop(), loops.tcpClient(), security, login);
+  }
+
+  private MemberClient(
+      EventLoop loop,
+      Class<? extends Channel> type,
+      SecurityContext security,
+      Supplier<Optional<AccessRequest.Login>> login) {
+    this.loop = new PeerEventLoop(loop);
+    this.bootstrap =
+        new Bootstrap()
+            .group(loop)
+            .channel(type)
+            .disableResolver()
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS);
+    this.resolver = new HostResolver(this.loop);
+    this.layers = new Layers(security);
+    this.login = login;
+  }
+
+  /** A client with its own thread and no login, for use before the node has started. */
+  public static MemberClient standalone(SecurityContext security) {
+    EventLoopGroup thread =
+        new MultiThreadIoEventLoopGroup(
+            1,
+            new DefaultThreadFactory("rale-members", /* daemon= */ true),
+            NioIoHandler.newFactory());
+    MemberClient client =
+        new MemberClient(thread.next(), NioSocketChannel.class, security, Optional::empty);
+    client.ownThread = thread;
+    return client;
+  }
+
+  PeerEventLoop loop() {
+    return loop;
   }
 
   /**
-   * Logs in. A refusal is no error: the server may need no login, or be of a release without users.
+   * Connects, logs in, and asks for {@link MemberConnection#status}. The addresses of a host name
+   * are tried in turn. With {@code allow_plain}, a layer that fails is left out of the next
+   * attempt.
    *
-   * @param timeoutMs how long the server may take
+   * @param timeoutMs how long the server may take for its status
+   * @return the connection, which the caller closes; or an {@link IOException} whose message
+   *     describes the server
    */
-  public void login(AccessRequest.Login login, int timeoutMs) throws IOException {
-    send(RequestWriter.toJson(login, OptionalInt.of(timeoutMs)));
-    reply(timeoutMs);
+  public CompletableFuture<MemberConnection> connect(MemberAddress server, int timeoutMs) {
+    Attempts attempts = new Attempts(server, timeoutMs);
+    loop.execute(() -> resolver.resolve(server.host(), attempts::resolved));
+    return attempts.result;
   }
 
-  private void send(byte[] request) throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    line.write(request);
-    line.write('\n');
-    out.write(line.toByteArray());
-  }
+  /** The attempts of one {@link #connect}. Confined to the event loop. */
+  private final class Attempts {
+    private final MemberAddress server;
+    private final int timeoutMs;
+    private final CompletableFuture<MemberConnection> result = new CompletableFuture<>();
 
-  private byte[] reply(int timeoutMs) throws IOException {
-    long end = System.nanoTime() + timeoutMs * 1_000_000L;
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    byte[] piece = new byte[8 << 10];
-    while (line.size() < MAX_REPLY_BYTES) {
-      long leftMs = (end - System.nanoTime()) / 1_000_000;
-      if (leftMs <= 0) {
-        throw new SocketTimeoutException();
-      }
-      socket.setSoTimeout((int) leftMs);
-      int count = in.read(piece);
-      if (count < 0) {
-        throw new IOException("it closed the connection without an answer");
-      }
-      // The server speaks only when asked, so nothing follows the line.
-      boolean ended = count > 0 && piece[count - 1] == '\n';
-      line.write(piece, 0, ended ? count - 1 : count);
-      if (ended) {
-        return line.toByteArray();
+    Attempts(MemberAddress server, int timeoutMs) {
+      this.server = server;
+      this.timeoutMs = timeoutMs;
+    }
+
+    void resolved(HostResolver.Answer answer) {
+      if (answer instanceof HostResolver.Answer.Found found) {
+        dial(found.addresses(), EnumSet.noneOf(Layer.class));
+      } else if (answer instanceof HostResolver.Answer.Unknown unknown) {
+        result.completeExceptionally(new IOException(unknown.reason()));
       }
     }
-    throw new IOException("its answer is longer than " + MAX_REPLY_BYTES + " bytes");
+
+    private void dial(List<InetAddress> addresses, Set<Layer> leftOut) {
+      MemberConnection connection = new MemberConnection();
+      ChannelFuture connecting =
+          bootstrap
+              .clone()
+              .handler(
+                  new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                      layers.dial(channel.pipeline(), server.host(), server.port(), leftOut);
+                      connection.addTo(channel);
+                    }
+                  })
+              .connect(addresses.get(0), server.port());
+      connecting.addListener(
+          done -> {
+            if (!done.isSuccess()) {
+              tryNext(
+                  addresses, new IOException(ConnectErrors.describe(done.cause()), done.cause()));
+              return;
+            }
+            connection.greet(
+                login.get(),
+                timeoutMs,
+                () -> result.complete(connection),
+                failure -> {
+                  if (leaveOutMore(leftOut, failure.getCause())) {
+                    dial(addresses, leftOut);
+                  } else {
+                    tryNext(addresses, failure);
+                  }
+                });
+          });
+    }
+
+    private boolean leaveOutMore(Set<Layer> leftOut, @Nullable Throwable cause) {
+      if (cause == null || !layers.allowsPlain() || layers.security().settings().isOpen()) {
+        return false;
+      }
+      // A release without layers may close the connection without a word.
+      return Layers.reason(cause).isPresent()
+          ? leftOut.add(Layers.failed(cause))
+          : cause instanceof IOException && leftOut.addAll(EnumSet.allOf(Layer.class));
+    }
+
+    private void tryNext(List<InetAddress> addresses, IOException failure) {
+      if (addresses.size() > 1) {
+        dial(addresses.subList(1, addresses.size()), EnumSet.noneOf(Layer.class));
+      } else {
+        result.completeExceptionally(failure);
+      }
+    }
   }
 
   @Override
-  public void close() throws IOException {
-    socket.close();
+  public void close() {
+    resolver.close();
+    if (ownThread != null) {
+      ownThread.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
+    }
   }
 }

@@ -1,91 +1,142 @@
 package org.rale.raled.members;
 
-import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.rale.raft.Member;
-import org.rale.raled.auth.Access;
-import org.rale.raled.security.SecurityContext;
+import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 
 /**
- * Asks the other members for STATUS and LIST, as any client does. Only the leader knows how far
- * each member is, and only a member knows why it lags.
+ * The latest STATUS and LIST of each other member. Only the leader knows how far each member has
+ * got, and only a member knows its HTTP address and why it lags.
+ *
+ * <p>Members are polled once a minute, when the membership changes, and on {@link #refresh}. Any
+ * thread may call all methods.
  */
-public final class MemberStatuses {
-  private static final int ANSWER_MS = 1_000;
+public final class MemberStatuses implements AutoCloseable {
+  private static final int REPLY_TIMEOUT_MS = 1_000;
+  private static final long POLL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** An answer counts for so long if the next one is late. */
-  private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /** How often a member that did not answer is polled. */
+  private static final int RETRY_MS = 5_000;
 
-  private record Answer(NodeReport report, long nanos) {}
-
-  private final Executor threads;
-  private final Access access;
-  private final SecurityContext protection;
-  private final Map<Integer, Answer> answers = new ConcurrentHashMap<>();
-  private final Map<Integer, CompletableFuture<Void>> underWay = new ConcurrentHashMap<>();
-
-  public MemberStatuses(Executor threads, Access access, SecurityContext protection) {
-    this.threads = threads;
-    this.access = access;
-    this.protection = protection;
-  }
+  /** How long a report stays current while the next poll is under way. */
+  private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
-   * Asks all at the same time, and returns what is known after {@code patienceMs} at most, by node
-   * id. Called by one thread at a time.
+   * @param failedSince whether a later poll has failed
    */
-  public Map<Integer, NodeReport> ask(List<Member> members, int patienceMs) {
-    List<CompletableFuture<Void>> asked =
-        members.stream()
-            .map(
-                member ->
-                    // A machine that is gone lets its callers wait. Only one of them does.
-                    underWay.computeIfAbsent(
-                        member.id(), id -> CompletableFuture.runAsync(() -> ask(member), threads)))
-            .toList();
-    try {
-      CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-          .get(patienceMs, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      // The others have answered.
-    }
-    underWay.values().removeIf(CompletableFuture::isDone);
-    Map<Integer, NodeReport> known = new HashMap<>();
-    long now = System.nanoTime();
-    for (Member member : members) {
-      Answer answer = answers.get(member.id());
-      if (answer != null && now - answer.nanos < KEPT_NANOS) {
-        known.put(member.id(), answer.report);
-      }
-    }
-    return known;
+  private record Entry(NodeReport report, long nanos, boolean failedSince) {}
+
+  private final MemberClient client;
+
+  /** By node id. Written on the client's event loop. */
+  private final Map<Integer, Entry> entries = new ConcurrentHashMap<>();
+
+  /** At most one for each member, since a dead host lets it wait. Confined to the event loop. */
+  private final Map<Member, CompletableFuture<?>> polls = new HashMap<>();
+
+  private volatile List<Member> others = List.of();
+  private volatile boolean closed;
+
+  /** Starts polling. Closing this object closes the client. */
+  public MemberStatuses(MemberClient client, ClusterView view) {
+    this.client = client;
+    viewChanged(view);
+    client.loop().schedule(this::pollDue, RETRY_MS);
   }
 
-  private void ask(Member member) {
-    NodeReport report = null;
-    try (MemberClient client = access.dial(MemberAddress.of(member), protection)) {
-      report =
-          NodeReport.of(
-              client.ask(new Request.Status(), ANSWER_MS),
-              client.ask(new Request.ListNodes(), ANSWER_MS));
-    } catch (IOException e) {
-      // It is away, or it is no raled of ours.
+  /** Called on the node's loop with each new view. */
+  public void viewChanged(ClusterView view) {
+    List<Member> next =
+        view.membership().members().stream()
+            .filter(member -> member.id() != view.self().nodeId())
+            .toList();
+    if (!next.equals(others)) {
+      others = next;
+      refresh();
     }
-    if (report == null) {
-      answers.remove(member.id());
+  }
+
+  /** Polls all members at once. Completes normally when each has answered or failed. */
+  public CompletableFuture<Void> refresh() {
+    return CompletableFuture.supplyAsync(
+            () -> others.stream().map(this::poll).toArray(CompletableFuture<?>[]::new),
+            client.loop())
+        .thenCompose(CompletableFuture::allOf);
+  }
+
+  /** The reports of the members that have answered within the last seconds, by node id. */
+  public Map<Integer, NodeReport> current() {
+    Map<Integer, NodeReport> current = new HashMap<>();
+    entries.forEach(
+        (id, entry) -> {
+          if (isYounger(entry, CURRENT_NANOS)) {
+            current.put(id, entry.report);
+          }
+        });
+    return current;
+  }
+
+  /** The member's latest report, however old. */
+  public Optional<NodeReport> latest(int nodeId) {
+    return Optional.ofNullable(entries.get(nodeId)).map(Entry::report);
+  }
+
+  private static boolean isYounger(Entry entry, long nanos) {
+    return !entry.failedSince && System.nanoTime() - entry.nanos < nanos;
+  }
+
+  private void pollDue() {
+    if (closed) {
+      return;
+    }
+    List<Member> members = others;
+    entries.keySet().retainAll(members.stream().map(Member::id).toList());
+    for (Member member : members) {
+      Entry entry = entries.get(member.id());
+      if (entry == null || !isYounger(entry, POLL_NANOS)) {
+        poll(member);
+      }
+    }
+    client.loop().schedule(this::pollDue, RETRY_MS);
+  }
+
+  private CompletableFuture<?> poll(Member member) {
+    polls.values().removeIf(CompletableFuture::isDone);
+    return polls.computeIfAbsent(
+        member,
+        unused ->
+            client
+                .connect(MemberAddress.of(member), REPLY_TIMEOUT_MS)
+                .thenCompose(MemberStatuses::report)
+                .exceptionally(unreachable -> Optional.empty())
+                .thenAccept(report -> store(member.id(), report)));
+  }
+
+  private static CompletableFuture<Optional<NodeReport>> report(MemberConnection connection) {
+    return connection
+        .ask(new Request.ListNodes(), REPLY_TIMEOUT_MS)
+        .whenComplete((list, failure) -> connection.close())
+        .thenApply(list -> NodeReport.of(connection.status(), list));
+  }
+
+  private void store(int nodeId, Optional<NodeReport> report) {
+    if (report.isPresent()) {
+      entries.put(nodeId, new Entry(report.get(), System.nanoTime(), false));
     } else {
-      answers.put(member.id(), new Answer(report, System.nanoTime()));
+      entries.computeIfPresent(nodeId, (id, old) -> new Entry(old.report, old.nanos, true));
     }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    client.close();
   }
 }

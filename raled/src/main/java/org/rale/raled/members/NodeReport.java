@@ -4,54 +4,64 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.page.Numbers;
 import org.rale.request.NodeInfo;
 import org.rale.request.Response;
 
 /**
- * What a node says of itself and of the others.
+ * A node's replies to STATUS and LIST.
  *
- * @param fields those of its STATUS. A node of another version may lack some
- * @param members its LIST
+ * @param fields the fields of STATUS. A node of another release may lack some
  */
 public record NodeReport(Map<String, String> fields, List<NodeInfo> members) {
+  private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
+
   public NodeReport {
     fields = Map.copyOf(fields);
     members = List.copyOf(members);
   }
 
-  /**
-   * Returns null if there is no STATUS.
-   *
-   * @param list the answer to LIST. While a node starts, it refuses that
-   */
-  public static @Nullable NodeReport of(@Nullable Response status, @Nullable Response list) {
+  /** Empty if STATUS was refused. LIST may be refused, as it is while the node starts. */
+  public static Optional<NodeReport> of(@Nullable Response status, @Nullable Response list) {
     if (!(status instanceof Response.StatusReport report)) {
-      return null;
+      return Optional.empty();
     }
     Map<String, String> fields = new HashMap<>();
     report.fields().forEach(field -> fields.put(field.name(), field.value()));
-    return new NodeReport(fields, list instanceof Response.Nodes nodes ? nodes.nodes() : List.of());
+    return Optional.of(
+        new NodeReport(fields, list instanceof Response.Nodes nodes ? nodes.nodes() : List.of()));
   }
 
-  /** Returns the field, empty if it is missing. */
+  /** Returns the field, or "" if it is missing. */
   public String text(String name) {
     return fields.getOrDefault(name, "");
   }
 
-  /** Returns the field, -1 if it is missing. */
+  /** Returns the field, or -1 if it is missing or is not a natural number. */
   public long number(String name) {
-    return Numbers.parse(fields.get(name));
+    return DIGITS.matcher(text(name)).matches() ? Long.parseLong(text(name)) : -1;
   }
 
-  /** Returns the node id of the leader that this node follows, -1 if it knows none. */
+  /** Returns the id of the leader that the node follows, or -1 if it knows none. */
   public int leaderId() {
     return (int) number("leader_id");
   }
 
-  /** Returns what this node knows of a member. */
+  /** Returns the node's entry for a member. */
   public Optional<NodeInfo> member(int id) {
     return members.stream().filter(member -> member.id() == id).findFirst();
+  }
+
+  /**
+   * Returns the address of the node's {@code http_port}, if it has one.
+   *
+   * @param host the member's host, which applies unless the node has an {@code http_ip}
+   */
+  public Optional<MemberAddress> httpAddress(String host) {
+    long port = number("http_port");
+    return port < 1 || port > MemberAddress.MAX_PORT
+        ? Optional.empty()
+        : Optional.of(new MemberAddress(fields.getOrDefault("http_ip", host), (int) port));
   }
 }

@@ -60,7 +60,7 @@ final class NodeSnapshots {
     gauge("rale_clients_plain", "Those that came over TCP without TLS.", node.plainClients());
     gauge(
         "rale_links_unprotected",
-        "Links to other nodes that lack a protection that is in force here, such as TLS.",
+        "Links to other nodes that lack a security that is in force here, such as TLS.",
         node.unprotectedLinks());
     gauge(
         "rale_links_former_secret",

@@ -3,9 +3,7 @@ package org.rale.raled.page;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -34,7 +32,7 @@ final class Collector {
   private final Supplier<ClusterView> view;
   private final NodeConfig config;
   private final MemberStatuses others;
-  private final Map<Integer, String> pages = new HashMap<>();
+
   private final WriteRate writes = new WriteRate();
 
   /**
@@ -54,18 +52,14 @@ final class Collector {
   /** Returns null if this node does not answer, because it stands still or ends. */
   @Nullable Overview collect() {
     ClusterView known = view.get();
-    NodeReport own = NodeReport.of(ask(new Request.Status()), ask(new Request.ListNodes()));
+    NodeReport own =
+        NodeReport.of(ask(new Request.Status()), ask(new Request.ListNodes())).orElse(null);
     if (own == null) {
       return null;
     }
-    Map<Integer, NodeReport> answers =
-        others.ask(
-            known.membership().members().stream()
-                .filter(member -> member.id() != known.self().nodeId())
-                .toList(),
-            OTHERS_MS);
+    await(others.refresh(), OTHERS_MS);
     RaleCluster cluster =
-        new Members(known, own, answers, pages)
+        new Members(known, own, others.current(), others::latest)
             .cluster(committed -> writes.at(System.nanoTime(), committed));
     boolean inCluster = known.self().inCluster();
     PostgresKeys.Found postgres =
@@ -117,8 +111,13 @@ final class Collector {
   private @Nullable Response ask(Request request) {
     CompletableFuture<Response> answer = new CompletableFuture<>();
     requests.submit(request, OWN_MS, answer::complete);
+    return await(answer, OWN_MS);
+  }
+
+  /** Returns null if the time runs out. */
+  private static <T> @Nullable T await(CompletableFuture<T> result, int timeoutMs) {
     try {
-      return answer.get(OWN_MS, TimeUnit.MILLISECONDS);
+      return result.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return null;

@@ -6,11 +6,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Member;
-import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.NodeReport;
 import org.rale.replica.ClusterView;
 import org.rale.request.NodeInfo;
@@ -20,7 +20,7 @@ final class Members {
   private final ClusterView view;
   private final NodeReport own;
   private final Map<Integer, NodeReport> reports;
-  private final Map<Integer, String> pages;
+  private final IntFunction<Optional<NodeReport>> latest;
   private final int leaderId;
   private final @Nullable NodeReport leader;
 
@@ -28,17 +28,17 @@ final class Members {
    * @param view what the asked node knows of its cluster
    * @param own its report
    * @param others the reports of those that answered, by node id
-   * @param pages the addresses of their pages, by node id. They are kept and brought up to date,
-   *     because a node that this one does not reach may still be reached by the reader
+   * @param latest the last report of a member, however old. It gives the address of its page, which
+   *     the reader may reach even if this node can't
    */
   Members(
       ClusterView view,
       NodeReport own,
       Map<Integer, NodeReport> others,
-      Map<Integer, String> pages) {
+      IntFunction<Optional<NodeReport>> latest) {
     this.view = view;
     this.own = own;
-    this.pages = pages;
+    this.latest = latest;
     this.reports = new HashMap<>(others);
     reports.put(view.self().nodeId(), own);
     // Of two answers, the one with the higher term is newer.
@@ -93,9 +93,7 @@ final class Members {
     int id = member.id();
     boolean asked = id == view.self().nodeId();
     NodeReport report = reports.get(id);
-    if (report != null) {
-      pages.put(id, page(member, report));
-    }
+
     // Followers hear little of each other, so the leader's word counts if it can be had.
     Optional<NodeInfo> known = (leader == null || id == leaderId ? own : leader).member(id);
     boolean lost = known.map(NodeInfo::lost).orElse(false);
@@ -110,17 +108,16 @@ final class Members {
         known.map(NodeInfo::lag).orElse(RaleCluster.UNKNOWN),
         id == leaderId ? RaleCluster.UNKNOWN : known.map(it -> it.path().rttMicros()).orElse(-1L),
         known.map(it -> it.path().lastContactMs()).orElse(-1L),
-        asked ? "" : pages.getOrDefault(id, ""));
+        asked ? "" : latest.apply(id).map(last -> page(member, last)).orElse(""));
   }
 
   private static String page(Member member, NodeReport report) {
-    long port = report.number("http_port");
-    String own = report.text("http_ip");
-    // Nobody else reaches a port that listens on the loopback interface.
-    boolean reachable = own.isEmpty() || !(own.startsWith("127.") || own.equals("::1"));
-    return port > 0 && port <= 65_535 && reachable
-        // Without a scheme: that of the page which is shown.
-        ? "//" + new MemberAddress(own.isEmpty() ? member.host() : own, (int) port) + "/"
-        : "";
+    String ip = report.text("http_ip");
+    // A port on the loopback interface is unreachable for the reader.
+    if (ip.startsWith("127.") || ip.equals("::1")) {
+      return "";
+    }
+    // The link inherits the scheme of the page that shows it.
+    return report.httpAddress(member.host()).map(address -> "//" + address + "/").orElse("");
   }
 }

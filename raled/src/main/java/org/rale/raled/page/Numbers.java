@@ -5,14 +5,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Numbers from other programs, and numbers for people. */
-public final class Numbers {
+final class Numbers {
   private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
   private static final String[] BYTE_UNITS = {"kB", "MB", "GB", "TB", "PB", "EB"};
 
   private Numbers() {}
 
   /** Returns a number that is not negative; -1 in place of any other text. */
-  public static long parse(@Nullable String text) {
+  static long parse(@Nullable String text) {
     return text != null && DIGITS.matcher(text).matches() ? Long.parseLong(text) : -1;
   }
 

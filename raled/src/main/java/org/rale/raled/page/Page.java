@@ -18,14 +18,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.auth.Access;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.members.MemberStatuses;
-import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,9 +36,6 @@ public final class Page implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Page.class);
 
   private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** One collects, and the others ask the other nodes. */
-  private static final int THREADS = 9;
 
   private static final int IDLE_S = 10;
 
@@ -91,25 +86,22 @@ public final class Page implements AutoCloseable {
 
   /**
    * @param view what the node knows of its cluster
-   * @param access logs in at other nodes
-   * @param protection how they are asked
    */
   public static Page start(
       RequestHandler requests,
       Supplier<ClusterView> view,
       NodeConfig config,
-      Access access,
-      SecurityContext protection) {
+      MemberStatuses others) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
+            1,
+            1,
             IDLE_S,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             new DefaultThreadFactory("rale-page", /* daemon= */ true));
     threads.allowCoreThreadTimeOut(true);
-    MemberStatuses others = new MemberStatuses(threads, access, protection);
+
     return new Page(new Collector(requests, view, config, others), threads, config.nodeName());
   }
 

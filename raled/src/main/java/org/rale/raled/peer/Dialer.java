@@ -2,10 +2,8 @@ package org.rale.raled.peer;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -14,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Member;
+import org.rale.raled.io.ConnectErrors;
 import org.rale.raled.io.HostResolver;
 import org.rale.raled.security.Layers;
 
@@ -274,15 +273,8 @@ final class Dialer {
     attemptFailed(false);
   }
 
-  private static String reason(InetSocketAddress address, @Nullable Throwable cause) {
-    String text = cause == null ? "cancelled" : String.valueOf(cause.getMessage());
-    if (cause instanceof ConnectException && text.contains("refused")) {
-      // Netty's message adds only the name of its own function and the error number.
-      text = "connection refused";
-    } else if (cause instanceof NoRouteToHostException) {
-      // Netty's message begins with "null".
-      text = "the host or its network can't be reached";
-    }
+  private static String reason(InetSocketAddress address, Throwable cause) {
+    String text = ConnectErrors.describe(cause);
     String where = address.getAddress().getHostAddress() + ":" + address.getPort();
     return text.contains(where) ? text : text + " (" + where + ")";
   }

@@ -50,7 +50,7 @@ final class LinkUpgrades {
    * a gap, so that a certificate that others refuse is noticed at once. Links that are then still
    * without protection are closed one after the other, unless that is allowed.
    */
-  void protectionChanged() {
+  void securityChanged() {
     peerLoop.check();
     // One after the other, since the handshakes share this thread with the heartbeats.
     long delayMs = 0;

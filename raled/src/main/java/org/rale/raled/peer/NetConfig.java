@@ -16,7 +16,7 @@ import org.rale.raled.security.SecurityContext;
  * @param heartbeatIntervalMs how often a leader sends heartbeats
  * @param keepAliveIntervalMs after this much silence, a link is probed
  * @param keepAliveTimeoutMs after this much silence, a link is closed
- * @param protection what protects the TCP connections; it may change while they stand
+ * @param security what protects the TCP connections; it may change while they stand
  */
 public record NetConfig(
     String bindHost,
@@ -29,4 +29,4 @@ public record NetConfig(
     int keepAliveIntervalMs,
     int keepAliveTimeoutMs,
     ClientLimits clients,
-    SecurityContext protection) {}
+    SecurityContext security) {}

@@ -119,7 +119,7 @@ public final class NettyTransport implements Transport {
     this.peerLoop = new PeerEventLoop(loops.peerLoop());
     this.config = config;
     this.layers = layers;
-    this.callers = new CallerIdentifier(layers.protection());
+    this.callers = new CallerIdentifier(layers.security());
     this.datagrams = datagrams;
     this.counters = counters;
     this.resolver = new HostResolver(peerLoop);
@@ -173,10 +173,10 @@ public final class NettyTransport implements Transport {
   }
 
   /** Called when another protection of the links is in force. Any thread may call this. */
-  public void protectionChanged() {
+  public void securityChanged() {
     PeerLinks peerLinks = links;
     if (peerLinks != null) {
-      peerLoop.execute(peerLinks.upgrades()::protectionChanged);
+      peerLoop.execute(peerLinks.upgrades()::securityChanged);
       peerLoop.schedule(this::chooseDatagrams, DATAGRAMS_END_MS);
     }
   }
@@ -185,7 +185,7 @@ public final class NettyTransport implements Transport {
     ignoresPlainDatagrams = !layers.allowsPlainDatagrams();
     PeerLinks peerLinks = links;
     if (peerLinks != null) {
-      Secrets secrets = layers.protection().secrets();
+      Secrets secrets = layers.security().secrets();
       peerLinks.peers().forEach(peer -> peer.datagramKeys().keepOnly(secrets));
     }
   }
@@ -488,7 +488,11 @@ public final class NettyTransport implements Transport {
                     @Override
                     protected void initChannel(Channel channel) {
                       LinkChannels.configure(channel);
-                      layers.dial(channel.pipeline(), dialer.member(), dialer.leftOut());
+                      layers.dial(
+                          channel.pipeline(),
+                          dialer.member().host(),
+                          dialer.member().dstorePort(),
+                          dialer.leftOut());
                       channel.pipeline().addLast(new LinkDecoder(), handler);
                     }
                   })

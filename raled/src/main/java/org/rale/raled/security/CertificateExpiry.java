@@ -13,13 +13,13 @@ public final class CertificateExpiry {
 
   private CertificateExpiry() {}
 
-  public static void watch(SecurityContext protection, EventLoopGroup threads) {
+  public static void watch(SecurityContext security, EventLoopGroup threads) {
     threads
         .next()
-        .scheduleAtFixedRate(FatalErrors.guarded(() -> check(protection)), 0, 1, TimeUnit.DAYS);
+        .scheduleAtFixedRate(FatalErrors.guarded(() -> check(security)), 0, 1, TimeUnit.DAYS);
   }
 
-  private static void check(SecurityContext protection) {
-    protection.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).ifPresent(log::warn);
+  private static void check(SecurityContext security) {
+    security.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).ifPresent(log::warn);
   }
 }

@@ -31,14 +31,14 @@ public final class Layers {
   private static final AttributeKey<SecuritySettings> DIALLED_UNDER =
       AttributeKey.valueOf(Layers.class, "dialled under");
 
-  private final SecurityContext protection;
+  private final SecurityContext security;
 
-  public Layers(SecurityContext protection) {
-    this.protection = protection;
+  public Layers(SecurityContext security) {
+    this.security = security;
   }
 
-  public SecurityContext protection() {
-    return protection;
+  public SecurityContext security() {
+    return security;
   }
 
   /**
@@ -49,11 +49,11 @@ public final class Layers {
    */
   public @Nullable ChannelHandler accepting(Channel channel, byte first, boolean http) {
     if (first == Tls.FIRST_BYTE && !Tls.isUsedOn(channel) && session(channel) == null) {
-      return protection.acceptTls(channel, http);
+      return security.acceptTls(channel, http);
     }
     return SealedHandler.begins(first) && !http && session(channel) == null
         ? SealedHandler.accepting(
-            protection.secrets(), ChannelBinding.of(channel), HandshakeThread.executor(channel))
+            security.secrets(), ChannelBinding.of(channel), HandshakeThread.executor(channel))
         : null;
   }
 
@@ -77,17 +77,14 @@ public final class Layers {
    *
    * @param leftOut those that it goes without if plain text is allowed
    */
-  public void dial(ChannelPipeline pipeline, Member member, Set<Layer> leftOut) {
-    pipeline.channel().attr(DIALLED_UNDER).set(protection.security());
+  public void dial(ChannelPipeline pipeline, String host, int port, Set<Layer> leftOut) {
+    pipeline.channel().attr(DIALLED_UNDER).set(security.settings());
     Set<Layer> without = allowsPlain() ? leftOut : Set.of();
-    protection
+    security
         .tls()
         .filter(tls -> !without.contains(Layer.TLS))
-        .ifPresent(
-            tls ->
-                pipeline.addLast(
-                    tls.dialling(pipeline.channel().alloc(), member.host(), member.dstorePort())));
-    Secrets secrets = protection.secrets();
+        .ifPresent(tls -> pipeline.addLast(tls.dialling(pipeline.channel().alloc(), host, port)));
+    Secrets secrets = security.secrets();
     if (!secrets.isEmpty() && !without.contains(Layer.SEALED_CHANNEL)) {
       pipeline.addLast(
           SealedHandler.dialling(secrets, () -> ChannelBinding.of(pipeline.channel())));
@@ -95,7 +92,7 @@ public final class Layers {
   }
 
   public boolean allowsPlain() {
-    return protection.security().allowPlain();
+    return security.settings().allowPlain();
   }
 
   /**
@@ -103,8 +100,8 @@ public final class Layers {
    * secret go over links alone.
    */
   public boolean allowsPlainDatagrams() {
-    SecuritySettings security = protection.security();
-    return security.allowPlain() || (security.tls().isEmpty() && security.secrets().isEmpty());
+    SecuritySettings settings = security.settings();
+    return settings.allowPlain() || (settings.tls().isEmpty() && settings.secrets().isEmpty());
   }
 
   /** Why the node behind a link is not let in; see {@link #lacking}. */
@@ -132,14 +129,14 @@ public final class Layers {
 
   private Optional<String> lackingInSecret(Channel channel) {
     SealKeys session = session(channel);
-    if (protection.secrets().isEmpty()) {
+    if (security.secrets().isEmpty()) {
       return Optional.empty();
     }
     if (session == null) {
       return Optional.of(
           "links need the shared secret: set the same shared_secret in raled.conf of both nodes");
     }
-    return session.isAcceptedBy(protection.secrets())
+    return session.isAcceptedBy(security.secrets())
         ? Optional.empty()
         : Optional.of("it was made with a shared_secret that counts no more");
   }
@@ -155,13 +152,13 @@ public final class Layers {
   /** Whether the settings have changed since this node began to make the link. */
   public boolean hasMissedAChange(Channel channel) {
     SecuritySettings then = channel.attr(DIALLED_UNDER).get();
-    return then != null && !then.equals(protection.security());
+    return then != null && !then.equals(security.settings());
   }
 
   /** Whether a link relies on another secret than the one that this node prefers. */
   public boolean usesFormerSecret(Channel channel) {
     SealKeys session = session(channel);
-    Secrets secrets = protection.secrets();
+    Secrets secrets = security.secrets();
     return session != null && !secrets.isEmpty() && !session.usesFirstOf(secrets);
   }
 
@@ -175,7 +172,7 @@ public final class Layers {
   }
 
   private Optional<String> lackingInTls(Channel channel) {
-    Optional<Tls> tls = protection.tls();
+    Optional<Tls> tls = security.tls();
     if (tls.isEmpty()) {
       return Optional.empty();
     }
@@ -198,7 +195,7 @@ public final class Layers {
 
   /** Whether a client gets nothing but an error because it speaks plain text. */
   public boolean refusesClient(Channel channel) {
-    SecuritySettings security = protection.security();
-    return security.tls().isPresent() && !security.allowPlain() && !Tls.isUsedOn(channel);
+    SecuritySettings settings = security.settings();
+    return settings.tls().isPresent() && !settings.allowPlain() && !Tls.isUsedOn(channel);
   }
 }

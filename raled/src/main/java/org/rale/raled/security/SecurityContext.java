@@ -13,38 +13,38 @@ import org.rale.raled.security.seal.Secrets;
  * stand keep what they have. Any thread may call all methods.
  */
 public final class SecurityContext {
-  private record State(SecuritySettings security, Optional<Tls> tls, Secrets secrets) {
-    static State of(SecuritySettings security, Optional<Tls> tls) {
-      List<String> secrets = security.secrets().stream().map(SharedSecret::text).toList();
-      return new State(security, tls, Secrets.of(secrets));
+  private record State(SecuritySettings settings, Optional<Tls> tls, Secrets secrets) {
+    static State of(SecuritySettings settings, Optional<Tls> tls) {
+      List<String> secrets = settings.secrets().stream().map(SharedSecret::text).toList();
+      return new State(settings, tls, Secrets.of(secrets));
     }
   }
 
   private final CertificateUsage shown = new CertificateUsage();
   private volatile State state;
 
-  public SecurityContext(SecuritySettings security) {
-    this.state = State.of(security, security.tls().map(Tls::new));
+  public SecurityContext(SecuritySettings settings) {
+    this.state = State.of(settings, settings.tls().map(Tls::new));
   }
 
   /** Returns whether links would be made otherwise now. Must not be called on an event loop. */
   public synchronized boolean configure(SecuritySettings next) {
     State now = state;
-    if (next.equals(now.security)) {
+    if (next.equals(now.settings)) {
       return false;
     }
     if (now.secrets.isEmpty() && !next.secrets().isEmpty()) {
       SealWarmup.run();
     }
-    boolean sameTls = next.tls().equals(now.security.tls());
+    boolean sameTls = next.tls().equals(now.settings.tls());
     state = State.of(next, sameTls ? now.tls : next.tls().map(Tls::new));
     return !sameTls
-        || !next.secrets().equals(now.security.secrets())
-        || next.allowPlain() != now.security.allowPlain();
+        || !next.secrets().equals(now.settings.secrets())
+        || next.allowPlain() != now.settings.allowPlain();
   }
 
-  public SecuritySettings security() {
-    return state.security;
+  public SecuritySettings settings() {
+    return state.settings;
   }
 
   /** The secrets of the cluster, maybe none. */
@@ -75,7 +75,7 @@ public final class SecurityContext {
     return handler;
   }
 
-  public CertificateUsage shownCertificates() {
+  public CertificateUsage certificateUsage() {
     return shown;
   }
 

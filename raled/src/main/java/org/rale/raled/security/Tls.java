@@ -10,14 +10,11 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBeh
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.AttributeKey;
-import java.io.IOException;
-import java.net.Socket;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -26,7 +23,6 @@ import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSocket;
 import org.rale.raled.limits.HandshakeThread;
 import org.rale.tls.Authorities;
 import org.rale.tls.ChainCheck;
@@ -158,25 +154,6 @@ public final class Tls {
     SslHandler handler = dialling.newHandler(allocator, withoutScope(host), port);
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MS);
     return handler;
-  }
-
-  /**
-   * Speaks TLS on a connected socket, which is closed with the returned one.
-   *
-   * @param host see {@link #dialling}
-   */
-  public Socket dial(Socket connected, String host) throws IOException {
-    SSLSocket socket =
-        (SSLSocket)
-            ((JdkSslContext) dialling)
-                .context()
-                .getSocketFactory()
-                .createSocket(
-                    connected, withoutScope(host), connected.getPort(), /* autoClose= */ true);
-    socket.setEnabledProtocols(VERSIONS);
-    socket.setSoTimeout(HANDSHAKE_MS);
-    socket.startHandshake();
-    return socket;
   }
 
   /** No certificate names the interface of a link-local address. */

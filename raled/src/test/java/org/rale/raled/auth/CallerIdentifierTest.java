@@ -8,14 +8,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raft.Member;
-import org.rale.raled.members.MemberAddress;
-import org.rale.raled.members.MemberClient;
 import org.rale.raled.peer.TestNode;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.SharedSecret;
 import org.rale.raled.security.TestCertificates;
-import org.rale.request.Request;
 import org.rale.tls.SecretProof;
 import org.rale.wire.Identity;
 
@@ -56,11 +53,7 @@ class CallerIdentifierTest {
       throws Exception {
     SecuritySettings security =
         new SecuritySettings(files.unchecked(certificate).tls(), List.of(secrets), false, false);
-    try (MemberClient client =
-        MemberClient.open(
-            new MemberAddress("127.0.0.1", node.dstorePort()), new SecurityContext(security))) {
-      client.ask(new Request.Ping(), 30_000);
-    }
+    node.ping("127.0.0.1", new SecurityContext(security));
     return node.callers.get(node.callers.size() - 1);
   }
 

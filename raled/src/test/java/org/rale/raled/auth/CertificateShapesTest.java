@@ -3,11 +3,24 @@ package org.rale.raled.auth;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.Socket;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,9 +29,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.Loaded;
 import org.rale.raled.peer.TestNode;
+import org.rale.raled.security.Layers;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.TestCertificates;
+import org.rale.request.Response;
 import org.rale.settings.Problem;
 import org.rale.wire.Identity;
 
@@ -115,15 +130,45 @@ class CertificateShapesTest {
     }
     SecurityContext protection = new SecurityContext(loaded.config().orElseThrow().security());
     try (TestNode node = new TestNode(directory, new Identity(7, 1, 1), protection).start()) {
-      for (String host : List.of("127.0.0.1", "db_1.test.")) {
-        try (Socket socket =
-            protection.tls().orElseThrow().dial(new Socket("127.0.0.1", node.dstorePort()), host)) {
-          socket.getOutputStream().write("PING\n".getBytes(UTF_8));
-          assertThat(socket.getInputStream().readNBytes(8)).asString(UTF_8).isEqualTo("OK: PONG");
-        }
-      }
+      assertThat(node.ping("127.0.0.1", protection)).isEqualTo(new Response.Pong());
+      assertThat(pingAs("db_1.test.", node.dstorePort(), protection)).startsWith("OK: PONG");
       assertThat(askedByAgent("localhost", node.dstorePort(), "chain", name + ".key", "trusted"))
           .startsWith("{\"status\":\"ok\"");
+    }
+  }
+
+  /** Dials the loopback address, and expects the certificate to name {@code host}. */
+  private static String pingAs(String host, int port, SecurityContext security) throws Exception {
+    EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    CompletableFuture<String> reply = new CompletableFuture<>();
+    try {
+      new Bootstrap()
+          .group(loop)
+          .channel(NioSocketChannel.class)
+          .handler(
+              new ChannelInitializer<>() {
+                @Override
+                protected void initChannel(Channel channel) {
+                  new Layers(security).dial(channel.pipeline(), host, port, Set.of());
+                  channel
+                      .pipeline()
+                      .addLast(
+                          new SimpleChannelInboundHandler<ByteBuf>() {
+                            @Override
+                            protected void channelRead0(ChannelHandlerContext ctx, ByteBuf bytes) {
+                              reply.complete(bytes.toString(UTF_8));
+                            }
+                          });
+                }
+              })
+          .connect("127.0.0.1", port)
+          .sync()
+          .channel()
+          .writeAndFlush(Unpooled.copiedBuffer("PING\n", UTF_8))
+          .sync();
+      return reply.get(TestNode.DEADLINE_S, TimeUnit.SECONDS);
+    } finally {
+      loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 

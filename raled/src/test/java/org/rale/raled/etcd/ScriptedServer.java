@@ -65,8 +65,12 @@ final class ScriptedServer implements AutoCloseable {
             live == null ? () -> view : live,
             appliedIndex,
             loops,
-            new ClientUrls.Address(Optional.empty(), HTTP_PORT),
-            new SecurityContext(SecuritySettings.OFF));
+            new ClientUrls(
+                1,
+                Optional.empty(),
+                HTTP_PORT,
+                id -> Optional.empty(),
+                new SecurityContext(SecuritySettings.OFF)));
     http = new HttpPort(server::route, EtcdServer.JSON_LIMIT, server::acceptGrpc);
     port =
         new ServerBootstrap()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Member;
@@ -17,7 +18,7 @@ import org.rale.wire.Identity;
 
 /** Node 1 is asked, in a cluster of three. */
 class MembersTest {
-  private final Map<Integer, String> pages = new HashMap<>();
+  private final Map<Integer, NodeReport> latest = new HashMap<>();
 
   private static NodeReport report(int leader, int term, String... more) {
     return report(leader, term, List.of(), more);
@@ -40,7 +41,9 @@ class MembersTest {
             .toList();
     ClusterView view =
         new ClusterView(new Identity(7, 1, 1), new Membership(members), List.of(), -1, 1);
-    return new Members(view, own, others, pages).cluster(committed -> committed);
+    latest.putAll(others);
+    return new Members(view, own, others, id -> Optional.ofNullable(latest.get(id)))
+        .cluster(committed -> committed);
   }
 
   @Test

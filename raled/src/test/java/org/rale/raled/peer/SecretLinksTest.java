@@ -15,12 +15,9 @@ import org.rale.bytes.ByteWriter;
 import org.rale.raft.Member;
 import org.rale.raft.Message;
 import org.rale.raled.auth.Caller;
-import org.rale.raled.members.MemberAddress;
-import org.rale.raled.members.MemberClient;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.SharedSecret;
-import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Datagram;
 import org.rale.wire.DatagramCodec;
@@ -171,7 +168,7 @@ final class SecretLinksTest {
     assertThat(toTwo.take()).startsWith(0x8e, 'R', 'D', 1);
 
     protectionTwo.configure(security(true, SECRET));
-    two.transport.protectionChanged();
+    two.transport.securityChanged();
     TestNode.until("all links are sealed", () -> one.transport.unprotectedLinks() == 0);
     assertThat(one.count(TestNode.Down.class)).isZero();
     assertThat(two.count(TestNode.Down.class)).isZero();
@@ -182,18 +179,18 @@ final class SecretLinksTest {
     start(security(false, SECRET), security(false, SECRET));
     awaitLinks();
     protectionOne.configure(security(false, NEXT, SECRET));
-    one.transport.protectionChanged();
+    one.transport.securityChanged();
     TestNode.until(
         "the other one does not know it yet", () -> one.transport.formerSecretLinks() > 0);
     protectionTwo.configure(security(false, NEXT, SECRET));
-    two.transport.protectionChanged();
+    two.transport.securityChanged();
     TestNode.until(
         "all use the new one",
         () -> one.transport.formerSecretLinks() + two.transport.formerSecretLinks() == 0);
     protectionOne.configure(security(false, NEXT));
-    one.transport.protectionChanged();
+    one.transport.securityChanged();
     protectionTwo.configure(security(false, NEXT));
-    two.transport.protectionChanged();
+    two.transport.securityChanged();
     awaitDatagrams();
     assertThat(one.transport.unprotectedLinks()).isZero();
     assertThat(one.count(TestNode.Down.class)).isZero();
@@ -203,18 +200,12 @@ final class SecretLinksTest {
   @Test
   void aNodeAsksAnotherOneThroughASealedChannelAndMayEverything() throws Exception {
     start(security(false, SECRET), security(false, SECRET));
-    MemberAddress server = new MemberAddress("127.0.0.1", two.dstorePort());
-    try (MemberClient client = MemberClient.open(server, protectionOne)) {
-      assertThat(client.ask(new Request.Ping(), 1_000)).isEqualTo(new Response.Pong());
-      assertThat(client.ask(new Request.Ping(), 1_000)).isEqualTo(new Response.Pong());
-    }
-    try (MemberClient client =
-        MemberClient.open(server, new SecurityContext(SecuritySettings.OFF))) {
-      assertThat(client.ask(new Request.Ping(), 1_000)).isEqualTo(new Response.Pong());
-    }
+    assertThat(two.ping("127.0.0.1", protectionOne)).isEqualTo(new Response.Pong());
+    assertThat(two.ping("127.0.0.1", new SecurityContext(SecuritySettings.OFF)))
+        .isEqualTo(new Response.Pong());
     assertThat(two.callers).containsExactly(Caller.NODE, Caller.NOBODY);
     SecurityContext other = new SecurityContext(security(false, NEXT));
-    assertThatThrownBy(() -> MemberClient.open(server, other))
+    assertThatThrownBy(() -> two.ping("127.0.0.1", other))
         .hasMessageContaining("its shared_secret is not this node's");
   }
 }

@@ -2,6 +2,7 @@ package org.rale.raled.peer;
 
 import static org.assertj.core.api.Assertions.fail;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +21,15 @@ import org.rale.raled.auth.Caller;
 import org.rale.raled.io.PortException;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.listen.Network;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.members.MemberClient;
+import org.rale.raled.members.MemberConnection;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.replica.ClusterView;
 import org.rale.request.Limits;
 import org.rale.request.PathInfo;
+import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
@@ -33,6 +38,8 @@ import org.rale.wire.PeerMessage;
 /** A node's network on loopback, and what it told. The test's thread is the node's turn. */
 public final class TestNode implements PeerEvents, AutoCloseable {
   public static final long DEADLINE_S = 30;
+  private static final Response STATUS =
+      new Response.StatusReport(List.of(Response.Field.of("role", "follower")));
   static final int HEARTBEAT_MS = 100;
 
   sealed interface Event {}
@@ -111,6 +118,15 @@ public final class TestNode implements PeerEvents, AutoCloseable {
     return network.dstoreAddress().getPort();
   }
 
+  /** Connects as another node's client does, and returns the reply to PING. */
+  public Response ping(String host, SecurityContext security) throws IOException {
+    try (MemberClient client = MemberClient.standalone(security);
+        MemberConnection connection =
+            MemberConnection.await(client.connect(new MemberAddress(host, dstorePort()), 30_000))) {
+      return MemberConnection.await(connection.ask(new Request.Ping(), 30_000));
+    }
+  }
+
   public Member member() {
     return member(ralePort(), self.incarnation());
   }
@@ -137,9 +153,16 @@ public final class TestNode implements PeerEvents, AutoCloseable {
     network.open(
         channel -> {
           callers.add(Caller.of(channel));
-          return (request, timeoutMs, reply) -> reply.accept(new Response.Pong());
+          return (request, timeoutMs, reply) -> reply.accept(answer(request));
         });
     return this;
+  }
+
+  private static Response answer(Request request) {
+    if (request instanceof Request.ListNodes) {
+      return new Response.Nodes(List.of());
+    }
+    return request instanceof Request.Status ? STATUS : new Response.Pong();
   }
 
   void send(int nodeId, PeerMessage message) {

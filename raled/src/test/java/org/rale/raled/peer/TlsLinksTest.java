@@ -190,7 +190,7 @@ class TlsLinksTest {
                   new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                      layers.dial(channel.pipeline(), second.member(), Set.of());
+                      layers.dial(channel.pipeline(), "127.0.0.1", second.dstorePort(), Set.of());
                     }
                   });
       Channel link = first.connect("127.0.0.1", second.dstorePort()).sync().channel();
@@ -203,6 +203,6 @@ class TlsLinksTest {
 
   private static void change(TestNode node, SecurityContext protection, SecuritySettings next) {
     assertThat(protection.configure(next)).isTrue();
-    node.transport.protectionChanged();
+    node.transport.securityChanged();
   }
 }

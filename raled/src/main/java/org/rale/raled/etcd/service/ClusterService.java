@@ -20,7 +20,7 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
-/** Tells the members, and where clients of etcd reach them. */
+/** etcd's Cluster service: lists the members and their URLs. */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /** Whether the connection of a call uses TLS. */
   public static final Attributes.Key<Boolean> OVER_TLS = Attributes.Key.create("over TLS");
@@ -54,8 +54,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       EtcdNode.answer(members(), call);
       return;
     }
-    // A read of whatever key: after it, this node knows all changes from before the request.
-    // Clients look for the members before they log in.
+    // After a linearizable read of any key, this node knows all earlier membership changes.
+    // The node reads in its own name, because clients list the members before they log in.
     node.submit(
         Caller.NODE,
         new Request.Get(Bytes.utf8("members"), /* local= */ false),

@@ -3,8 +3,7 @@
  *
  * <p>{@link org.rale.raled.security.seal.DialerHandshake} and {@link
  * org.rale.raled.security.seal.AcceptorHandshake} are the two sides of the handshake, without I/O.
- * {@link org.rale.raled.security.seal.SealedHandler} runs it in a Netty pipeline, and {@link
- * org.rale.raled.security.seal.SealedStreams} on a blocking socket. The {@link
+ * {@link org.rale.raled.security.seal.SealedHandler} runs it in a Netty pipeline. The {@link
  * org.rale.raled.security.seal.SealKeys} that results has keys for the connection's frames, and for
  * the datagrams of the two processes. A connection that is bound to its TLS needs no frames.
  * docs/PEER_PROTOCOL.md has the format.

@@ -1,7 +1,6 @@
 package org.rale.raled.startup.rejoin;
 
 import java.io.IOException;
-import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -11,7 +10,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.rale.bytes.Bytes;
 import org.rale.raled.members.MemberAddress;
-import org.rale.raled.startup.rejoin.MemberConnection.OwnIds;
+import org.rale.raled.members.MemberClient;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 
@@ -25,16 +24,24 @@ import org.rale.request.Request;
 final class MembershipCheck {
   private final LocalData own;
   private final Request.Add self;
-  private final OwnIds ownIds;
+  private final long clusterId;
+  private final MemberClient client;
   private final List<MemberAddress> servers;
 
   /**
    * @param self this node, as its configuration describes it
+   * @param clusterId its former cluster, or 0 if that is unknown
    */
-  MembershipCheck(LocalData own, Request.Add self, OwnIds ownIds, List<MemberAddress> servers) {
+  MembershipCheck(
+      LocalData own,
+      Request.Add self,
+      long clusterId,
+      MemberClient client,
+      List<MemberAddress> servers) {
     this.own = own;
     this.self = self;
-    this.ownIds = ownIds;
+    this.clusterId = clusterId;
+    this.client = client;
     this.servers = List.copyOf(servers);
   }
 
@@ -50,17 +57,17 @@ final class MembershipCheck {
   /**
    * Asks each server once, until one of them leads to the leader and the leader agrees.
    *
-   * @throws ServerUnavailableException if none did, but a later attempt may succeed
+   * @throws IOException if none did, but a later attempt may succeed
    * @throws RejoinException if no server is usable, so that asking again is useless
    */
-  Verdict ask() throws ServerUnavailableException, RejoinException {
+  Verdict ask() throws IOException, RejoinException {
     List<String> reasons = new ArrayList<>();
     List<RejoinException> unusable = new ArrayList<>();
     for (MemberAddress server : servers) {
-      try (MemberConnection member = MemberConnection.connect(server, ownIds)) {
+      try (VerifiedMember member = VerifiedMember.connect(client, server, self.id(), clusterId)) {
         return askLeaderOf(member);
-      } catch (ServerUnavailableException | IOException e) {
-        reasons.add(server + ": " + reason(e));
+      } catch (IOException e) {
+        reasons.add(server + ": " + e.getMessage());
       } catch (RejoinException e) {
         // Only this address may be wrong; another one may still lead to the right cluster.
         reasons.add(String.valueOf(e.getMessage()));
@@ -70,16 +77,10 @@ final class MembershipCheck {
     if (unusable.size() == servers.size()) {
       throw unusable.get(0);
     }
-    throw new ServerUnavailableException(String.join("; ", reasons));
+    throw new IOException(String.join("; ", reasons));
   }
 
-  /** The JDK's message for this exception differs between releases. */
-  static String reason(Exception e) {
-    return e instanceof ConnectException ? "connection refused" : String.valueOf(e.getMessage());
-  }
-
-  private Verdict askLeaderOf(MemberConnection member)
-      throws IOException, ServerUnavailableException, RejoinException {
+  private Verdict askLeaderOf(VerifiedMember member) throws IOException, RejoinException {
     if (member.leads()) {
       return askLeader(member);
     }
@@ -87,44 +88,41 @@ final class MembershipCheck {
         member.members().stream()
             .filter(node -> node.role().equals("leader"))
             .findFirst()
-            .orElseThrow(() -> new ServerUnavailableException("it knows no leader"));
-    if (leader.id() == ownIds.nodeId()) {
-      throw new ServerUnavailableException("it takes this node for the leader still");
+            .orElseThrow(() -> new IOException("it knows no leader"));
+    if (leader.id() == self.id()) {
+      throw new IOException("it takes this node for the leader still");
     }
     MemberAddress address = new MemberAddress(leader.host(), leader.dstorePort());
-    try (MemberConnection leaderConnection =
-        MemberConnection.connect(
-            address, new OwnIds(ownIds.nodeId(), member.clusterId(), ownIds.protection()))) {
+    try (VerifiedMember leaderConnection =
+        VerifiedMember.connect(client, address, self.id(), member.clusterId())) {
       if (!leaderConnection.leads()) {
-        throw new ServerUnavailableException("its leader, " + address + ", does not lead any more");
+        throw new IOException("its leader, " + address + ", does not lead any more");
       }
       return askLeader(leaderConnection);
     }
   }
 
-  private Verdict askLeader(MemberConnection leader)
-      throws IOException, ServerUnavailableException, RejoinException {
+  private Verdict askLeader(VerifiedMember leader) throws IOException, RejoinException {
     // This read succeeds only if the node still leads. So its list of members is up to date.
-    leader.ask(new Request.Keys(Bytes.EMPTY, 1), MemberConnection.ASK_MS);
+    leader.ask(new Request.Keys(Bytes.EMPTY, 1), VerifiedMember.TIMEOUT_MS);
     List<NodeInfo> members = leader.members();
-    Optional<NodeInfo> known =
-        members.stream().filter(node -> node.id() == ownIds.nodeId()).findFirst();
+    Optional<NodeInfo> known = members.stream().filter(node -> node.id() == self.id()).findFirst();
     List<MemberAddress> others = others(members);
     if (known.isPresent() && isAccepted(known.get())) {
       return new Verdict(true, leader.clusterId(), others);
     }
-    if (known.isPresent() && ownIds.clusterId() == 0 && !isSelf(known.get())) {
+    if (known.isPresent() && clusterId == 0 && !isSelf(known.get())) {
       throw possiblyOtherNode(leader, known.get());
     }
     long incarnation = known.isPresent() ? incarnationToRemove(known.get()) : anyIncarnation();
-    leader.ask(new Request.Remove(ownIds.nodeId(), incarnation), MemberConnection.ASK_MS);
+    leader.ask(new Request.Remove(self.id(), incarnation), VerifiedMember.TIMEOUT_MS);
     return new Verdict(false, leader.clusterId(), others);
   }
 
   private List<MemberAddress> others(List<NodeInfo> members) {
     Set<MemberAddress> others = new LinkedHashSet<>();
     for (NodeInfo node : members) {
-      if (node.id() != ownIds.nodeId()) {
+      if (node.id() != self.id()) {
         others.add(new MemberAddress(node.host(), node.dstorePort()));
       }
     }
@@ -149,7 +147,7 @@ final class MembershipCheck {
         && known.dstorePort() == self.dstorePort();
   }
 
-  private RejoinException possiblyOtherNode(MemberConnection leader, NodeInfo known) {
+  private RejoinException possiblyOtherNode(VerifiedMember leader, NodeInfo known) {
     return new RejoinException(
         RejoinException.Kind.WRONG,
         String.format(
@@ -172,17 +170,16 @@ final class MembershipCheck {
   }
 
   /** Returns the incarnation to remove, after checking that no running process uses it. */
-  private long incarnationToRemove(NodeInfo known) throws ServerUnavailableException {
+  private long incarnationToRemove(NodeInfo known) throws IOException {
     if (known.online()) {
-      throw new ServerUnavailableException(
+      throw new IOException(
           "node "
               + known.id()
               + " is online there: another process runs under this id, or the end of this one was"
               + " not noticed yet");
     }
     if (known.incarnation() == 0) {
-      throw new ServerUnavailableException(
-          "it does not tell members' incarnations: its release is older");
+      throw new IOException("it does not tell members' incarnations: its release is older");
     }
     return known.incarnation();
   }

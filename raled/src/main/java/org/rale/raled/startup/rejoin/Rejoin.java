@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -19,6 +20,7 @@ import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.Storage;
 import org.rale.raft.Member;
 import org.rale.raled.members.MemberAddress;
+import org.rale.raled.members.MemberClient;
 import org.rale.raled.security.SecurityContext;
 import org.rale.request.Request;
 import org.slf4j.Logger;
@@ -45,12 +47,20 @@ public final class Rejoin {
   private static final String UNFINISHED_REWRITE = "cluster.db.new";
   private static final int PAUSE_MS = 300;
 
+  /** The timeout of an ADD, within which the node must copy the data. */
+  private static final int ADD_TIMEOUT_MS = 600_000;
+
+  private static final int FIRST_ADD_PAUSE_MS = 500;
+  private static final int MAX_ADD_PAUSE_MS = 30_000;
+
   private final RaleConfig config;
   private final List<MemberAddress> given;
-  private final Patience patience;
-  private final SecurityContext protection;
+  private final Timeouts timeouts;
+  private final SecurityContext security;
   private final CountDownLatch stop = new CountDownLatch(1);
-  private @Nullable JoinAttempts entering;
+
+  /** The cluster that {@link #enter} asks; null if the node need not be added. */
+  private MembershipCheck.@Nullable Verdict toEnter;
 
   /**
    * How long to wait for the cluster's agreement.
@@ -58,22 +68,22 @@ public final class Rejoin {
    * @param healthy for a node whose file is undamaged. It starts with that file if nobody answers:
    *     when all nodes start at once, none can wait for the others.
    */
-  public record Patience(Duration normal, Duration healthy) {
-    public static final Patience OF_PEOPLE =
-        new Patience(Duration.ofSeconds(20), Duration.ofSeconds(3));
+  public record Timeouts(Duration normal, Duration healthy) {
+    public static final Timeouts DEFAULT =
+        new Timeouts(Duration.ofSeconds(20), Duration.ofSeconds(3));
   }
 
   /**
    * @param given the members to ask; if empty, the ones that the configuration and {@code
    *     cluster.db} name
-   * @param protection how they are dialled
+   * @param security how they are dialled
    */
   public Rejoin(
-      RaleConfig config, List<MemberAddress> given, Patience patience, SecurityContext protection) {
+      RaleConfig config, List<MemberAddress> given, Timeouts timeouts, SecurityContext security) {
     this.config = config;
     this.given = List.copyOf(given);
-    this.patience = patience;
-    this.protection = protection;
+    this.timeouts = timeouts;
+    this.security = security;
   }
 
   /**
@@ -112,9 +122,9 @@ public final class Rejoin {
     long clusterId = own.inCluster() ? own.clusterId() : note.map(RejoinNote::clusterId).orElse(0L);
     logState(own, servers);
     MembershipCheck.Verdict verdict;
-    try {
-      verdict = askUntilAgreed(new MembershipCheck(own, self(), ownIds(clusterId), servers), own);
-    } catch (ServerUnavailableException e) {
+    try (MemberClient client = MemberClient.standalone(security)) {
+      verdict = askUntilAgreed(new MembershipCheck(own, self(), clusterId, client, servers), own);
+    } catch (IOException e) {
       return startWithoutAgreement(own, e.getMessage());
     }
     return verdict.isMember() ? keepData(note, verdict) : discardData(storage, own, verdict);
@@ -173,15 +183,15 @@ public final class Rejoin {
   }
 
   private MembershipCheck.Verdict askUntilAgreed(MembershipCheck agreement, LocalData own)
-      throws ServerUnavailableException, RejoinException {
+      throws IOException, RejoinException {
     boolean healthy = own.isWhole() && own.inCluster();
-    Duration time = healthy ? patience.healthy() : patience.normal();
+    Duration time = healthy ? timeouts.healthy() : timeouts.normal();
     long end = System.nanoTime() + time.toNanos();
     String lastReason = "";
     while (true) {
       try {
         return agreement.ask();
-      } catch (ServerUnavailableException e) {
+      } catch (IOException e) {
         String reason = String.valueOf(e.getMessage());
         if (!reason.equals(lastReason)) {
           log.info("the cluster does not agree yet: {}", reason);
@@ -203,7 +213,7 @@ public final class Rejoin {
     try {
       return stop.await(ms, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts the main thread", e);
+      throw new IllegalStateException("raled never interrupts this thread", e);
     }
   }
 
@@ -232,7 +242,7 @@ public final class Rejoin {
     log.info(
         "nothing to rejoin: the cluster knows this cluster.db as that of node {}", config.nodeId());
     if (note.isPresent()) {
-      entering = entering(verdict);
+      toEnter = verdict;
     }
     return note.isPresent();
   }
@@ -255,16 +265,8 @@ public final class Rejoin {
       log.info("file \"{}\" was deleted", storage.describe(LocalData.FILE));
     }
     storage.syncDirectory();
-    entering = entering(verdict);
+    toEnter = verdict;
     return true;
-  }
-
-  private JoinAttempts entering(MembershipCheck.Verdict verdict) {
-    return new JoinAttempts(ownIds(verdict.clusterId()), verdict.servers(), self());
-  }
-
-  private MemberConnection.OwnIds ownIds(long clusterId) {
-    return new MemberConnection.OwnIds(config.nodeId(), clusterId, protection);
   }
 
   /** This node, as the cluster is to know it. */
@@ -287,15 +289,39 @@ public final class Rejoin {
    * Asks the cluster to add this node. Returns once it is a voting member again, or after {@link
    * #stop}.
    */
-  public void enter() throws InterruptedException, IOException {
-    JoinAttempts task = entering;
-    if (task == null) {
-      throw new IllegalStateException("there is nothing to enter");
-    }
-    if (task.run(stop)) {
+  public void enter() throws IOException {
+    MembershipCheck.Verdict cluster = Objects.requireNonNull(toEnter, "the node need not be added");
+    if (addUntilStopped(cluster)) {
+      log.info("node {} is a voting member again: rejoined", config.nodeId());
       // By now the node has the lock on the directory. If the deletion is lost in a power failure,
       // the note that comes back does no harm.
       Files.deleteIfExists(config.dataDirectory().resolve(RejoinNote.FILE));
     }
+  }
+
+  private boolean addUntilStopped(MembershipCheck.Verdict cluster) {
+    int id = config.nodeId();
+    String lastFailure = "";
+    try (MemberClient client = MemberClient.standalone(security)) {
+      for (int pauseMs = 0;
+          !isStopped(pauseMs);
+          pauseMs = Math.min(Math.max(2 * pauseMs, FIRST_ADD_PAUSE_MS), MAX_ADD_PAUSE_MS)) {
+        for (MemberAddress server : cluster.servers()) {
+          try (VerifiedMember member =
+              VerifiedMember.connect(client, server, id, cluster.clusterId())) {
+            log.info("asking {} to ADD node {}", server, id);
+            member.ask(self(), ADD_TIMEOUT_MS);
+            return true;
+          } catch (RejoinException | IOException e) {
+            String failure = server + ": " + e.getMessage();
+            if (!failure.equals(lastFailure)) {
+              log.warn("node {} is not taken in yet, and asks again: {}", id, failure);
+              lastFailure = failure;
+            }
+          }
+        }
+      }
+    }
+    return false;
   }
 }

@@ -40,8 +40,8 @@ import org.rale.request.Response.Failed;
 class RejoinTest {
   private static final SecurityContext OPEN = new SecurityContext(SecuritySettings.OFF);
 
-  private static final Rejoin.Patience SHORT =
-      new Rejoin.Patience(Duration.ofMillis(50), Duration.ofMillis(50));
+  private static final Rejoin.Timeouts SHORT =
+      new Rejoin.Timeouts(Duration.ofMillis(50), Duration.ofMillis(50));
 
   @TempDir Path directory;
   private FakeMember leader;
@@ -372,7 +372,7 @@ class RejoinTest {
     damage();
     leader.close();
     Duration hour = Duration.ofHours(1);
-    Rejoin rejoin = new Rejoin(config(), List.of(), new Rejoin.Patience(hour, hour), OPEN);
+    Rejoin rejoin = new Rejoin(config(), List.of(), new Rejoin.Timeouts(hour, hour), OPEN);
     rejoin.stop();
     refused(rejoin, RejoinException.Kind.STOPPED, "cluster.db is as it was");
   }

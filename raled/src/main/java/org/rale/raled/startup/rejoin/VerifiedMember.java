@@ -1,0 +1,100 @@
+package org.rale.raled.startup.rejoin;
+
+import java.io.IOException;
+import java.util.HexFormat;
+import java.util.List;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.members.MemberClient;
+import org.rale.raled.members.MemberConnection;
+import org.rale.raled.members.NodeReport;
+import org.rale.request.ErrorCode;
+import org.rale.request.NodeInfo;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** A blocking connection to another node whose status shows that it is in the right cluster. */
+record VerifiedMember(MemberConnection connection, long clusterId, boolean leads)
+    implements AutoCloseable {
+  /** The timeout of requests that need at most one round trip through the cluster. */
+  static final int TIMEOUT_MS = 5_000;
+
+  /**
+   * @param nodeId this node's id
+   * @param clusterId this node's former cluster, or 0 if it is unknown
+   * @throws RejoinException if the server is in another cluster
+   * @throws IOException if the server is unusable for now
+   */
+  static VerifiedMember connect(
+      MemberClient client, MemberAddress server, int nodeId, long clusterId)
+      throws IOException, RejoinException {
+    MemberConnection connection = MemberConnection.await(client.connect(server, TIMEOUT_MS));
+    try {
+      NodeReport status =
+          NodeReport.of(connection.status(), null)
+              .orElseThrow(() -> new IOException(refusal(connection.status())));
+      if (status.number("node_id") == nodeId) {
+        throw new IOException("a raled runs there with this node's id, " + nodeId);
+      }
+      long actual = clusterId(status);
+      if (clusterId != 0 && clusterId != actual) {
+        throw new RejoinException(
+            RejoinException.Kind.WRONG,
+            ("%s is in cluster %016x, and this node was in cluster %016x. Correct --server,"
+                    + " cluster_members or path; to give up the old cluster, empty the data"
+                    + " directory by hand")
+                .formatted(server, actual, clusterId));
+      }
+      if (status.text("state").equals("removed")) {
+        throw new IOException("it was removed from the cluster");
+      }
+      return new VerifiedMember(connection, actual, status.text("role").equals("leader"));
+    } catch (Throwable e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  private static String refusal(Response reply) {
+    if (!(reply instanceof Response.Failed failed)) {
+      return "it gives no status";
+    }
+    return failed.code() == ErrorCode.FORBIDDEN
+        ? failed.text()
+            + "; --rejoin needs the shared_secret, or TLS with a certificate for a member's"
+            + " address. Otherwise start this node with an empty data directory, and let an"
+            + " administrator ADD it"
+        : failed.text();
+  }
+
+  private static long clusterId(NodeReport status) throws IOException {
+    String hex = status.text("cluster_id");
+    if (!hex.matches("\\p{XDigit}{1,16}")) {
+      throw new IOException("its status has no valid cluster_id");
+    }
+    long id = HexFormat.fromHexDigitsToLong(hex);
+    if (id == 0) {
+      throw new IOException("it is in no cluster");
+    }
+    return id;
+  }
+
+  List<NodeInfo> members() throws IOException {
+    return ((Response.Nodes) ask(new Request.ListNodes(), TIMEOUT_MS)).nodes();
+  }
+
+  /**
+   * @throws IOException also if the server answers with an error
+   */
+  Response ask(Request request, int timeoutMs) throws IOException {
+    Response reply = MemberConnection.await(connection.ask(request, timeoutMs));
+    if (reply instanceof Response.Failed failed) {
+      throw new IOException(failed.text());
+    }
+    return reply;
+  }
+
+  @Override
+  public void close() {
+    connection.close();
+  }
+}
