@@ -33,7 +33,7 @@ final class Caller implements Runnable {
 
   /** Nothing was done, and another node or moment may do better. */
   private static final Set<String> REFUSALS =
-      Set.of("NO_LEADER", "TIMEOUT", "SHUTTING_DOWN", "OVERLOADED", "NOT_MEMBER");
+      Set.of("NO_LEADER", "TIMEOUT", "SHUTTING_DOWN", "OVERLOADED", "NOT_MEMBER", "STORE_FULL");
 
   private enum Outcome {
     TOLD,

@@ -33,10 +33,14 @@ final class Chaos {
   private static final Pattern ELECTED = Pattern.compile(" leads term (\\d+) from index ");
   private static final int CALLERS = 8;
   private static final int LONGEST_HOLD_MS = 5000;
+
+  /** How long the flood lasts as one of all scenarios. */
+  private static final Duration SHORT_FLOOD = Duration.ofSeconds(10);
+
   private static final Duration LOOK = Duration.ofSeconds(5);
 
   private final Cluster cluster;
-  private final Set<Means> means;
+  private final Set<Capability> capabilities;
   private final Random random;
   private final Keys keys = new Keys();
   private final Recorder recorder = new Recorder();
@@ -48,15 +52,15 @@ final class Chaos {
 
   /**
    * @param cluster whose nodes run
-   * @param means what this machine allows
+   * @param capabilities what this machine allows
    */
-  Chaos(Cluster cluster, Set<Means> means, long seed) {
+  Chaos(Cluster cluster, Set<Capability> capabilities, long seed, Duration floodDuration) {
     this.cluster = cluster;
-    this.means = means;
+    this.capabilities = capabilities;
     this.random = new Random(seed);
     this.stage = new Stage(cluster, recorder);
     this.operator = new Operator(stage);
-    this.scenarios = new Scenarios(stage);
+    this.scenarios = new Scenarios(stage, seed, floodDuration);
     for (int i = 0; i < CALLERS; i++) {
       Random own = new Random(random.nextLong());
       Caller caller = new Caller(i, cluster.nodes, keys, recorder, own);
@@ -79,7 +83,7 @@ final class Chaos {
       stage.requireWrites(0);
       for (Map.Entry<String, Scenarios.Scenario> named : scenarios.byName().entrySet()) {
         boolean isMeant = scenario.equals("all") || scenario.equals(named.getKey());
-        if (isMeant && means.contains(named.getValue().needs())) {
+        if (isMeant && capabilities.contains(named.getValue().needs())) {
           named.getValue().step().run();
         }
       }
@@ -143,7 +147,7 @@ final class Chaos {
   }
 
   private Disturbance draw() {
-    return Disturbance.draw(cluster.nodes, means, random);
+    return Disturbance.draw(cluster.nodes, capabilities, random);
   }
 
   /** A member goes and comes back, perhaps while something else is wrong. */
@@ -245,21 +249,21 @@ final class Chaos {
   }
 
   /**
-   * @param args directory, nodes, seed, minutes, scenario or "all", the prefix of the namespaces or
-   *     "-" for loopback, and "open", "secret" or "secure"
+   * @param args directory, nodes, seed, seconds, scenario or "all", the prefix of the namespaces or
+   *     "-" for loopback, "open", "secret" or "secure", and the daemons' heap in MiB
    */
   public static void main(String[] args) throws Exception {
     Path home = Path.of(args[0]);
     int nodes = Integer.parseInt(args[1]);
     long seed = Long.parseLong(args[2]);
-    Duration time = Duration.ofMinutes(Long.parseLong(args[3]));
+    Duration time = Duration.ofSeconds(Long.parseLong(args[3]));
     boolean withNet = !args[5].equals("-");
-    Set<Means> means = EnumSet.of(Means.SIGNALS);
+    Set<Capability> capabilities = EnumSet.of(Capability.SIGNALS);
     if (withNet) {
-      means.add(Means.NAMESPACES);
+      capabilities.add(Capability.NAMESPACES);
     }
     if (SlowDisks.isPossible()) {
-      means.add(Means.STRACE);
+      capabilities.add(Capability.STRACE);
     } else {
       System.out.println("chaos: disks can't be slowed here: strace is missing, or may not attach");
       if (args[4].equals("slow-disks")) {
@@ -278,8 +282,15 @@ final class Chaos {
         node.secrets("a secret that all daemons share");
       }
     }
+    for (Daemon node : cluster.nodes) {
+      node.heap(Integer.parseInt(args[7])).http();
+    }
+    if (!args[6].equals("secure")) {
+      capabilities.add(Capability.PLAIN_CLIENTS);
+    }
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
-    Chaos chaos = new Chaos(cluster.form(), means, seed);
+    Chaos chaos =
+        new Chaos(cluster.form(), capabilities, seed, args[4].equals("flood") ? time : SHORT_FLOOD);
     List<String> faults = chaos.run(args[4], time);
     chaos.summary();
     faults.forEach(fault -> System.out.println("FAULT: " + fault));

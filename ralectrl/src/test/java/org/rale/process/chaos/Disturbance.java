@@ -16,26 +16,26 @@ import org.rale.process.Daemon;
  */
 final class Disturbance {
   enum Kind {
-    KILL(Means.SIGNALS),
-    KILL_MAJORITY(Means.SIGNALS),
-    KILL_ALL(Means.SIGNALS),
-    STOP(Means.SIGNALS),
-    STOP_MAJORITY(Means.SIGNALS),
-    CUT(Means.NAMESPACES),
-    CUT_UDP(Means.NAMESPACES),
-    CUT_TCP(Means.NAMESPACES),
-    CUT_ONE_WAY(Means.NAMESPACES),
-    CUT_PAIR(Means.NAMESPACES),
-    SPLIT(Means.NAMESPACES),
-    NO_UDP(Means.NAMESPACES),
-    FLAP(Means.NAMESPACES),
-    PAUSES(Means.SIGNALS),
-    SLOW_DISK(Means.STRACE),
-    SLOW_DISKS(Means.STRACE);
+    KILL(Capability.SIGNALS),
+    KILL_MAJORITY(Capability.SIGNALS),
+    KILL_ALL(Capability.SIGNALS),
+    STOP(Capability.SIGNALS),
+    STOP_MAJORITY(Capability.SIGNALS),
+    CUT(Capability.NAMESPACES),
+    CUT_UDP(Capability.NAMESPACES),
+    CUT_TCP(Capability.NAMESPACES),
+    CUT_ONE_WAY(Capability.NAMESPACES),
+    CUT_PAIR(Capability.NAMESPACES),
+    SPLIT(Capability.NAMESPACES),
+    NO_UDP(Capability.NAMESPACES),
+    FLAP(Capability.NAMESPACES),
+    PAUSES(Capability.SIGNALS),
+    SLOW_DISK(Capability.STRACE),
+    SLOW_DISKS(Capability.STRACE);
 
-    final Means needs;
+    final Capability needs;
 
-    Kind(Means needs) {
+    Kind(Capability needs) {
       this.needs = needs;
     }
 
@@ -74,9 +74,9 @@ final class Disturbance {
     this.syncMs = 100 + random.nextInt(2900);
   }
 
-  static Disturbance draw(List<Daemon> nodes, Set<Means> means, Random random) {
+  static Disturbance draw(List<Daemon> nodes, Set<Capability> capabilities, Random random) {
     List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
-    kinds.removeIf(kind -> !means.contains(kind.needs));
+    kinds.removeIf(kind -> !capabilities.contains(kind.needs));
     return new Disturbance(kinds.get(random.nextInt(kinds.size())), nodes, random);
   }
 

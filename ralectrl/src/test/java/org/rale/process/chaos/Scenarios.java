@@ -1,6 +1,7 @@
 package org.rale.process.chaos;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.rale.process.Until;
 /** Faults of which it is known what must come of them, each by a name. */
 final class Scenarios {
   /** A scenario: what it needs, and what it does. */
-  record Scenario(Means needs, Step step) {}
+  record Scenario(Capability needs, Step step) {}
 
   /** What is done, and demanded. */
   interface Step {
@@ -46,18 +47,21 @@ final class Scenarios {
   private final Hiccups hiccups = new Hiccups();
   private final Map<String, Scenario> byName = new LinkedHashMap<>();
 
-  Scenarios(Stage stage) {
+  Scenarios(Stage stage, long seed, Duration floodDuration) {
     this.stage = stage;
-    byName.put("udp-only-cut", new Scenario(Means.NAMESPACES, this::udpOnlyCut));
-    byName.put("tcp-only-cut", new Scenario(Means.NAMESPACES, this::tcpOnlyCut));
-    byName.put("one-way", new Scenario(Means.NAMESPACES, this::oneWay));
-    byName.put("remove-in-failover", new Scenario(Means.NAMESPACES, this::removeInFailover));
-    byName.put("stopped-leader", new Scenario(Means.SIGNALS, this::stoppedLeader));
+    byName.put("udp-only-cut", new Scenario(Capability.NAMESPACES, this::udpOnlyCut));
+    byName.put("tcp-only-cut", new Scenario(Capability.NAMESPACES, this::tcpOnlyCut));
+    byName.put("one-way", new Scenario(Capability.NAMESPACES, this::oneWay));
+    byName.put("remove-in-failover", new Scenario(Capability.NAMESPACES, this::removeInFailover));
+    byName.put("stopped-leader", new Scenario(Capability.SIGNALS, this::stoppedLeader));
     byName.put(
         "rolling-restart",
-        new Scenario(Means.SIGNALS, () -> rollingRestart("scenario rolling-restart: ")));
-    byName.put("slow-disks", new Scenario(Means.STRACE, this::slowDisks));
-    byName.put("pauses", new Scenario(Means.SIGNALS, this::pauses));
+        new Scenario(Capability.SIGNALS, () -> rollingRestart("scenario rolling-restart: ")));
+    byName.put("slow-disks", new Scenario(Capability.STRACE, this::slowDisks));
+    byName.put("pauses", new Scenario(Capability.SIGNALS, this::pauses));
+    byName.put(
+        "flood",
+        new Scenario(Capability.PLAIN_CLIENTS, () -> new Flood(stage, seed).run(floodDuration)));
   }
 
   Map<String, Scenario> byName() {
