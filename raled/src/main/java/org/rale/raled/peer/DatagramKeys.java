@@ -15,7 +15,7 @@ import org.rale.raled.security.seal.Secrets;
  * they outlast it, since datagrams may get through where TCP does not. Confined to the peer event
  * loop, except for methods that say otherwise.
  */
-public final class DatagramKeys {
+final class DatagramKeys {
   /**
    * The peer may seal with the keys of either of two links, and of those that they have just
    * replaced.
@@ -31,9 +31,9 @@ public final class DatagramKeys {
   /**
    * From now on, datagrams that are sealed with the link's keys are accepted.
    *
-   * @param standing all links to the peer that are open
+   * @param open all links to the peer that are open
    */
-  public void accept(Link link, List<Link> standing) {
+  void accept(Link link, List<Link> open) {
     SealKeys session = link.session();
     if (session != null) {
       accepted.addFirst(new Keys(session, session.datagramsIn()));
@@ -42,7 +42,7 @@ public final class DatagramKeys {
         Iterator<Keys> oldest = accepted.descendingIterator();
         while (oldest.hasNext()) {
           Keys keys = oldest.next();
-          if (standing.stream().noneMatch(each -> each.session() == keys.session())) {
+          if (open.stream().noneMatch(each -> each.session() == keys.session())) {
             oldest.remove();
             return;
           }
@@ -52,17 +52,17 @@ public final class DatagramKeys {
   }
 
   /** From now on, datagrams are sealed as this link was, or not at all. */
-  public void use(Link link) {
+  void use(Link link) {
     sealer = link.sealer();
   }
 
   /** Seals datagrams to the peer, or is null if there is no key. Any thread may call this. */
-  public @Nullable DatagramSealer sealer() {
+  @Nullable DatagramSealer sealer() {
     return sealer;
   }
 
   /** The key with this id, or null if there is none. */
-  public @Nullable DatagramOpener opener(long id) {
+  @Nullable DatagramOpener opener(long id) {
     for (Keys keys : accepted) {
       if (keys.opener().id() == id) {
         return keys.opener();
@@ -72,7 +72,7 @@ public final class DatagramKeys {
   }
 
   /** Forgets all keys, because the peer's process has ended. Returns whether there were any. */
-  public boolean forget() {
+  boolean forget() {
     boolean had = !accepted.isEmpty();
     accepted.clear();
     sealer = null;
@@ -83,7 +83,7 @@ public final class DatagramKeys {
    * Forgets the keys that rely on other secrets than these. Without any secret all keys stay, since
    * the peer may go on to seal.
    */
-  public void keepOnly(Secrets secrets) {
+  void keepOnly(Secrets secrets) {
     accepted.removeIf(keys -> !secrets.isEmpty() && !keys.session().isAcceptedBy(secrets));
   }
 }

@@ -32,7 +32,7 @@ final class Dialer {
   private static final long GOOD_LINK_NANOS = 1_000_000_000L;
 
   /** After this time without an answer of the name server, the last known address is dialled. */
-  static final long LOOKUP_PATIENCE_MS = 300;
+  static final long LOOKUP_TIMEOUT_MS = 300;
 
   private enum State {
     WAITING,
@@ -146,7 +146,7 @@ final class Dialer {
   }
 
   /** Called when the other node did not take the layers of this attempt, or wants some. */
-  void tryOtherWay() {
+  void toggleLayers() {
     if (leftOut.isEmpty()) {
       leftOut.addAll(EnumSet.allOf(Layers.Layer.class));
     } else {
@@ -176,9 +176,9 @@ final class Dialer {
     lastAddressFailed = false;
   }
 
-  void linkLost(long stoodNanos) {
+  void linkLost(long lifetimeNanos) {
     if (state == State.LINKED) {
-      if (stoodNanos >= GOOD_LINK_NANOS) {
+      if (lifetimeNanos >= GOOD_LINK_NANOS) {
         backoff.reset();
       }
       scheduleRetry();
@@ -215,7 +215,7 @@ final class Dialer {
     int lookup = ++lookups;
     environment.resolve(member.host(), answer -> resolved(lookup, answer));
     if (isLookingUp(lookup) && !addresses.isEmpty()) {
-      environment.schedule(() -> dialKnown(lookup), LOOKUP_PATIENCE_MS);
+      environment.schedule(() -> dialKnown(lookup), LOOKUP_TIMEOUT_MS);
     }
   }
 

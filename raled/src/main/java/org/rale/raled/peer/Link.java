@@ -21,7 +21,7 @@ import org.rale.wire.PeerMessage;
  * peer that reads slowly, or not at all, ties up a bounded amount of memory and never blocks the
  * node's loop (S-16).
  */
-public final class Link {
+final class Link {
   /**
    * How many bytes may wait for one peer. Beyond that, messages are dropped, and the consensus
    * rules send them again.
@@ -122,12 +122,12 @@ public final class Link {
   }
 
   /** The handshake of its sealed channel, or null if the link is in plain text. */
-  public @Nullable SealKeys session() {
+  @Nullable SealKeys session() {
     return session;
   }
 
   /** Seals datagrams to the peer. Null if the link is in plain text. */
-  public @Nullable DatagramSealer sealer() {
+  @Nullable DatagramSealer sealer() {
     return sealer;
   }
 
@@ -175,13 +175,18 @@ public final class Link {
     if (!probed || sinceNanos > 3 * timeoutNanos) {
       probed = true;
       probedNanos = nowNanos;
-      LinkHandler handler = channel.pipeline().get(LinkHandler.class);
-      if (handler != null) {
-        handler.probe();
-      }
+      probe();
       return false;
     }
     return sinceNanos > timeoutNanos;
+  }
+
+  /** See {@link LinkHandler#probe}. */
+  void probe() {
+    LinkHandler handler = channel.pipeline().get(LinkHandler.class);
+    if (handler != null) {
+      handler.probe();
+    }
   }
 
   /** The bytes that wait to be sent. Any thread may call this. */
@@ -196,7 +201,7 @@ public final class Link {
   boolean offer(PeerMessage message) {
     long size = MessageSize.of(message);
     boolean mayUseReserve =
-        MessageRouting.isElection(message)
+        Datagrams.carry(message)
             || message instanceof PeerMessage.ForwardReply
             || message instanceof PeerMessage.ForwardLost;
     long maxBytes = mayUseReserve ? MAX_QUEUED_BYTES + RESERVE_BYTES : MAX_QUEUED_BYTES;

@@ -1,6 +1,6 @@
 package org.rale.raled.peer;
 
-import java.util.Map;
+import io.netty.channel.Channel;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -19,29 +19,49 @@ final class LinkAdmission {
   private static final long PROBE_TIMEOUT_NANOS =
       TimeUnit.MILLISECONDS.toNanos(LinkTiming.PROBE_TIMEOUT_MS);
 
-  private final Map<Integer, Peer> peers;
-  private final LinkTiming timing;
+  private final PeerTable peers;
 
-  /**
-   * @param peers by node id; {@link PeerLinks} changes the map
-   */
-  LinkAdmission(Map<Integer, Peer> peers, LinkTiming timing) {
+  LinkAdmission(PeerTable peers) {
     this.peers = peers;
-    this.timing = timing;
   }
 
-  /** Judges a node that dialled this one. Empty if it may have a link. */
-  Optional<Refused> judge(ClusterView view, Handshake.Hello hello) {
-    return Admission.judge(view, hello)
-        .or(() -> twinOf(view, hello.sender(), hello.process()))
-        .or(() -> overloaded(view, hello));
+  /** Judges a node that has dialled this node. Empty if it may have a link. */
+  Optional<Refused> judge(Channel channel, Handshake.Hello hello) {
+    return peers
+        .layers
+        .missingOfNode(channel)
+        .or(() -> misnamed(channel, hello.sender()))
+        .map(this::incompatible)
+        .or(() -> Admission.judge(peers.view(), hello))
+        .or(() -> twinOf(hello.sender(), hello.process()))
+        .or(() -> overloaded(hello.sender().nodeId()));
+  }
+
+  /** TLS checks the name of a dialled node. A dialling node is identified only by its Hello. */
+  private Optional<String> misnamed(Channel channel, Identity sender) {
+    return peers
+        .view()
+        .peer(sender.nodeId())
+        .filter(known -> known.incarnation() == 0 || known.incarnation() == sender.incarnation())
+        .map(known -> peers.layers.misnamed(channel, known))
+        .orElseGet(() -> peers.callers.unknownNode(channel));
+  }
+
+  /** The refusal of a node whose protocol version or security settings do not fit. */
+  Refused incompatible(String reason) {
+    return new Refused(peers.view().self(), Refusal.VERSION, reason);
   }
 
   /**
-   * Judges the node that answered where this node dialled node {@code expected}. Empty if it may
-   * have a link.
+   * Judges the node that has answered at the address of node {@code expected}. Empty if it may have
+   * a link.
    */
-  Optional<Refused> judge(ClusterView view, Handshake.Welcome welcome, int expected) {
+  Optional<Refused> judge(Channel channel, Handshake.Welcome welcome, int expected) {
+    Optional<String> missing = peers.layers.missingOfNode(channel);
+    if (missing.isPresent()) {
+      return missing.map(this::incompatible);
+    }
+    ClusterView view = peers.view();
     Identity sender = welcome.sender();
     if (sender.nodeId() != expected && sender.nodeId() != view.self().nodeId()) {
       String reason =
@@ -49,7 +69,7 @@ final class LinkAdmission {
               .formatted(sender.nodeId(), expected);
       return Optional.of(new Refused(view.self(), Refusal.WRONG_NODE, reason));
     }
-    return Admission.judge(view, sender).or(() -> twinOf(view, sender, welcome.process()));
+    return Admission.judge(view, sender).or(() -> twinOf(sender, welcome.process()));
   }
 
   /**
@@ -63,11 +83,10 @@ final class LinkAdmission {
     return linkOfOtherProcess(sender, process) != null;
   }
 
-  private Optional<Refused> twinOf(ClusterView view, Identity sender, long process) {
+  private Optional<Refused> twinOf(Identity sender, long process) {
     Link link = linkOfOtherProcess(sender, process);
-    return link != null
-            && link.hasAnsweredProbe(timing.nanoClock().getAsLong(), PROBE_TIMEOUT_NANOS)
-        ? Optional.of(Admission.twin(view, sender))
+    return link != null && link.hasAnsweredProbe(peers.nanos(), PROBE_TIMEOUT_NANOS)
+        ? Optional.of(Admission.twin(peers.view(), sender))
         : Optional.empty();
   }
 
@@ -76,20 +95,14 @@ final class LinkAdmission {
     return peer == null ? null : peer.twinOf(sender, process);
   }
 
-  private Optional<Refused> overloaded(ClusterView view, Handshake.Hello hello) {
-    int id = hello.sender().nodeId();
-    long accepted = peers.values().stream().filter(peer -> peer.accepted() != null).count();
-    if (accepted < PeerLinks.MAX_ACCEPTED || view.peer(id).isPresent()) {
+  private Optional<Refused> overloaded(int nodeId) {
+    long accepted = peers.all().stream().filter(peer -> peer.accepted() != null).count();
+    if (accepted < PeerTable.MAX_ACCEPTED || peers.view().peer(nodeId).isPresent()) {
       return Optional.empty();
     }
-    return Optional.of(
-        new Refused(
-            view.self(),
-            Refusal.OVERLOADED,
-            "node "
-                + view.self().nodeId()
-                + " has links to "
-                + accepted
-                + " nodes already: try again when some of them are gone"));
+    Identity self = peers.view().self();
+    String reason =
+        "node " + self.nodeId() + " already has links to " + accepted + " nodes: try again later";
+    return Optional.of(new Refused(self, Refusal.OVERLOADED, reason));
   }
 }

@@ -1,17 +1,22 @@
 package org.rale.raled.peer;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.raled.io.ChannelTimers;
@@ -88,6 +93,18 @@ final class LinkHandler extends ChannelDuplexHandler {
     return new LinkHandler(owner, timing, null, opened);
   }
 
+  /** Sets the socket options of a link, and adds its decoder and this handler to the pipeline. */
+  void addTo(Channel channel) {
+    ChannelConfig config = channel.config();
+    // Acknowledgements are short, and must not wait for more data.
+    config.setOption(ChannelOption.TCP_NODELAY, true);
+    config.setOption(ChannelOption.SO_KEEPALIVE, true);
+    // A link is useless once one direction has ended.
+    config.setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+    config.setAutoRead(true);
+    channel.pipeline().addLast(new LinkDecoder(), this);
+  }
+
   Channel channel() {
     return context().channel();
   }
@@ -117,32 +134,25 @@ final class LinkHandler extends ChannelDuplexHandler {
 
   /** Answers the handshake with a refusal, then closes. Any thread may call this. */
   void refuse(Handshake.Refused refused) {
-    runInLoop(
-        () -> {
-          if (state == State.CLOSED) {
-            return;
-          }
-          state = State.CLOSED;
-          context()
-              .writeAndFlush(writer.encode(context().alloc(), refused))
-              .addListener(ChannelFutureListener.CLOSE);
-        });
+    closeAfter(() -> writer.encode(context().alloc(), refused));
   }
 
   /**
-   * Tells the node that this one dialled why it is rejected, then closes. Any thread may call this.
+   * Tells the other node after the Welcome why it is rejected, then closes. Any thread may call
+   * this.
    */
   void part(Handshake.Refused refused) {
+    closeAfter(
+        () -> writer.encode(context().alloc(), new Parting(refused.refusal(), refused.reason())));
+  }
+
+  private void closeAfter(Supplier<ByteBuf> lastMessage) {
     runInLoop(
         () -> {
-          if (state == State.CLOSED) {
-            return;
+          if (state != State.CLOSED) {
+            state = State.CLOSED;
+            context().writeAndFlush(lastMessage.get()).addListener(ChannelFutureListener.CLOSE);
           }
-          state = State.CLOSED;
-          PeerMessage parting = new PeerMessage.Parting(refused.refusal(), refused.reason());
-          context()
-              .writeAndFlush(writer.encode(context().alloc(), parting))
-              .addListener(ChannelFutureListener.CLOSE);
         });
   }
 
@@ -154,7 +164,7 @@ final class LinkHandler extends ChannelDuplexHandler {
     runInLoop(
         () -> {
           long probeSent = timing.nanoClock().getAsLong();
-          askForLife();
+          sendKeepAlive();
           runAfter(
               LinkTiming.PROBE_TIMEOUT_MS,
               () -> {
@@ -196,10 +206,10 @@ final class LinkHandler extends ChannelDuplexHandler {
 
   private void awaitHandshake() {
     runAfter(
-        timing.handshakeTimeoutMs(),
+        LinkTiming.HANDSHAKE_TIMEOUT_MS,
         () -> {
           if (state != State.OPEN) {
-            close("no handshake within " + timing.handshakeTimeoutMs() + " ms");
+            close("no handshake within " + LinkTiming.HANDSHAKE_TIMEOUT_MS + " ms");
           }
         });
   }
@@ -220,14 +230,14 @@ final class LinkHandler extends ChannelDuplexHandler {
       runAfter(timing.checkEveryMs() - silentMs, this::checkSilence);
     } else {
       asked = true;
-      askForLife();
+      sendKeepAlive();
       runAfter(
           leftMs > 0 ? Math.min(timing.checkEveryMs(), leftMs) : timing.checkEveryMs(),
           this::checkSilence);
     }
   }
 
-  private void askForLife() {
+  private void sendKeepAlive() {
     if (state == State.OPEN) {
       context().writeAndFlush(writer.encode(context().alloc(), new KeepAlive(false)));
     }
@@ -280,11 +290,7 @@ final class LinkHandler extends ChannelDuplexHandler {
       return;
     }
     state = State.DECIDING;
-    if (handshake instanceof Handshake.Hello greeted) {
-      owner.helloReceived(this, greeted);
-    } else {
-      owner.answerReceived(this, handshake);
-    }
+    owner.handshakeReceived(this, handshake);
   }
 
   @Override
@@ -367,11 +373,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   }
 
   private ChannelHandlerContext context() {
-    ChannelHandlerContext ctx = context;
-    if (ctx == null) {
-      throw new IllegalStateException("the link is in no pipeline yet");
-    }
-    return ctx;
+    return Objects.requireNonNull(context, "the link is in no pipeline yet");
   }
 
   private void runAfter(long delayMs, Runnable work) {

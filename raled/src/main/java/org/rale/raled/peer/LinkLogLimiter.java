@@ -12,23 +12,20 @@ import org.slf4j.event.Level;
 final class LinkLogLimiter {
   private static final long RECENT_NANOS = 60_000_000_000L;
 
-  /** When each node last rejected this one, for at most {@link PeerLinks#MAX_KNOWN} nodes. */
-  private final Map<Integer, Long> rejectedNanos =
-      new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Integer, Long> eldest) {
-          return size() > PeerLinks.MAX_KNOWN;
-        }
-      };
+  /** When each node last rejected this node. */
+  private final Map<Integer, Long> rejectedNanos = boundedMap();
 
   /** The last refusal of each node that was logged as a warning. */
-  private final Map<Integer, LoggedRefusal> lastRefusals =
-      new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Integer, LoggedRefusal> eldest) {
-          return size() > PeerLinks.MAX_KNOWN;
-        }
-      };
+  private final Map<Integer, LoggedRefusal> lastRefusals = boundedMap();
+
+  private static <V> Map<Integer, V> boundedMap() {
+    return new LinkedHashMap<>() {
+      @Override
+      protected boolean removeEldestEntry(Map.Entry<Integer, V> eldest) {
+        return size() > PeerTable.MAX_KNOWN;
+      }
+    };
+  }
 
   private record LoggedRefusal(String reason, long nanos) {}
 

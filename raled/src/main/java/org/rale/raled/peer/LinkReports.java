@@ -1,8 +1,6 @@
 package org.rale.raled.peer;
 
-import java.util.Map;
 import org.rale.PeerEvents;
-import org.rale.raled.io.PeerEventLoop;
 import org.rale.wire.Identity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,27 +24,10 @@ import org.slf4j.LoggerFactory;
 final class LinkReports {
   private static final Logger log = LoggerFactory.getLogger(LinkReports.class);
 
-  private final Map<Integer, Peer> peers;
-  private final PeerEventLoop peerLoop;
-  private final LinkTiming timing;
-  private final LinkLogLimiter logLimiter;
-  private final PeerEvents events;
-  private boolean closed;
+  private final PeerTable peers;
 
-  /**
-   * @param peers by node id. A peer that is neither linked nor dialled any more is removed
-   */
-  LinkReports(
-      Map<Integer, Peer> peers,
-      PeerEventLoop peerLoop,
-      LinkTiming timing,
-      LinkLogLimiter logLimiter,
-      PeerEvents events) {
+  LinkReports(PeerTable peers) {
     this.peers = peers;
-    this.peerLoop = peerLoop;
-    this.timing = timing;
-    this.logLimiter = logLimiter;
-    this.events = events;
   }
 
   /** Adds a link whose handshake has succeeded. */
@@ -56,14 +37,14 @@ final class LinkReports {
     if (before != null && before.incarnation() != now.incarnation()) {
       closeOldLinks(peer, link);
       peer.reportedIdentity(null);
-      events.linkDown(peer.nodeId());
+      peers.events().linkDown(peer.nodeId());
       before = null;
     }
     peer.process(link.process());
     Link replaced = peer.put(link);
     if (replaced != null) {
       replaced.close();
-      events.linkBroke(peer.nodeId());
+      peers.events().linkBroke(peer.nodeId());
     }
     boolean isNews =
         before == null
@@ -74,10 +55,10 @@ final class LinkReports {
           if (isNews) {
             peer.reportedIdentity(now);
             peer.version(link.version());
-            events.linkUp(now, link.priority(), link.version());
+            peers.events().linkUp(now, link.priority(), link.version());
           }
         });
-    log.atLevel(logLimiter.levelOfNews(peer.nodeId(), nanos()))
+    log.atLevel(peers.logLimiter.levelOfNews(peer.nodeId(), peers.nanos()))
         .log(
             "link to node {} stands ({}, {})",
             peer.nodeId(),
@@ -92,28 +73,26 @@ final class LinkReports {
   void watchForClose(Peer peer, Link link) {
     link.channel()
         .closeFuture()
-        .addListener(done -> peerLoop.execute(() -> linkClosed(peer, link)));
+        .addListener(done -> peers.loop.execute(() -> linkClosed(peer, link)));
   }
 
   private void linkClosed(Peer peer, Link link) {
     boolean wasInUse = peer.remove(link);
     Dialer dialer = peer.dialer();
-    if (link.dialled() && dialer != null && wasInUse && !closed) {
-      dialer.linkLost(nanos() - link.upSinceNanos());
+    if (link.dialled() && dialer != null && wasInUse && !peers.isClosed()) {
+      dialer.linkLost(peers.nanos() - link.upSinceNanos());
     }
-    if (dialer == null && !peer.linked()) {
-      peers.remove(peer.nodeId(), peer);
-    }
-    if (closed) {
+    peers.removeIfUnused(peer);
+    if (peers.isClosed()) {
       return;
     }
     if (wasInUse && peer.linked()) {
-      events.linkBroke(peer.nodeId());
+      peers.events().linkBroke(peer.nodeId());
     } else if (!peer.linked() && peer.reportedIdentity() != null) {
       peer.reportedIdentity(null);
-      log.atLevel(logLimiter.levelOfNews(peer.nodeId(), nanos()))
+      log.atLevel(peers.logLimiter.levelOfNews(peer.nodeId(), peers.nanos()))
           .log("no link to node {} is left", peer.nodeId());
-      events.linkDown(peer.nodeId());
+      peers.events().linkDown(peer.nodeId());
     }
   }
 
@@ -122,28 +101,13 @@ final class LinkReports {
    * under the same id.
    */
   private static void closeOldLinks(Peer peer, Link next) {
-    Link accepted = peer.accepted();
-    if (accepted != null) {
-      peer.remove(accepted);
-      accepted.close();
-    }
-    Link dialled = peer.dialled();
-    if (dialled != null) {
-      peer.remove(dialled);
-      dialled.close();
+    for (Link old : peer.links()) {
+      peer.remove(old);
+      old.close();
       Dialer dialer = peer.dialer();
-      if (dialer != null && !next.dialled()) {
+      if (old.dialled() && dialer != null && !next.dialled()) {
         dialer.linkLost(0);
       }
     }
-  }
-
-  /** From now on nothing is reported. */
-  void close() {
-    closed = true;
-  }
-
-  private long nanos() {
-    return timing.nanoClock().getAsLong();
   }
 }

@@ -18,30 +18,20 @@ final class LinkTiming {
    */
   static final int TWIN_TIMEOUT_MS = PROBE_TIMEOUT_MS + 200;
 
-  private final int handshakeTimeoutMs;
   private final LongSupplier nanoClock;
   private volatile KeepAlive keepAlive;
 
   private record KeepAlive(int intervalMs, int timeoutMs) {}
 
   /**
-   * @param handshakeTimeoutMs how long a handshake may take
    * @param keepAliveIntervalMs after this much silence, the peer is asked for a sign of life
    * @param keepAliveTimeoutMs after this much silence, the link counts as dead
    * @param nanoClock monotonic
    */
-  LinkTiming(
-      int handshakeTimeoutMs,
-      int keepAliveIntervalMs,
-      int keepAliveTimeoutMs,
-      LongSupplier nanoClock) {
-    this.handshakeTimeoutMs = handshakeTimeoutMs;
+  LinkTiming(int keepAliveIntervalMs, int keepAliveTimeoutMs, LongSupplier nanoClock) {
+
     this.nanoClock = nanoClock;
     this.keepAlive = new KeepAlive(keepAliveIntervalMs, keepAliveTimeoutMs);
-  }
-
-  int handshakeTimeoutMs() {
-    return handshakeTimeoutMs;
   }
 
   LongSupplier nanoClock() {

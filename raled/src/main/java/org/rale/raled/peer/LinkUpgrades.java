@@ -1,13 +1,9 @@
 package org.rale.raled.peer;
 
-import io.netty.channel.Channel;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.io.PeerEventLoop;
 import org.rale.raled.security.Layers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,21 +24,13 @@ final class LinkUpgrades {
   /** Between two links that are closed for lack of protection; the first is back by then. */
   private static final long CLOSE_NEXT_MS = 1_500;
 
-  private final Map<Integer, Peer> peers;
-  private final PeerEventLoop peerLoop;
-  private final LinkTiming timing;
+  private final PeerTable peers;
   private final Layers layers;
   private boolean renewing;
-  private boolean closed;
 
-  /**
-   * @param peers by node id; {@link PeerLinks} changes the map
-   */
-  LinkUpgrades(Map<Integer, Peer> peers, PeerEventLoop peerLoop, LinkTiming timing, Layers layers) {
+  LinkUpgrades(PeerTable peers) {
     this.peers = peers;
-    this.peerLoop = peerLoop;
-    this.timing = timing;
-    this.layers = layers;
+    this.layers = peers.layers;
   }
 
   /**
@@ -51,50 +39,32 @@ final class LinkUpgrades {
    * without protection are closed one after the other, unless that is allowed.
    */
   void securityChanged() {
-    peerLoop.check();
+    peers.loop.check();
     // One after the other, since the handshakes share this thread with the heartbeats.
     long delayMs = 0;
-    for (Peer peer : peers.values()) {
+    for (Peer peer : peers.all()) {
       Dialer dialer = peer.dialer();
       if (dialer != null) {
-        peerLoop.schedule(dialer::renew, delayMs);
+        peers.loop.schedule(dialer::renew, delayMs);
         delayMs += RENEW_NEXT_MS;
       }
     }
     renewLater();
-    peerLoop.schedule(this::closeUnprotected, timing.handshakeTimeoutMs());
+    peers.loop.schedule(this::closeUnprotected, LinkTiming.HANDSHAKE_TIMEOUT_MS);
   }
 
   private void closeUnprotected() {
-    for (Peer peer : peers.values()) {
+    for (Peer peer : peers.all()) {
       for (Link link : peer.links()) {
         Optional<String> missing = layers.missingOfNode(link.channel());
-        if (missing.isPresent() && !closed) {
+        if (missing.isPresent() && !peers.isClosed()) {
           log.warn("link to node {} is closed: {}", peer.nodeId(), missing.get());
           link.close();
-          peerLoop.schedule(this::closeUnprotected, CLOSE_NEXT_MS);
+          peers.loop.schedule(this::closeUnprotected, CLOSE_NEXT_MS);
           return;
         }
       }
     }
-  }
-
-  /** How many links lack a protection that is in force. Any thread may call this. */
-  int unprotectedLinks() {
-    return count(channel -> layers.lacking(channel).isPresent());
-  }
-
-  /** How many links rely on another secret than the preferred one. Any thread may call this. */
-  int formerSecretLinks() {
-    return count(layers::usesFormerSecret);
-  }
-
-  private int count(Predicate<Channel> kind) {
-    return (int)
-        peers.values().stream()
-            .flatMap(peer -> peer.links().stream())
-            .filter(link -> kind.test(link.channel()))
-            .count();
   }
 
   /** Called when the peer has dialled. It may just have learned what this node's own link lacks. */
@@ -119,11 +89,11 @@ final class LinkUpgrades {
 
   /** Called when a link could not be renewed, although nobody has refused that. */
   void failed(Dialer dialer) {
-    peerLoop.schedule(
+    peers.loop.schedule(
         () -> {
-          Peer peer = peers.get(dialer.member().id());
-          Link link = peer == null || peer.dialer() != dialer ? null : peer.dialled();
-          if (!closed && link != null && layers.isOutdated(link.channel())) {
+          Peer peer = peers.peerOf(dialer);
+          Link link = peer == null ? null : peer.dialled();
+          if (link != null && layers.isOutdated(link.channel())) {
             dialer.renew();
           }
         },
@@ -135,31 +105,31 @@ final class LinkUpgrades {
    * other node may learn TLS or a secret at any time.
    */
   private void renewLater() {
-    if (renewing || outdatedDiallers().isEmpty()) {
+    if (renewing || outdatedDialers().isEmpty()) {
       return;
     }
     renewing = true;
-    peerLoop.schedule(
+    peers.loop.schedule(
         () -> {
           renewing = false;
-          if (!closed) {
-            outdatedDiallers().forEach(Dialer::renew);
+          if (!peers.isClosed()) {
+            outdatedDialers().forEach(Dialer::renew);
             renewLater();
           }
         },
         RENEW_MS);
   }
 
-  private List<Dialer> outdatedDiallers() {
-    List<Dialer> diallers = new ArrayList<>();
-    for (Peer peer : peers.values()) {
+  private List<Dialer> outdatedDialers() {
+    List<Dialer> dialers = new ArrayList<>();
+    for (Peer peer : peers.all()) {
       Link link = peer.dialled();
       Dialer dialer = peer.dialer();
       if (link != null && dialer != null && canBeBetter(link, peer.accepted())) {
-        diallers.add(dialer);
+        dialers.add(dialer);
       }
     }
-    return diallers;
+    return dialers;
   }
 
   /**
@@ -171,10 +141,5 @@ final class LinkUpgrades {
         || (layers.isOutdated(dialled.channel())
             && accepted != null
             && !layers.isOutdated(accepted.channel()));
-  }
-
-  /** From now on nothing is renewed or closed. */
-  void close() {
-    closed = true;
   }
 }

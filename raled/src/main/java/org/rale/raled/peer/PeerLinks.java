@@ -1,159 +1,109 @@
 package org.rale.raled.peer;
 
-import java.util.Collection;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.Set;
+import java.util.concurrent.ScheduledFuture;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.rale.PeerEvents;
 import org.rale.raft.Member;
-import org.rale.raft.Membership;
-import org.rale.raled.auth.CallerIdentifier;
-import org.rale.raled.io.PeerEventLoop;
-import org.rale.raled.peer.udp.TransportCounters;
-import org.rale.raled.security.Layers;
+import org.rale.raled.io.BindAddress;
+import org.rale.raled.io.EventLoops;
+import org.rale.raled.io.HostResolver;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.replica.Admission;
 import org.rale.replica.ClusterView;
+import org.rale.wire.Handshake;
 import org.rale.wire.Handshake.Refused;
-import org.rale.wire.PeerMessage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the links to all nodes: dials the members, and decides which links may stay. {@link
- * LinkHandshakes} makes them. Confined to the peer event loop, except for methods that say
- * otherwise.
+ * Keeps a link to each member, and decides which links may stay. Confined to the peer event loop.
  *
- * <p>Each {@link #publish} judges all links again (S-06). In addition, when this node joins a
- * cluster, it closes its links to nodes that are in no cluster, so that a new handshake follows.
- * Such a node may join another cluster at any time, and only the side whose cluster id changes
- * would notice.
+ * <p>Each {@link #publish} judges all links again (S-06). When this node joins a cluster, it also
+ * closes its links to nodes that are in no cluster, to force a new handshake: such a node may join
+ * another cluster at any time, and only the side whose cluster id changes would notice.
  */
-final class PeerLinks {
+final class PeerLinks implements Dialer.Environment {
   private static final Logger log = LoggerFactory.getLogger(PeerLinks.class);
+  private static final int CONNECT_TIMEOUT_MS = 2_000;
 
-  /**
-   * The most nodes with an accepted link. Nodes that this one wants links to are accepted beyond
-   * it.
-   */
-  static final int MAX_ACCEPTED = 2 * Membership.MAX_MEMBERS;
+  final PeerTable peers;
+  final LinkAdmission admission;
+  final LinkReports reports;
+  final LinkUpgrades upgrades;
+  final ProvisionalLinks provisional;
 
-  /**
-   * The most nodes that are known, with or without a link. Datagrams from further nodes are
-   * dropped.
-   */
-  static final int MAX_KNOWN = 2 * MAX_ACCEPTED;
+  /** The dialled connections that have not been answered yet. */
+  final Set<LinkHandler> unanswered = new HashSet<>();
 
-  private final PeerEventLoop peerLoop;
-  private final TransportCounters counters;
-  private final PeerEvents events;
-  private final Function<Integer, Peer> newPeer;
-  private final Function<Member, Dialer> newDialer;
+  private final Bootstrap bootstrap;
+  private final HostResolver resolver;
+  private final InetAddress bindAddress;
+  private final RandomGenerator random;
+  private boolean warnedOfBindAddress;
 
-  /** By node id. Written on the peer event loop, and also read by the node's loop. */
-  private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
-
-  private final LinkHandshakes handshakes;
-  private ClusterView view;
-  private boolean closed;
-
-  PeerLinks(
-      PeerEventLoop peerLoop,
-      long process,
-      int priority,
-      LinkTiming timing,
-      Layers layers,
-      CallerIdentifier callers,
-      TransportCounters counters,
-      PeerEvents events,
-      ClusterView view,
-      Function<Integer, Peer> newPeer,
-      Function<Member, Dialer> newDialer) {
-    this.peerLoop = peerLoop;
-    this.counters = counters;
-    this.events = events;
-    this.view = view;
-    this.newPeer = newPeer;
-    this.newDialer = newDialer;
-    this.handshakes =
-        new LinkHandshakes(
-            peerLoop, process, priority, timing, layers, callers, counters, events, view, newPeer,
-            peers);
-  }
-
-  /** The node with this id, or null if it is unknown. Any thread may call this. */
-  @Nullable Peer peer(int nodeId) {
-    return peers.get(nodeId);
-  }
-
-  LinkHandshakes handshakes() {
-    return handshakes;
-  }
-
-  LinkUpgrades upgrades() {
-    return handshakes.upgrades();
-  }
-
-  /** Any thread may call this. */
-  Collection<Peer> peers() {
-    return peers.values();
-  }
-
-  Peer getOrAdd(int nodeId) {
-    return peers.computeIfAbsent(nodeId, newPeer);
-  }
-
-  /** The sender of a datagram. Null if it is a new node and too many are known already. */
-  @Nullable Peer sender(int nodeId) {
-    peerLoop.check();
-    Peer peer = peers.get(nodeId);
-    return peer == null && peers.size() < MAX_KNOWN ? getOrAdd(nodeId) : peer;
+  PeerLinks(PeerTable peers, EventLoops loops, InetAddress bindAddress, RandomGenerator random) {
+    this.peers = peers;
+    this.admission = new LinkAdmission(peers);
+    this.reports = new LinkReports(peers);
+    this.upgrades = new LinkUpgrades(peers);
+    this.provisional = new ProvisionalLinks(peers);
+    this.bootstrap =
+        new Bootstrap()
+            .group(loops.peerLoop())
+            .channel(loops.tcpClient())
+            .disableResolver()
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS);
+    this.resolver = new HostResolver(peers.loop);
+    this.bindAddress = bindAddress;
+    this.random = random;
   }
 
   void publish(ClusterView next) {
-    peerLoop.check();
-    if (closed) {
+    peers.loop.check();
+    if (peers.isClosed()) {
       return;
     }
-    boolean joined = !view.self().inCluster() && next.self().inCluster();
-    view = next;
-    for (Peer peer : peers.values()) {
-      Optional<Member> wanted = next.peer(peer.nodeId());
+    boolean joined = !peers.view().self().inCluster() && next.self().inCluster();
+    peers.view(next);
+    for (Peer peer : peers.all()) {
       Dialer dialer = peer.dialer();
-      if (dialer != null && !wanted.map(dialer.member()::sameAddress).orElse(false)) {
-        stopDialling(peer, dialer);
+      if (dialer != null
+          && next.peer(peer.nodeId()).filter(dialer.member()::sameAddress).isEmpty()) {
+        dialer.stop();
+        peer.dialer(null);
+        peer.datagramAddress(null);
+        peer.links().stream().filter(Link::dialled).forEach(Link::close);
       }
-      recheck(peer.dialled(), joined);
-      recheck(peer.accepted(), joined);
+      peer.links().forEach(link -> recheck(link, joined));
     }
-    handshakes.viewChanged(next);
+    provisional.confirmKnown();
     for (Member member : next.peers()) {
-      Peer peer = getOrAdd(member.id());
+      Peer peer = peers.getOrAdd(member.id());
       if (peer.dialer() == null) {
-        Dialer dialer = newDialer.apply(member);
+        Dialer dialer = new Dialer(member, this, random);
         peer.dialer(dialer);
         dialer.wake();
       }
     }
-    peers.values().removeIf(peer -> peer.dialer() == null && !peer.linked());
+    peers.all().forEach(peers::removeIfUnused);
   }
 
-  private void stopDialling(Peer peer, Dialer dialer) {
-    dialer.stop();
-    peer.dialer(null);
-    peer.datagramAddress(null);
-    closeIfAny(peer.dialled());
-  }
-
-  private void recheck(@Nullable Link link, boolean joined) {
-    if (link == null) {
-      return;
-    }
-    Optional<Refused> refused = Admission.judge(view, link.peer());
+  private void recheck(Link link, boolean joined) {
+    Optional<Refused> refused = Admission.judge(peers.view(), link.peer());
     if (refused.isPresent()) {
-      counters.linksRefused.increment();
+      peers.counters.count(Drop.REFUSED_HANDSHAKE);
       log.warn("link to node {} is closed: {}", link.peer().nodeId(), refused.get().reason());
       link.close();
     } else if (joined && !link.peer().inCluster()) {
@@ -161,42 +111,95 @@ final class PeerLinks {
     }
   }
 
-  /** Called by the node's loop when election messages begin to take another path. */
-  void pathChanged(int nodeId) {
-    events.pathChanged(nodeId);
-  }
-
-  /** Called by the node's loop when a message was dropped because the link's queue was full. */
-  void dropped(int nodeId, PeerMessage message) {
-    counters.linkQueueFull.increment();
-    if (message instanceof PeerMessage.Forward forward) {
-      events.forwardDropped(nodeId, forward.id());
+  /** Adds a link that the peer has dialled, or a provisional link that has been confirmed. */
+  void admit(Link link) {
+    Peer peer = peers.getOrAdd(link.peer().nodeId());
+    reports.opened(peer, link);
+    reports.watchForClose(peer, link);
+    Dialer dialer = peer.dialer();
+    if (dialer != null) {
+      // The peer is reachable again, so dial it now instead of waiting for the timer.
+      dialer.wake();
+    }
+    Link older = peer.dialled();
+    if (older != null && older != link) {
+      upgrades.accepted(peer, link);
+      older.probe();
     }
   }
 
-  private static void closeIfAny(@Nullable Link link) {
-    if (link != null) {
-      link.close();
+  @Override
+  public void resolve(String host, Consumer<HostResolver.Answer> answer) {
+    resolver.resolve(host, answer);
+  }
+
+  @Override
+  public void found(Dialer dialer, InetAddress address) {
+    Peer peer = peers.peerOf(dialer);
+    if (peer == null) {
+      return;
     }
+    peer.datagramAddress(new InetSocketAddress(address, dialer.member().ralePort()));
+    if (!warnedOfBindAddress) {
+      Optional<String> warning = BindAddress.warning(bindAddress, peer.nodeId(), address);
+      warnedOfBindAddress = warning.isPresent();
+      warning.ifPresent(log::warn);
+    }
+  }
+
+  @Override
+  public ChannelFuture connect(Dialer dialer, InetSocketAddress address) {
+    peers.loop.check();
+    Member member = dialer.member();
+    LinkHandler handler =
+        LinkHandler.dialling(
+            new OutboundHandshake(this, dialer),
+            peers.timing,
+            new Handshake.Hello(peers.view().self(), peers.process, member.id(), peers.priority));
+    unanswered.add(handler);
+    return bootstrap
+        .clone()
+        .handler(
+            new ChannelInitializer<>() {
+              @Override
+              protected void initChannel(Channel channel) {
+                peers.layers.dial(
+                    channel.pipeline(), member.host(), member.dstorePort(), dialer.leftOut());
+                handler.addTo(channel);
+              }
+            })
+        .connect(address)
+        .addListener(
+            done -> {
+              if (!done.isSuccess()) {
+                unanswered.remove(handler);
+              }
+            });
+  }
+
+  @Override
+  public void failed(Dialer dialer, String reason) {
+    if (peers.peerOf(dialer) != null) {
+      log.debug("could not reach node {}: {}", dialer.member().id(), reason);
+      peers.events().linkFailed(dialer.member().id(), reason);
+    }
+  }
+
+  @Override
+  public @Nullable ScheduledFuture<?> schedule(Runnable work, long delayMs) {
+    return peers.loop.schedule(work, delayMs);
   }
 
   /** Closes all links. No more events are reported. */
   void close() {
-    peerLoop.check();
-    closed = true;
-    handshakes.close();
-    for (Peer peer : List.copyOf(peers.values())) {
-      Dialer dialer = peer.dialer();
-      if (dialer != null) {
-        dialer.stop();
-      }
-      closeIfAny(peer.dialled());
-      closeIfAny(peer.accepted());
+    peers.loop.check();
+    peers.close();
+    List.copyOf(unanswered).forEach(handler -> handler.channel().close());
+    provisional.close();
+    for (Peer peer : List.copyOf(peers.all())) {
+      Optional.ofNullable(peer.dialer()).ifPresent(Dialer::stop);
+      peer.links().forEach(Link::close);
     }
-  }
-
-  /** The current path to each node, for the log. Any thread may call this. */
-  List<PeerPath> paths() {
-    return peers.values().stream().map(PeerPath::of).toList();
+    resolver.close();
   }
 }

@@ -11,8 +11,7 @@ import org.rale.request.PathInfo;
  * @param queuedBytes the bytes that wait on that link
  * @param measured the path that election and heartbeat messages take, with its measurements
  */
-public record PeerPath(
-    int nodeId, boolean datagrams, String link, long queuedBytes, PathInfo measured) {
+record PeerPath(int nodeId, boolean datagrams, String link, long queuedBytes, PathInfo measured) {
   static PeerPath of(Peer peer) {
     Link route = peer.route();
     return new PeerPath(
@@ -23,10 +22,9 @@ public record PeerPath(
         peer.path());
   }
 
-  /** A description for people. */
-  String words() {
+  String describe() {
     String tcp =
-        link.equals("none") ? "no link" : "link " + link + ", " + queuedBytes + " bytes wait on it";
+        link.equals("none") ? "no link" : "link " + link + ", " + queuedBytes + " bytes queued";
     String udp = datagrams ? "datagrams pass" + measurements() : "no datagrams";
     return "node " + nodeId + ": " + tcp + ", " + udp;
   }

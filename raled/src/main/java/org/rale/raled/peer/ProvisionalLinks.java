@@ -1,10 +1,9 @@
 package org.rale.raled.peer;
 
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 import org.rale.replica.Admission;
-import org.rale.replica.ClusterView;
 import org.rale.wire.Handshake.Refusal;
 import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
@@ -33,69 +32,66 @@ final class ProvisionalLinks {
    * How much longer the dialling node waits, so that it hears the other node's reason first. If
    * neither node knows the other, one of them may have been replaced, and must learn that.
    */
-  private static final int EXTRA_DIALLER_MS = 500;
+  private static final int EXTRA_DIALER_MS = 500;
 
   /**
-   * @param refused the refusal to send if the node is still unknown at the end
-   * @param dialer the dialler of the link, or null if the other node dialled
+   * @param refused is sent if the node stays unknown
    */
-  record ProvisionalLink(LinkHandler handler, Link link, Refused refused, @Nullable Dialer dialer) {
-    int timeoutMs() {
-      return dialer == null ? TIMEOUT_MS : TIMEOUT_MS + EXTRA_DIALLER_MS;
-    }
+  private record Entry(LinkHandshake handshake, Refused refused) {}
 
-    boolean is(int nodeId, boolean dialled) {
-      return link.peer().nodeId() == nodeId && link.dialled() == dialled;
-    }
-  }
+  private final PeerTable peers;
 
   /** At most one accepted and one dialled link for each node id. */
-  private final List<ProvisionalLink> provisionalLinks = new ArrayList<>();
+  private final Map<Link, Entry> entries = new LinkedHashMap<>();
+
+  ProvisionalLinks(PeerTable peers) {
+    this.peers = peers;
+  }
 
   /**
    * Whether a refused node gets a provisional link. A node with an empty {@code cluster.db} does
    * not: it is in no cluster, and knows no membership.
    */
-  boolean allows(ClusterView view, Identity node, Refused refused, boolean dialled) {
+  boolean allows(Identity node, Refused refused, boolean dialled) {
+    Identity self = peers.view().self();
     return refused.refusal() == Refusal.OTHER_INCARNATION
-        && view.self().inCluster()
-        && node.clusterId() == view.self().clusterId()
-        && provisionalLinks.stream()
-            .noneMatch(provisional -> provisional.is(node.nodeId(), dialled));
+        && self.inCluster()
+        && node.clusterId() == self.clusterId()
+        && entries.keySet().stream()
+            .noneMatch(link -> link.peer().nodeId() == node.nodeId() && link.dialled() == dialled);
   }
 
-  void add(ProvisionalLink provisional) {
-    provisionalLinks.add(provisional);
+  void add(LinkHandshake handshake, LinkHandler handler, Link link, Refused refused) {
+    entries.put(link, new Entry(handshake, refused));
+    peers.loop.schedule(
+        () -> {
+          if (remove(link).isPresent()) {
+            handshake.expired(link, refused);
+            handler.part(refused);
+          }
+        },
+        link.dialled() ? TIMEOUT_MS + EXTRA_DIALER_MS : TIMEOUT_MS);
   }
 
-  /** Ends the wait for this link. Returns whether the node was still unknown. */
-  boolean expire(ProvisionalLink provisional) {
-    return provisionalLinks.remove(provisional);
+  /** Returns the link's pending refusal, or empty if the link was not provisional. */
+  Optional<Refused> remove(Link link) {
+    return Optional.ofNullable(entries.remove(link)).map(Entry::refused);
   }
 
-  /** Removes and returns the provisional link, or returns null if {@code link} is none. */
-  @Nullable ProvisionalLink remove(Link link) {
-    for (ProvisionalLink provisional : provisionalLinks) {
-      if (provisional.link() == link) {
-        provisionalLinks.remove(provisional);
-        return provisional;
-      }
-    }
-    return null;
-  }
-
-  /** Removes and returns the links to nodes that the view now accepts. */
-  List<ProvisionalLink> removeKnown(ClusterView view) {
-    List<ProvisionalLink> known =
-        provisionalLinks.stream()
-            .filter(provisional -> Admission.judge(view, provisional.link().peer()).isEmpty())
-            .toList();
-    provisionalLinks.removeAll(known);
-    return known;
+  /** Confirms the links to nodes that the current view accepts. */
+  void confirmKnown() {
+    new LinkedHashMap<>(entries)
+        .forEach(
+            (link, entry) -> {
+              if (Admission.judge(peers.view(), link.peer()).isEmpty()) {
+                entries.remove(link);
+                entry.handshake.confirmed(link);
+              }
+            });
   }
 
   void close() {
-    provisionalLinks.forEach(provisional -> provisional.link().close());
-    provisionalLinks.clear();
+    entries.keySet().forEach(Link::close);
+    entries.clear();
   }
 }

@@ -16,6 +16,7 @@ import org.rale.raft.Message;
 import org.rale.raled.peer.TestNode.Received;
 import org.rale.raled.peer.TestNode.Up;
 import org.rale.raled.peer.udp.RoundTrip;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.request.PathInfo;
 import org.rale.wire.Datagram;
 import org.rale.wire.Datagram.Stamps;
@@ -202,10 +203,10 @@ final class DatagramsTest {
     one.heartbeat(2, 9);
     byte[] datagram = toTwo.take();
     TestNode.until("the datagram came", () -> copies(9) > 0);
-    long before = two.transport.counters().datagramReplayed();
+    long before = two.transport.dropped(Drop.REPLAYED_DATAGRAM);
     toTwo.send(datagram);
     TestNode.until(
-        "the replay is counted", () -> two.transport.counters().datagramReplayed() > before);
+        "the replay is counted", () -> two.transport.dropped(Drop.REPLAYED_DATAGRAM) > before);
     assertThat(copies(9)).isLessThanOrEqualTo(2);
   }
 
@@ -233,19 +234,20 @@ final class DatagramsTest {
             new Datagram(new Identity(CLUSTER, 1, 666), 99, 2, 1, true, Stamps.NONE, heartbeat)));
     toTwo.send(
         encode(new Datagram(TWO, one.transport.process(), 2, 1, true, Stamps.NONE, heartbeat)));
-    TestNode.until("all are counted", () -> two.transport.counters().datagramForeign() == 5);
+    TestNode.until("all are counted", () -> two.transport.dropped(Drop.FOREIGN_DATAGRAM) == 5);
     assertThat(copies(77)).isZero();
   }
 
   @Test
   void S_06_whileAProcessIsLinkedDatagramsOfATwinOfItAreDropped() throws Exception {
-    long before = two.transport.counters().datagramForeign();
+    long before = two.transport.dropped(Drop.FOREIGN_DATAGRAM);
     long twin = one.transport.process() + 2;
     toTwo.send(
         encode(
             new Datagram(
                 ONE, twin, 2, 1L << 62, true, Stamps.NONE, new Message.Heartbeat(1, 0, 79, 1))));
-    TestNode.until("it is counted", () -> two.transport.counters().datagramForeign() == before + 1);
+    TestNode.until(
+        "it is counted", () -> two.transport.dropped(Drop.FOREIGN_DATAGRAM) == before + 1);
     assertThat(copies(79)).isZero();
   }
 
@@ -267,14 +269,14 @@ final class DatagramsTest {
     byte[] flipped = good.clone();
     flipped[20] ^= 1;
     toTwo.send(flipped);
-    TestNode.until("all are counted", () -> two.transport.counters().datagramMalformed() == 4);
+    TestNode.until("all are counted", () -> two.transport.dropped(Drop.MALFORMED_DATAGRAM) == 4);
     toTwo.send(good);
     two.awaitMessage(message -> isHeartbeat(message, 78));
   }
 
   @Test
   void S_16_datagramsUnderEverNewNodeIdsTakeABoundedMemory() throws Exception {
-    int senders = 2 * PeerLinks.MAX_KNOWN;
+    int senders = 2 * PeerTable.MAX_KNOWN;
     for (int i = 0; i < senders; i++) {
       Identity sender = new Identity(CLUSTER, 1_000 + i, 5);
       toTwo.send(
@@ -288,8 +290,8 @@ final class DatagramsTest {
                   Stamps.NONE,
                   new Message.Heartbeat(1, 0, 0, 1))));
     }
-    TestNode.until("some are dropped", () -> two.transport.counters().datagramForeign() > 0);
-    assertThat(two.transport.paths()).hasSizeLessThanOrEqualTo(PeerLinks.MAX_KNOWN);
+    TestNode.until("some are dropped", () -> two.transport.dropped(Drop.FOREIGN_DATAGRAM) > 0);
+    assertThat(two.transport.paths()).hasSizeLessThanOrEqualTo(PeerTable.MAX_KNOWN);
 
     // Those who belong here are heard as ever.
     udp(true);

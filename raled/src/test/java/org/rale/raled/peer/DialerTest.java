@@ -266,7 +266,7 @@ final class DialerTest {
 
     @Override
     public java.util.concurrent.ScheduledFuture<?> schedule(Runnable work, long delayMs) {
-      if (delayMs == Dialer.LOOKUP_PATIENCE_MS) {
+      if (delayMs == Dialer.LOOKUP_TIMEOUT_MS) {
         lookupTimer = work;
         return null;
       }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.peer.udp.TransportCounters;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.request.PathInfo;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage.StateDigest;
@@ -16,26 +17,28 @@ final class HealthTest {
 
   @Test
   void aWayIsToldInWords() {
-    assertThat(new PeerPath(2, true, "dialled", 0, PathInfo.of(PathInfo.Use.UDP, 3)).words())
-        .isEqualTo("node 2: link dialled, 0 bytes wait on it, datagrams pass");
-    assertThat(new PeerPath(3, false, "none", 0, PathInfo.NOTHING).words())
+    assertThat(new PeerPath(2, true, "dialled", 0, PathInfo.of(PathInfo.Use.UDP, 3)).describe())
+        .isEqualTo("node 2: link dialled, 0 bytes queued, datagrams pass");
+    assertThat(new PeerPath(3, false, "none", 0, PathInfo.NOTHING).describe())
         .isEqualTo("node 3: no link, no datagrams");
     PathInfo measured = new PathInfo(PathInfo.Use.UDP, 213, 1_050, 9, 0, 3);
-    assertThat(new PeerPath(4, true, "dialled", 9, measured).words())
+    assertThat(new PeerPath(4, true, "dialled", 9, measured).describe())
         .isEqualTo(
-            "node 4: link dialled, 9 bytes wait on it, datagrams pass"
+            "node 4: link dialled, 9 bytes queued, datagrams pass"
                 + " (round trip 0.213 ms, +- 1.050)");
   }
 
   @Test
   void whatWasDroppedIsToldWhereThereIsSomething() {
     TransportCounters counters = new TransportCounters();
-    assertThat(counters.snapshot().words()).isEqualTo("nothing dropped");
-    counters.noRoute.add(3);
-    counters.datagramForeign.increment();
-    assertThat(counters.snapshot().words())
+    assertThat(counters.describe()).isEqualTo("nothing dropped");
+    for (int i = 0; i < 3; i++) {
+      counters.count(Drop.NO_LINK);
+    }
+    counters.count(Drop.FOREIGN_DATAGRAM);
+    assertThat(counters.describe())
         .isEqualTo(
-            "dropped since the start: messages to nodes without a link 3, datagrams of others 1");
+            "dropped since the start: messages to nodes without a link 3, foreign datagrams 1");
   }
 
   @Test
@@ -49,7 +52,7 @@ final class HealthTest {
         assertThat(two.socket.isConnected()).isTrue();
         assertThat(one.transport.health())
             .isEqualTo(
-                "node 2: link accepted, 0 bytes wait on it, no datagrams; dropped since the start:"
+                "node 2: link accepted, 0 bytes queued, no datagrams; dropped since the start:"
                     + " messages to nodes without a link 1");
       }
     }

@@ -38,7 +38,7 @@ final class LinkHandlerTest {
   private final Owner owner = new Owner();
   private long nowNanos = 1;
   private final LastContact contact = new LastContact(() -> nowNanos);
-  private final LinkTiming timing = new LinkTiming(2_000, INTERVAL_MS, TIMEOUT_MS, () -> nowNanos);
+  private final LinkTiming timing = new LinkTiming(INTERVAL_MS, TIMEOUT_MS, () -> nowNanos);
   private EmbeddedChannel channel;
 
   private void dial() {
@@ -355,15 +355,9 @@ final class LinkHandlerTest {
     private final List<PeerMessage> messages = new ArrayList<>();
 
     @Override
-    public void helloReceived(LinkHandler from, Handshake.Hello hello) {
+    public void handshakeReceived(LinkHandler from, Handshake handshake) {
       handler = from;
-      handshakes.add(hello);
-    }
-
-    @Override
-    public void answerReceived(LinkHandler from, Handshake answer) {
-      handler = from;
-      handshakes.add(answer);
+      handshakes.add(handshake);
     }
 
     @Override

@@ -27,6 +27,7 @@ import org.rale.raled.peer.TestNode.Failed;
 import org.rale.raled.peer.TestNode.Received;
 import org.rale.raled.peer.TestNode.RefusedLink;
 import org.rale.raled.peer.TestNode.Up;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.wire.Handshake;
@@ -203,7 +204,7 @@ final class LinksTest {
     one.start(one.member(), two);
     List<RawPeer> strangers = new ArrayList<>();
     try {
-      for (int i = 0; i < PeerLinks.MAX_ACCEPTED; i++) {
+      for (int i = 0; i < PeerTable.MAX_ACCEPTED; i++) {
         strangers.add(RawPeer.linked(one, identity(100 + i)));
       }
       RawPeer tooMany = new RawPeer(one.dstorePort());
@@ -232,7 +233,7 @@ final class LinksTest {
       Dropped first = one.await(Dropped.class);
       assertThat(first.nodeId()).isEqualTo(2);
       assertThat(first.id()).isPositive();
-      assertThat(one.count(Dropped.class)).isEqualTo(one.transport.counters().linkQueueFull());
+      assertThat(one.count(Dropped.class)).isEqualTo(one.transport.dropped(Drop.LINK_QUEUE_FULL));
     }
   }
 
@@ -524,14 +525,14 @@ final class LinksTest {
       for (int i = 0; i < 200; i++) {
         one.send(2, piece);
       }
-      assertThat(one.transport.counters().linkQueueFull()).isGreaterThan(100);
+      assertThat(one.transport.dropped(Drop.LINK_QUEUE_FULL)).isGreaterThan(100);
       assertThat(one.path(2).queuedBytes())
           .isBetween(1L << 20, Link.MAX_QUEUED_BYTES + (1 << 20) + 1_024);
 
       // The leader's heartbeats still have room.
-      long full = one.transport.counters().linkQueueFull();
+      long full = one.transport.dropped(Drop.LINK_QUEUE_FULL);
       one.heartbeat(2, 1);
-      assertThat(one.transport.counters().linkQueueFull()).isEqualTo(full);
+      assertThat(one.transport.dropped(Drop.LINK_QUEUE_FULL)).isEqualTo(full);
     }
   }
 }

@@ -15,6 +15,7 @@ import org.rale.bytes.ByteWriter;
 import org.rale.raft.Member;
 import org.rale.raft.Message;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.security.SharedSecret;
@@ -87,17 +88,18 @@ final class SecretLinksTest {
     awaitLinks();
     awaitDatagrams();
     assertThat(one.transport.unprotectedLinks()).isZero();
-    assertThat(one.transport.counters().datagramStale() + two.transport.counters().datagramStale())
+    assertThat(
+            one.transport.dropped(Drop.STALE_DATAGRAM) + two.transport.dropped(Drop.STALE_DATAGRAM))
         .as("the very first one can't show that it is recent")
         .isPositive();
     byte[] datagram = toTwo.take();
     assertThat(datagram).startsWith(0x8e, 'R', 'D', 2);
 
-    long replayed = two.transport.counters().datagramReplayed();
+    long replayed = two.transport.dropped(Drop.REPLAYED_DATAGRAM);
     toTwo.send(datagram);
     TestNode.until(
-        "the replay is dropped", () -> two.transport.counters().datagramReplayed() > replayed);
-    long foreign = two.transport.counters().datagramForeign();
+        "the replay is dropped", () -> two.transport.dropped(Drop.REPLAYED_DATAGRAM) > replayed);
+    long foreign = two.transport.dropped(Drop.FOREIGN_DATAGRAM);
     ByteWriter forged = new ByteWriter();
     DatagramCodec.encode(
         new Datagram(
@@ -111,7 +113,7 @@ final class SecretLinksTest {
         forged);
     toTwo.send(forged.toBytes().toByteArray());
     TestNode.until(
-        "plain text is dropped", () -> two.transport.counters().datagramForeign() > foreign);
+        "plain text is dropped", () -> two.transport.dropped(Drop.FOREIGN_DATAGRAM) > foreign);
   }
 
   @Test
@@ -128,11 +130,11 @@ final class SecretLinksTest {
     one.transport.publish(one.view(one.member(), member));
     successor.start(one.member(), member);
     successor.await(TestNode.Up.class);
-    long foreign = successor.transport.counters().datagramForeign();
+    long foreign = successor.transport.dropped(Drop.FOREIGN_DATAGRAM);
     try (UdpRelay replayer = new UdpRelay(successor.ralePort(), false)) {
       replayer.send(old);
       TestNode.until(
-          "it is dropped", () -> successor.transport.counters().datagramForeign() > foreign);
+          "it is dropped", () -> successor.transport.dropped(Drop.FOREIGN_DATAGRAM) > foreign);
     }
   }
 

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -19,6 +20,7 @@ import org.rale.raled.io.BindErrors;
 import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.PortException;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.raled.security.seal.DatagramOpener;
 import org.rale.raled.security.seal.DatagramSealer;
 import org.rale.raled.security.seal.SealedDatagrams;
@@ -82,7 +84,8 @@ public final class DatagramPort {
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new FixedRecvByteBufAllocator(DatagramCodec.MAX_BYTES + 1)
                     .maxMessagesPerRead(DATAGRAMS_A_READ))
-            .handler(new ErrorLogger())
+            // Bootstrap requires a handler; the real one is added by open().
+            .handler(new ChannelInboundHandlerAdapter())
             .bind(address)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
@@ -124,19 +127,10 @@ public final class DatagramPort {
     return channel.close();
   }
 
-  private static final class ErrorLogger extends io.netty.channel.ChannelInboundHandlerAdapter {
-    @Override
-    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-      FatalErrors.reportIfError(cause);
-      // For example an ICMP error for an earlier datagram. The socket remains usable.
-      log.debug("rale port: {}", cause.toString());
-    }
-  }
-
   static final class Receiver extends SimpleChannelInboundHandler<DatagramPacket> {
     private final Listener listener;
     private final TransportCounters counters;
-    private byte[] received = new byte[DatagramCodec.MAX_BYTES + 1];
+    private final byte[] received = new byte[DatagramCodec.MAX_BYTES + 1];
 
     Receiver(Listener listener, TransportCounters counters) {
       this.listener = listener;
@@ -151,7 +145,7 @@ public final class DatagramPort {
         DatagramOpener opener = listener.opener(SealedDatagrams.id(received));
         byte[] opened = opener == null ? null : opener.open(received, length);
         if (opened == null) {
-          counters.datagramForeign.increment();
+          counters.count(Drop.FOREIGN_DATAGRAM);
         } else {
           decode(opened, opened.length, opener);
         }
@@ -165,7 +159,7 @@ public final class DatagramPort {
       try {
         datagram = DatagramCodec.decode(bytes, 0, length);
       } catch (MalformedException e) {
-        counters.datagramMalformed.increment();
+        counters.count(Drop.MALFORMED_DATAGRAM);
         return;
       }
       listener.received(datagram, opener);
@@ -174,6 +168,7 @@ public final class DatagramPort {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
       FatalErrors.reportIfError(cause);
+      // For example an ICMP error for an earlier datagram. The socket remains usable.
       log.debug("rale port: {}", cause.toString());
     }
   }

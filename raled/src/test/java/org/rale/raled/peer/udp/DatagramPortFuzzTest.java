@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.bytes.ByteWriter;
 import org.rale.raft.Message;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
 import org.rale.raled.security.seal.DatagramOpener;
 import org.rale.wire.Datagram;
 import org.rale.wire.DatagramCodec;
@@ -79,8 +80,10 @@ final class DatagramPortFuzzTest {
       arrived++;
     }
     channel.checkException();
-    TransportCounters.Snapshot dropped = counters.snapshot();
-    assertThat(heard.size() + dropped.datagramMalformed() + dropped.datagramForeign())
+    assertThat(
+            heard.size()
+                + counters.get(Drop.MALFORMED_DATAGRAM)
+                + counters.get(Drop.FOREIGN_DATAGRAM))
         .isEqualTo(arrived);
     assertThat(channel.outboundMessages()).isEmpty();
     takesEachNumberOnce(heard);

@@ -1,0 +1,93 @@
+package org.rale.raled.peer;
+
+import io.netty.channel.Channel;
+import java.util.Optional;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
+import org.rale.wire.Handshake;
+import org.rale.wire.Handshake.Refused;
+import org.rale.wire.Identity;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The handshake of a connection that another node has dialled. */
+final class InboundHandshake extends LinkHandshake {
+  private static final Logger log = LoggerFactory.getLogger(InboundHandshake.class);
+
+  InboundHandshake(PeerLinks links) {
+    super(links);
+  }
+
+  @Override
+  public void handshakeReceived(LinkHandler handler, Handshake hello) {
+    peers.loop.execute(() -> answer(handler, (Handshake.Hello) hello));
+  }
+
+  private void answer(LinkHandler handler, Handshake.Hello hello) {
+    Channel channel = handler.channel();
+    if (peers.isClosed() || !channel.isOpen()) {
+      channel.close();
+      return;
+    }
+    Identity sender = hello.sender();
+    Optional<Refused> refused = links.admission.judge(channel, hello);
+    if (refused.isEmpty() && links.admission.waitsForTwin(sender, hello.process())) {
+      peers.loop.schedule(() -> answer(handler, hello), LinkTiming.TWIN_TIMEOUT_MS);
+    } else if (refused.isEmpty() || links.provisional.allows(sender, refused.get(), false)) {
+      Link link =
+          new Link(
+              channel,
+              sender,
+              hello.process(),
+              hello.priority(),
+              hello.version(),
+              /* dialled= */ false,
+              peers.nanos(),
+              peers.getOrAdd(sender.nodeId()).contact());
+      refused.ifPresentOrElse(
+          reason -> links.provisional.add(this, handler, link, reason), () -> links.admit(link));
+      handler.open(link, new Handshake.Welcome(peers.view().self(), peers.process, peers.priority));
+    } else {
+      logRefusal(channel, sender, refused.get());
+      handler.refuse(refused.get());
+    }
+  }
+
+  @Override
+  public void noCommonVersion(LinkHandler handler, String reason) {
+    peers.loop.execute(
+        () -> {
+          peers.counters.count(Drop.REFUSED_HANDSHAKE);
+          handler.refuse(links.admission.incompatible(reason));
+        });
+  }
+
+  @Override
+  void confirmed(Link link) {
+    if (links.admission.waitsForTwin(link.peer(), link.process())) {
+      // By the next handshake it is known which of the two processes is alive.
+      link.close();
+    } else {
+      links.admit(link);
+    }
+  }
+
+  @Override
+  void expired(Link link, Refused refused) {
+    logRefusal(link.channel(), link.peer(), refused);
+  }
+
+  @Override
+  void rejected(Link link, Refused refused) {
+    logRefusal(link.channel(), link.peer(), refused);
+  }
+
+  private void logRefusal(Channel channel, Identity sender, Refused refused) {
+    peers.counters.count(Drop.REFUSED_HANDSHAKE);
+    log.atLevel(peers.logLimiter.levelOfRefusal(sender.nodeId(), refused.reason(), peers.nanos()))
+        .log(
+            "a link of node {} at {} is refused: {}",
+            sender.nodeId(),
+            channel.remoteAddress(),
+            refused.reason());
+  }
+}

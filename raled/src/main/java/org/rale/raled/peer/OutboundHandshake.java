@@ -1,0 +1,158 @@
+package org.rale.raled.peer;
+
+import java.util.Optional;
+import org.rale.raled.peer.udp.TransportCounters.Drop;
+import org.rale.raled.security.Layers;
+import org.rale.wire.Handshake;
+import org.rale.wire.Handshake.Refused;
+import org.rale.wire.Identity;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The handshake of a connection that this node has dialled. It tells the dialer the outcome. */
+final class OutboundHandshake extends LinkHandshake {
+  private static final Logger log = LoggerFactory.getLogger(OutboundHandshake.class);
+
+  private final Dialer dialer;
+  private final int nodeId;
+
+  OutboundHandshake(PeerLinks links, Dialer dialer) {
+    super(links);
+    this.dialer = dialer;
+    this.nodeId = dialer.member().id();
+  }
+
+  /** Ends the wait for an answer. Returns whether the link is still wanted. */
+  private boolean finish(LinkHandler handler) {
+    peers.loop.check();
+    return links.unanswered.remove(handler) && isWanted();
+  }
+
+  private boolean isWanted() {
+    return peers.peerOf(dialer) != null;
+  }
+
+  @Override
+  public void handshakeReceived(LinkHandler handler, Handshake answer) {
+    boolean wanted = finish(handler);
+    if (wanted && answer instanceof Handshake.Welcome welcome) {
+      welcomed(handler, welcome);
+      return;
+    }
+    if (wanted && answer instanceof Refused refused) {
+      refused(refused);
+    }
+    handler.channel().close();
+  }
+
+  private void welcomed(LinkHandler handler, Handshake.Welcome welcome) {
+    Identity sender = welcome.sender();
+    Optional<Refused> refused = links.admission.judge(handler.channel(), welcome, nodeId);
+    if (refused.isEmpty() && links.admission.waitsForTwin(sender, welcome.process())) {
+      dialer.attemptFailed(false);
+      handler.channel().close();
+      return;
+    }
+    if (refused.isPresent() && !links.provisional.allows(sender, refused.get(), true)) {
+      peers.counters.count(Drop.REFUSED_HANDSHAKE);
+      refused(refused.get());
+      handler.part(refused.get());
+      return;
+    }
+    Peer peer = peers.getOrAdd(sender.nodeId());
+    Link link =
+        new Link(
+            handler.channel(),
+            sender,
+            welcome.process(),
+            welcome.priority(),
+            welcome.version(),
+            /* dialled= */ true,
+            peers.nanos(),
+            peer.contact());
+    if (refused.isPresent()) {
+      links.provisional.add(this, handler, link, refused.get());
+      handler.open(link, null);
+    } else {
+      dialer.linkOpened();
+      links.reports.opened(peer, link);
+      handler.open(link, null);
+      links.reports.watchForClose(peer, link);
+      links.upgrades.dialled(dialer, link);
+    }
+  }
+
+  private void refused(Refused refused) {
+    if (dialer.isLinked()) {
+      log.warn(
+          "keeping the link to node {}, since a new one was refused: {}", nodeId, refused.reason());
+      return;
+    }
+    dialer.toggleLayers();
+    log.debug("link to node {} is refused: {}", nodeId, refused.reason());
+    dialer.attemptFailed(true);
+    peers.events().linkRefused(nodeId, refused);
+  }
+
+  @Override
+  public void layerFailed(LinkHandler handler, Layers.Layer layer, String reason) {
+    if (!finish(handler)) {
+      return;
+    }
+    if (peers.layers.allowsPlain() && dialer.leaveOut(layer)) {
+      log.debug("node {} is dialled without {} next: {}", nodeId, layer, reason);
+      dialer.attemptFailed(false);
+    } else {
+      refused(links.admission.incompatible(reason));
+    }
+  }
+
+  @Override
+  public void handshakeFailed(LinkHandler handler, String reason) {
+    if (!finish(handler)) {
+      return;
+    }
+    if (dialer.isLinked()) {
+      log.info("keeping the link to node {}, since a new one failed: {}", nodeId, reason);
+      links.upgrades.failed(dialer);
+    } else {
+      dialer.toggleLayers();
+      links.failed(dialer, reason);
+      dialer.attemptFailed(false);
+    }
+  }
+
+  @Override
+  public void noCommonVersion(LinkHandler handler, String reason) {
+    handler.channel().close();
+    if (finish(handler)) {
+      refused(links.admission.incompatible(reason));
+    }
+  }
+
+  @Override
+  void confirmed(Link link) {
+    if (!isWanted()) {
+      link.close();
+    } else if (links.admission.waitsForTwin(link.peer(), link.process())) {
+      link.close();
+      dialer.attemptFailed(false);
+    } else {
+      dialer.linkOpened();
+      links.admit(link);
+    }
+  }
+
+  @Override
+  void expired(Link link, Refused refused) {
+    if (isWanted()) {
+      peers.counters.count(Drop.REFUSED_HANDSHAKE);
+      refused(refused);
+    }
+  }
+
+  @Override
+  void rejected(Link link, Refused refused) {
+    dialer.attemptFailed(true);
+  }
+}
