@@ -25,7 +25,7 @@
     <module>ralectrl</module>
   </modules>
 
-  <!-- Every version is stated here, but those of the peers in scripts/bench/load. -->
+  <!-- Every version is stated here, but those of the peers in scripts/bench/peers. -->
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

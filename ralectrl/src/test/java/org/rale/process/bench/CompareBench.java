@@ -1,6 +1,5 @@
 package org.rale.process.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +12,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * scripts/bench/compare: RALE and its peers in one run. All clusters stand all the time, and their
- * turns alternate, so that other load on the machine meets all.
+ * scripts/bench/compare: RALE, its peers and other checkouts in one run. All clusters keep running
+ * and take turns, so that other load on the machine affects them equally.
  */
 final class CompareBench {
-  private static final int VALUE_BYTES = 256;
 
   /** Seconds for each of what the machine allows. */
   private static final double LONGEST_LIMIT = 3;
@@ -31,6 +29,7 @@ final class CompareBench {
   private static final String IDLE = "idle";
   private static final int LOG_LINES = 12;
 
+  private final Workspace workspace;
   private final Path home;
   private final int keys = Integer.getInteger("keys");
   private final int seconds = Integer.getInteger("seconds");
@@ -40,21 +39,19 @@ final class CompareBench {
   private final List<Contender> contenders = new ArrayList<>();
   private final Map<String, LoadProcess> clients = new HashMap<>();
 
-  /** The run ends: what fails now fails because of that. */
-  private volatile boolean ending;
-
-  private CompareBench(Path home) throws IOException {
-    this.home = home;
+  private CompareBench(Workspace workspace) throws IOException {
+    this.workspace = workspace;
+    this.home = workspace.home;
     boolean etcdProtocol = isEtcdProtocol();
-    contenders.add(new Rale(home.resolve("rale"), etcdProtocol, false));
+    contenders.add(Rale.own(home.resolve("rale"), etcdProtocol, false));
     for (String name : System.getProperty("beside").split(",")) {
       contenders.add(
           switch (name) {
-            case "tls" -> new Rale(home.resolve(name), etcdProtocol, true);
+            case "tls" -> Rale.own(home.resolve(name), etcdProtocol, true);
             case "etcd" -> new Etcd(home.resolve(name));
             case "zookeeper" -> new ZooKeeper(home.resolve(name));
-            case "sofajraft" -> new SofaJRaft(home.resolve(name));
-            default -> throw new IllegalArgumentException(name);
+            default ->
+                Rale.other(Path.of(name), home.resolve("rale" + contenders.size()), etcdProtocol);
           });
     }
   }
@@ -64,14 +61,12 @@ final class CompareBench {
   }
 
   /**
-   * It reads system properties: case (idle, names of {@link CompareCase}, or all; with commas),
-   * keys, seconds and warm_up of each case, age and rest (seconds before idle nodes are measured,
-   * and while they are), output (text or json), protocol (rale or etcd), direct (true or false),
-   * and beside: tls, etcd, zookeeper, sofajraft, with commas.
+   * Takes the options of scripts/bench/compare as system properties. {@code beside} may also name
+   * "tls", and {@code rest} is the number of seconds for which idle nodes are measured.
    */
   public static void main(String[] args) throws Exception {
     List<String> wanted = List.of(System.getProperty("case").split(","));
-    List<CompareCase> cases = CompareCase.of(isEtcdProtocol());
+    List<LoadShape> cases = LoadShape.of(isEtcdProtocol());
     for (String name : wanted) {
       if (!name.equals(IDLE) && cases.stream().noneMatch(each -> each.isMeant(name))) {
         System.err.println("compare: there is no case \"" + name + "\"; they are:");
@@ -80,56 +75,29 @@ final class CompareBench {
         System.exit(2);
       }
     }
-    List<CompareCase> meant =
+    List<LoadShape> meant =
         cases.stream().filter(each -> wanted.stream().anyMatch(each::isMeant)).toList();
-    CompareBench bench = new CompareBench(Files.createTempDirectory("rale"));
-    Runtime.getRuntime().addShutdownHook(new Thread(bench::clean, "compare-clean"));
+    CompareBench bench = new CompareBench(new Workspace());
     try {
       CompareTable table = bench.run(meant, wanted.contains(IDLE) || wanted.contains("all"));
       boolean json = System.getProperty("output").equals("json");
       System.out.println(json ? table.json() : table.text());
     } catch (IOException e) {
-      if (!bench.ending) {
+      if (!bench.workspace.isClosing()) {
         throw e;
       }
     }
   }
 
-  /** At the end, at Ctrl-C and after a failure: no process and no file stays. */
-  private void clean() {
-    ending = true;
-    synchronized (contenders) {
-      List<ProcessHandle> left = ProcessHandle.current().descendants().toList();
-      while (!left.isEmpty()) {
-        left.forEach(ProcessHandle::destroyForcibly);
-        left.forEach(each -> each.onExit().join());
-        left = ProcessHandle.current().descendants().toList();
-      }
-    }
-    try (Stream<Path> files = Files.walk(home)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    } catch (IOException e) {
-      say(home + " could not be deleted: " + e.getMessage());
-    }
-  }
-
-  private CompareTable run(List<CompareCase> cases, boolean idle) throws Exception {
-    String files = Files.getFileStore(home).type();
-    say("measuring the machine; files are in " + home + " (" + files + ")");
-    if (files.equals("tmpfs")) {
-      say(
-          "warning: that is memory, where a sync costs nothing: set TMPDIR to a directory on a"
-              + " disk");
-    }
+  private CompareTable run(List<LoadShape> cases, boolean idle) throws Exception {
+    say("measuring the machine; files are in " + home);
     MachineLimits before = MachineLimits.measure(home, Math.min(LONGEST_LIMIT, seconds));
     for (Contender each : contenders) {
       say("starting three nodes of " + each.label());
       try {
         start(each);
       } catch (AssertionError e) {
-        if (!ending) {
+        if (!workspace.isClosing()) {
           say(e.getMessage() + logs());
         }
         throw new IOException(each.label() + " has not started", e);
@@ -140,37 +108,34 @@ final class CompareBench {
     if (!cases.isEmpty()) {
       for (Contender each : contenders) {
         say("filling " + keys + " keys of " + each.label());
-        load(each, new CompareCase("fill", 256), 0, 0);
+        load(each, new LoadShape("fill", 256), 0, 0);
         say("warming up " + each.label());
         // Four Java processes that share the processors need this long to compile their code.
-        for (CompareCase warm :
-            List.of(
-                new CompareCase("put", 64),
-                new CompareCase("mix", 16),
-                new CompareCase("get", 1))) {
+        for (LoadShape warm :
+            List.of(new LoadShape("put", 64), new LoadShape("mix", 16), new LoadShape("get", 1))) {
           load(each, warm, rest.toSeconds() / 4, 0);
         }
       }
     }
-    for (CompareCase each : cases) {
+    for (LoadShape each : cases) {
       rows.add(new CompareTable.Row(each, turns(each, rows.size() % contenders.size())));
     }
     say("measuring the machine once more");
     MachineLimits after = MachineLimits.measure(home, Math.min(LONGEST_LIMIT, seconds));
     return new CompareTable(
-        before.better(after), VALUE_BYTES, keys, seconds, names(), resting, rows);
+        before.better(after), Workload.VALUE_BYTES, keys, seconds, names(), resting, rows);
   }
 
   private void start(Contender contender) throws Exception {
-    synchronized (contenders) {
-      if (ending) {
-        throw new IOException("the run was ended");
-      }
-      contender.start();
-      if (!clients.containsKey(contender.protocol())) {
-        clients.put(contender.protocol(), new LoadProcess(contender.protocol(), home));
-      }
-    }
+    workspace.launch(
+        () -> {
+          contender.start();
+          String protocol = contender.protocol();
+          if (!clients.containsKey(protocol)) {
+            clients.put(protocol, new LoadProcess(workspace, Contender.libraries(protocol)));
+          }
+          return null;
+        });
     contender.address();
   }
 
@@ -214,55 +179,47 @@ final class CompareBench {
    * @param first whose turn it is first
    * @return the turn with the median rate of each, in the order of the contenders
    */
-  private List<CompareTable.Turn> turns(CompareCase one, int first) throws Exception {
-    say(one.name());
-    List<List<CompareTable.Turn>> turns = new ArrayList<>();
+  private List<Measurement> turns(LoadShape shape, int first) throws Exception {
+    say(shape.name());
+    List<List<Measurement>> turns = new ArrayList<>();
     contenders.forEach(each -> turns.add(new ArrayList<>()));
     int rounds = Math.max(Math.min(seconds, LEAST_ROUNDS), seconds / LONGEST_TURN_SECONDS);
     for (int count = 0; count < rounds * turns.size(); count++) {
       int index = (first + count) % turns.size();
       double before = count < turns.size() ? warmUp : CONNECTING_SECONDS;
-      turns.get(index).add(turn(contenders.get(index), one, before, (double) seconds / rounds));
+      turns.get(index).add(load(contenders.get(index), shape, before, (double) seconds / rounds));
     }
-    turns.forEach(each -> each.sort(Comparator.comparingDouble(CompareTable.Turn::rate)));
+    turns.forEach(each -> each.sort(Comparator.comparingDouble(Measurement::rate)));
     return turns.stream().map(each -> each.get(rounds / 2)).toList();
   }
 
-  private CompareTable.Turn turn(
-      Contender contender, CompareCase one, double warmUpSeconds, double measuredSeconds)
+  /** Looks the leader up each time, because leadership may have moved. */
+  private Measurement load(
+      Contender contender, LoadShape shape, double warmUpSeconds, double measuredSeconds)
       throws Exception {
-    JsonNode reply = load(contender, one, warmUpSeconds, measuredSeconds);
-    if (reply.get("errors").longValue() > 0) {
-      say(one.name() + ", " + contender.label() + ": errors: " + reply);
+    String driver =
+        switch (contender.protocol()) {
+          case "rale" -> "text";
+          case "etcd" -> Boolean.getBoolean("direct") ? "jetcd-direct" : "jetcd";
+          default -> contender.protocol();
+        };
+    // gRPC keeps no order among a connection's calls, so more connections would only add work.
+    LoadShape used =
+        contender.protocol().equals("etcd")
+            ? new LoadShape(shape.operation(), shape.outstanding())
+            : shape;
+    List<Long> pids = contender.nodes().stream().map(ProcessHandle::pid).toList();
+    Workload.Target target =
+        new Workload.Target(driver, contender.address(), contender.authority(), pids);
+    Measurement result =
+        clients
+            .get(contender.protocol())
+            .measure(new Workload(target, used, keys, warmUpSeconds, measuredSeconds));
+    if (result.errors() > 0) {
+      say(
+          "%s, %s: %d errors: %s"
+              .formatted(shape.name(), contender.label(), result.errors(), result.lastError()));
     }
-    return new CompareTable.Turn(
-        reply.get("operations_per_second").doubleValue(),
-        reply.get("p50_ms").doubleValue(),
-        reply.get("p99_ms").doubleValue(),
-        reply.get("processor_ms").doubleValue(),
-        reply.get("client_ms").doubleValue());
-  }
-
-  /** The address is asked for anew each time: leadership may have moved. */
-  private JsonNode load(
-      Contender contender, CompareCase one, double warmUpSeconds, double measuredSeconds)
-      throws Exception {
-    // The calls of jetcd have no order to keep, so that more connections would only be more work.
-    int connections = contender.protocol().equals("etcd") ? 1 : one.connections();
-    List<String> nodes = contender.nodes().stream().map(node -> "" + node.pid()).toList();
-    return clients
-        .get(contender.protocol())
-        .measure(
-            "address=" + contender.address(),
-            "authority=" + contender.authority(),
-            "direct=" + Boolean.getBoolean("direct"),
-            "operation=" + one.operation(),
-            "keys=" + keys,
-            "value_bytes=" + VALUE_BYTES,
-            "outstanding=" + one.outstanding(),
-            "connections=" + connections,
-            "warm_up=" + warmUpSeconds,
-            "seconds=" + measuredSeconds,
-            "nodes=" + String.join(",", nodes));
+    return result;
   }
 }

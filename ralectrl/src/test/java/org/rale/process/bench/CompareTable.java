@@ -24,15 +24,7 @@ record CompareTable(
   /** What JSON and people call it. */
   record Name(String key, String label) {}
 
-  record Row(CompareCase one, List<Turn> turns) {}
-
-  /**
-   * @param rate operations a second
-   * @param p50 milliseconds, and so is p99
-   * @param processor what the nodes together took for one operation, in milliseconds
-   * @param client what the client's process took for it
-   */
-  record Turn(double rate, double p50, double p99, double processor, double client) {}
+  record Row(LoadShape shape, List<Measurement> turns) {}
 
   String text() {
     StringBuilder text = new StringBuilder(4096);
@@ -87,28 +79,28 @@ record CompareTable(
 
   private void rows(StringBuilder text, Row row) {
     for (int index = 0; index < names.size(); index++) {
-      Turn turn = row.turns().get(index);
+      Measurement turn = row.turns().get(index);
       line(
           text,
           "%-16s %-17s %9.0f %9.3f %9.3f %9.3f %9.3f %9s %9s",
-          index == 0 ? row.one().name() : "",
+          index == 0 ? row.shape().name() : "",
           names.get(index).label(),
           turn.rate(),
-          turn.p50(),
-          turn.p99(),
-          turn.processor(),
-          turn.client(),
-          row.one().hasLimit() ? decimal("%.3f", turn.rate() / limit(row)) : "",
+          turn.p50Ms(),
+          turn.p99Ms(),
+          turn.serverMs(),
+          turn.clientMs(),
+          row.shape().hasLimit() ? decimal("%.3f", turn.rate() / limit(row)) : "",
           index == 0 ? "" : decimal("%.2f x", ratio(row, turn)));
     }
   }
 
   private double limit(Row row) {
-    return limits.rate(row.one().operation(), row.one().outstanding());
+    return limits.rate(row.shape().operation(), row.shape().outstanding());
   }
 
   /** How many times as many operations RALE takes. */
-  private static double ratio(Row row, Turn turn) {
+  private static double ratio(Row row, Measurement turn) {
     return row.turns().get(0).rate() / turn.rate();
   }
 
@@ -137,17 +129,17 @@ record CompareTable(
     }
     for (Row row : rows) {
       ObjectNode one = json.withArray("cases").addObject();
-      one.put("operation", row.one().operation()).put("outstanding", row.one().outstanding());
-      one.put("connections", row.one().connections());
-      if (row.one().hasLimit()) {
+      one.put("operation", row.shape().operation()).put("outstanding", row.shape().outstanding());
+      one.put("connections", row.shape().connections());
+      if (row.shape().hasLimit()) {
         one.put("limit_per_second", limit(row));
       }
       for (int index = 0; index < names.size(); index++) {
-        Turn turn = row.turns().get(index);
+        Measurement turn = row.turns().get(index);
         ObjectNode side = one.putObject(names.get(index).key());
-        side.put("operations_per_second", turn.rate()).put("p50_ms", turn.p50());
-        side.put("p99_ms", turn.p99()).put("processor_ms", turn.processor());
-        side.put("client_ms", turn.client());
+        side.put("operations_per_second", turn.rate()).put("p50_ms", turn.p50Ms());
+        side.put("p99_ms", turn.p99Ms()).put("processor_ms", turn.serverMs());
+        side.put("client_ms", turn.clientMs());
         if (index > 0) {
           side.put("ratio", ratio(row, turn));
         }

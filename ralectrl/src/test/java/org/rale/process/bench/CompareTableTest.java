@@ -19,8 +19,8 @@ class CompareTableTest {
             List.of(new CompareTable.Name("rale", "RALE"), new CompareTable.Name("etcd", "etcd 3")),
             List.of(new Resting(1.5, 80, 45, 120), new Resting(0.5, 30, 10, 40)),
             List.of(
-                row("put", new CompareTable.Turn(1_000, 0.9, 6, 1.8, 0.7)),
-                row("etcdctl-put", new CompareTable.Turn(20, 50, 90, 0.1, 0.7))));
+                row("put", new Measurement(1_000, 0.9, 6, 1.8, 0.7, 0, "")),
+                row("etcdctl-put", new Measurement(20, 50, 90, 0.1, 0.7, 0, ""))));
     assertThat(table.text().lines().skip(3))
         .containsExactly(
             "an idle node                       % of core        MB    own MB   wakes/s",
@@ -43,8 +43,8 @@ class CompareTableTest {
                 + "  0.04 x");
   }
 
-  private static CompareTable.Row row(String operation, CompareTable.Turn rale) {
+  private static CompareTable.Row row(String operation, Measurement rale) {
     return new CompareTable.Row(
-        new CompareCase(operation, 1), List.of(rale, new CompareTable.Turn(500, 1.5, 9, 2.4, 0.7)));
+        new LoadShape(operation, 1), List.of(rale, new Measurement(500, 1.5, 9, 2.4, 0.7, 0, "")));
   }
 }

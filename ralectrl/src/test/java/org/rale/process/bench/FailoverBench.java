@@ -136,7 +136,8 @@ final class FailoverBench {
         try (Client client = cluster.leader().connect()) {
           while (System.nanoTime() < end) {
             int from = (int) (puts % KEYS);
-            longest = Math.max(longest, new Load(VALUE_BYTES).put(client, from, from + CHUNK));
+            longest =
+                Math.max(longest, new BulkWriter(VALUE_BYTES).put(client, from, from + CHUNK));
             puts += CHUNK;
             snapshots.look();
           }

@@ -74,8 +74,8 @@ final class OneNodeScale {
   private void overwrite(Daemon node) throws IOException {
     long start = System.nanoTime();
     try (Client client = node.connect(Scale.PATIENCE)) {
-      new Load(scale.valueBytes).put(client, 0, scale.keys);
-      new Load(scale.valueBytes).put(client, 0, scale.keys / 2);
+      new BulkWriter(scale.valueBytes).put(client, 0, scale.keys);
+      new BulkWriter(scale.valueBytes).put(client, 0, scale.keys / 2);
     }
     Scale.say("one node: half as many again written over in", "%.1f s", Scale.since(start));
     Scale.say("one node, written over: resident memory", "%d MB", node.residentMb());
@@ -88,7 +88,7 @@ final class OneNodeScale {
     try (Client client = node.connect(Scale.PATIENCE)) {
       for (int written = 0; written < LONG_RUN * scale.keys; written += CHUNK) {
         int from = written % scale.keys;
-        new Load(scale.valueBytes).put(client, from, Math.min(from + CHUNK, scale.keys));
+        new BulkWriter(scale.valueBytes).put(client, from, Math.min(from + CHUNK, scale.keys));
         long file = Files.size(node.clusterDb());
         Path next = node.clusterDb().resolveSibling("cluster.db.new");
         largest = Math.max(largest, file);
@@ -189,7 +189,7 @@ final class OneNodeScale {
   private void serves(Daemon node, long start) throws Exception {
     while (Scale.since(start) < Scale.PATIENCE.toSeconds()) {
       try {
-        if (node.ask("GET " + Load.key(scale.keys - 1), Scale.PATIENCE).startsWith("OK: ")) {
+        if (node.ask("GET " + BulkWriter.key(scale.keys - 1), Scale.PATIENCE).startsWith("OK: ")) {
           return;
         }
       } catch (IOException e) {

@@ -3,37 +3,61 @@ package org.rale.process.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import org.rale.process.Certificates;
 import org.rale.process.Cluster;
 import org.rale.process.Daemon;
+import org.rale.process.Host;
 
 /** RALE, with launcher and configuration as shipped. */
 final class Rale implements Contender {
+  private final String key;
+  private final String label;
   private final Path home;
   private final Cluster cluster;
   private final boolean etcdProtocol;
   private final boolean secured;
 
   /**
-   * @param etcdProtocol whether its clients speak that instead of RALE's own
+   * This checkout.
+   *
+   * @param etcdProtocol whether its clients use etcd's protocol instead of RALE's own
    * @param secured whether it has TLS and a shared secret
    */
-  Rale(Path home, boolean etcdProtocol, boolean secured) throws IOException {
+  static Rale own(Path home, boolean etcdProtocol, boolean secured) throws IOException {
+    return secured
+        ? new Rale("rale_tls", "RALE with TLS", home, Host.LOOPBACK, etcdProtocol, true)
+        : new Rale("rale", "RALE", home, Host.LOOPBACK, etcdProtocol, false);
+  }
+
+  /** Another built checkout. Its launcher replaces the first word of each node's command. */
+  static Rale other(Path checkout, Path home, boolean etcdProtocol) throws IOException {
+    String launcher = checkout.resolve("scripts/raled").toString();
+    Host host =
+        new Host(Host.LOOPBACK.ip(), List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", launcher));
+    return new Rale(checkout.toString(), checkout.toString(), home, host, etcdProtocol, false);
+  }
+
+  private Rale(
+      String key, String label, Path home, Host host, boolean etcdProtocol, boolean secured)
+      throws IOException {
+    this.key = key;
+    this.label = label;
     this.home = Files.createDirectories(home);
-    this.cluster = Cluster.of(home);
+    this.cluster = Cluster.of(home, Collections.nCopies(NODES, host));
     this.etcdProtocol = etcdProtocol;
     this.secured = secured;
   }
 
   @Override
   public String key() {
-    return secured ? "rale_tls" : "rale";
+    return key;
   }
 
   @Override
   public String label() {
-    return secured ? "RALE with TLS" : "RALE";
+    return label;
   }
 
   @Override

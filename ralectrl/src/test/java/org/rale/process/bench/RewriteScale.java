@@ -79,7 +79,7 @@ final class RewriteScale {
   private double writesOver(Daemon node, int perSecond, List<Double> pauses) throws IOException {
     long start = System.nanoTime();
     try (Client client = node.connect(Scale.PATIENCE)) {
-      pauses.add(new Load(scale.valueBytes, perSecond).put(client, 0, scale.keys));
+      pauses.add(new BulkWriter(scale.valueBytes, perSecond).put(client, 0, scale.keys));
     }
     return Scale.since(start);
   }

@@ -63,7 +63,7 @@ final class Scale {
     long start = System.nanoTime();
     double longest;
     try (Client client = leader.connect(PATIENCE)) {
-      longest = new Load(valueBytes).put(client, 0, keys);
+      longest = new BulkWriter(valueBytes).put(client, 0, keys);
     }
     double seconds = since(start);
     say(

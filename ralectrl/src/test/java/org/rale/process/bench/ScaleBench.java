@@ -107,7 +107,7 @@ final class ScaleBench {
   }
 
   private static void apply(DStore table, int key, Bytes value) throws MalformedException {
-    StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8(Load.key(key)), value);
+    StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8(BulkWriter.key(key)), value);
     table.apply(table.appliedIndex() + 1, StoreCodec.encode(put));
   }
 

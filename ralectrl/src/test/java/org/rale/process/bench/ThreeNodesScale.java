@@ -55,7 +55,7 @@ final class ThreeNodesScale {
     while (!areNearlyDue(cluster) && from < scale.keys) {
       int to = Math.min(scale.keys, from + KEYS_AT_ONCE);
       try (Client client = leader.connect(Scale.PATIENCE)) {
-        new Load(scale.valueBytes).put(client, from, to);
+        new BulkWriter(scale.valueBytes).put(client, from, to);
       }
       from = to;
     }

@@ -27,7 +27,8 @@ final class ZooKeeper implements Contender {
 
   @Override
   public String label() throws IOException {
-    return "ZooKeeper " + Contender.version("zookeeper", "zookeeper");
+    String fromVersion = Contender.libraries(protocol()).split("/zookeeper-(?=[0-9])", 2)[1];
+    return "ZooKeeper " + fromVersion.substring(0, fromVersion.indexOf(".jar"));
   }
 
   @Override
@@ -64,10 +65,12 @@ final class ZooKeeper implements Contender {
       Files.writeString(directory.resolve("myid"), id + "\n");
       Path config = directory.resolve("zoo.cfg");
       Files.writeString(config, settings.formatted(directory, port) + members);
-      List<String> command = new ArrayList<>(Contender.java("zookeeper"));
-      command.addAll(
-          List.of(
-              "-Xmx1000m", "org.apache.zookeeper.server.quorum.QuorumPeerMain", config.toString()));
+      List<String> command =
+          Contender.java(
+              Contender.libraries(protocol()),
+              "-Xmx1000m",
+              "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+              config.toString());
       nodes.add(Contender.launch(directory, command));
     }
   }

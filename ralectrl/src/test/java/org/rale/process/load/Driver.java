@@ -22,11 +22,18 @@ public interface Driver extends AutoCloseable {
    */
   void start(int slot, Operation operation, byte[] key, byte[] value) throws IOException;
 
+  /** Starts a PUT of a key that does not exist yet. */
+  default void create(int slot, byte[] key, byte[] value) throws IOException {
+    start(slot, Operation.PUT, key, value);
+  }
+
   /** Sends the operations started so far. A listener need not call this. */
   default void flush() throws IOException {}
 
-  /** Leaves all replies unread. Must be called before the first operation. */
-  void stall();
+  /** Leaves all replies unread, where the driver can. Must precede the first operation. */
+  default void stall() {
+    throw new UnsupportedOperationException("this client always reads its replies");
+  }
 
   @Override
   void close() throws IOException;

@@ -1,3 +1,4 @@
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CountDownLatch;
 import org.apache.zookeeper.AsyncCallback.DataCallback;
@@ -8,22 +9,22 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.rale.process.load.Driver;
+import org.rale.process.load.Operation;
 
 /** ZooKeeper's own client, and a session with the leader. */
-final class ZooKeeperDriver implements Driver {
+public final class ZooKeeperDriver implements Driver {
   private static final int SESSION_MS = 30_000;
 
-  private Ended ended;
-  private ZooKeeper session;
+  private final Listener listener;
+  private final ZooKeeper session;
 
   private final StatCallback written = (code, path, slot, stat) -> end(code, (int) slot, 0);
   private final DataCallback read =
       (code, path, slot, value, stat) -> end(code, (int) slot, value == null ? 0 : value.length);
 
-  @Override
-  public void open(String address, String authority, Operation operation, Ended ended)
-      throws Exception {
-    this.ended = ended;
+  public ZooKeeperDriver(String address, Listener listener) throws Exception {
+    this.listener = listener;
     CountDownLatch connected = new CountDownLatch(1);
     session =
         new ZooKeeper(
@@ -38,23 +39,27 @@ final class ZooKeeperDriver implements Driver {
     try {
       session.create("/bench", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     } catch (KeeperException.NodeExistsException e) {
-      // By the run that filled the keys.
+      // An earlier connection has created it.
     }
   }
 
   @Override
-  public void close() throws Exception {
-    session.close();
+  public void close() throws IOException {
+    try {
+      session.close();
+    } catch (InterruptedException e) {
+      throw new IOException(e);
+    }
   }
 
   @Override
-  public void fill(int slot, byte[] key, byte[] value) {
+  public void create(int slot, byte[] key, byte[] value) {
     session.create(
         path(key),
         value,
         Ids.OPEN_ACL_UNSAFE,
         CreateMode.PERSISTENT,
-        // It exists if an attempt was made that seemed to fail.
+        // An attempt that seemed to fail may have created it.
         (code, path, context, name) ->
             end(code == Code.NODEEXISTS.intValue() ? Code.OK.intValue() : code, slot, 0),
         null);
@@ -65,7 +70,7 @@ final class ZooKeeperDriver implements Driver {
     switch (operation) {
       case PUT -> session.setData(path(key), value, -1, written, slot);
       case GET -> {
-        // A read alone is answered from what the node knows. It waits for the sync before it.
+        // A read is linearizable only after a sync.
         session.sync(path(key), null, null);
         session.getData(path(key), false, read, slot);
       }
@@ -80,9 +85,9 @@ final class ZooKeeperDriver implements Driver {
 
   private void end(int code, int slot, int valueBytes) {
     if (code == Code.OK.intValue()) {
-      ended.ended(slot, valueBytes);
+      listener.succeeded(slot, valueBytes);
     } else {
-      ended.failed(slot, Code.get(code).toString());
+      listener.failed(slot, Code.get(code).toString());
     }
   }
 }

@@ -9,41 +9,41 @@ import java.util.Set;
  * @param operation as scripts/bench/load calls it
  * @param outstanding how many operations are under way, on all connections together
  */
-record CompareCase(String operation, int outstanding, int connections) {
-  private static final List<CompareCase> ALL =
+record LoadShape(String operation, int outstanding, int connections) {
+  private static final List<LoadShape> ALL =
       List.of(
-          new CompareCase("put", 1),
-          new CompareCase("put", 16),
-          new CompareCase("put", 64),
-          new CompareCase("put", 256),
-          new CompareCase("get", 1),
-          new CompareCase("get", 16),
-          new CompareCase("get", 64),
-          new CompareCase("get", 256),
-          new CompareCase("local", 1),
-          new CompareCase("local", 256),
-          new CompareCase("mix", 16),
-          new CompareCase("mix", 256),
+          new LoadShape("put", 1),
+          new LoadShape("put", 16),
+          new LoadShape("put", 64),
+          new LoadShape("put", 256),
+          new LoadShape("get", 1),
+          new LoadShape("get", 16),
+          new LoadShape("get", 64),
+          new LoadShape("get", 256),
+          new LoadShape("local", 1),
+          new LoadShape("local", 256),
+          new LoadShape("mix", 16),
+          new LoadShape("mix", 256),
           // One connection keeps an order: changes wait for the reads before them.
-          new CompareCase("mix", 256, 16),
-          new CompareCase("watch", 1),
-          new CompareCase("watch", 64),
-          new CompareCase("keepalive", 64),
-          new CompareCase("etcdctl-put", 1),
-          new CompareCase("etcdctl-get", 1));
+          new LoadShape("mix", 256, 16),
+          new LoadShape("watch", 1),
+          new LoadShape("watch", 64),
+          new LoadShape("keepalive", 64),
+          new LoadShape("etcdctl-put", 1),
+          new LoadShape("etcdctl-get", 1));
 
   /** What only the clients of etcd have. */
   private static final Set<String> OF_ETCD =
       Set.of("watch", "keepalive", "etcdctl-put", "etcdctl-get");
 
-  CompareCase(String operation, int outstanding) {
+  LoadShape(String operation, int outstanding) {
     this(operation, outstanding, 1);
   }
 
   /**
    * @param etcdProtocol whether all are asked in that; its connections have no order to keep
    */
-  static List<CompareCase> of(boolean etcdProtocol) {
+  static List<LoadShape> of(boolean etcdProtocol) {
     return ALL.stream()
         .filter(each -> etcdProtocol ? each.connections == 1 : !OF_ETCD.contains(each.operation))
         .toList();

@@ -1,4 +1,5 @@
-import com.google.common.util.concurrent.MoreExecutors;
+package org.rale.process.load;
+
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -21,10 +22,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** jetcd, as most Java programs use it, and etcdctl. */
-final class EtcdDriver implements Driver {
+public final class JetcdDriver implements Driver {
   /** How many leases the client of a large installation keeps alive. */
   private static final int LEASES = 1_000;
 
@@ -34,24 +37,41 @@ final class EtcdDriver implements Driver {
   private final List<String> etcdctl = new ArrayList<>(List.of("etcdctl"));
   private final List<Long> leases = new ArrayList<>();
   private final AtomicInteger nextLease = new AtomicInteger();
-  private Ended ended;
-  private Client client;
-  private KV keys;
-  private Lease lease;
+  private final Listener listener;
+  private final Client client;
+  private final KV keys;
+  private final Lease lease;
 
-  /** Has grpc call back on the thread that reads the socket. */
+  /** Replaces jetcd's thread pool, and never starts a thread. */
+  private static final class CallerRuns extends ScheduledThreadPoolExecutor {
+    CallerRuns() {
+      super(0);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      task.run();
+    }
+  }
+
+  /** Makes gRPC call back on the thread that reads the socket. */
   private static final class Direct implements ClientInterceptor {
     @Override
     public <Q, A> ClientCall<Q, A> interceptCall(
         MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-      return next.newCall(method, options.withExecutor(MoreExecutors.directExecutor()));
+      return next.newCall(method, options.withExecutor(Runnable::run));
     }
   }
 
-  @Override
-  public void open(String address, String authority, Operation operation, Ended ended)
-      throws Exception {
-    this.ended = ended;
+  /**
+   * @param authority the file with the CA certificate; empty without TLS
+   * @param direct whether callbacks bypass jetcd's thread pools
+   * @param operation the operation to prepare leases or a watch for
+   */
+  public JetcdDriver(
+      String address, String authority, boolean direct, Operation operation, Listener listener)
+      throws IOException, ExecutionException, InterruptedException {
+    this.listener = listener;
     String url = (authority.isEmpty() ? "http://" : "https://") + address;
     ClientBuilder builder = Client.builder().endpoints(url);
     etcdctl.add("--endpoints=" + url);
@@ -59,8 +79,8 @@ final class EtcdDriver implements Driver {
       builder.sslContext(tls -> tls.trustManager(new File(authority)));
       etcdctl.add("--cacert=" + authority);
     }
-    if (Boolean.getBoolean("direct")) {
-      builder.executorService(MoreExecutors.newDirectExecutorService()).interceptor(new Direct());
+    if (direct) {
+      builder.executorService(new CallerRuns()).interceptor(new Direct());
     }
     client = builder.build();
     keys = client.getKVClient();
@@ -75,14 +95,15 @@ final class EtcdDriver implements Driver {
   }
 
   @Override
-  public void close() throws Exception {
-    // They would end amid a later case.
+  public void close() {
+    // Otherwise they would expire during a later case.
+
     CompletableFuture.allOf(leases.stream().map(lease::revoke).toArray(CompletableFuture[]::new))
-        .get();
+        .join();
     client.close();
   }
 
-  private void watch() throws Exception {
+  private void watch() throws ExecutionException, InterruptedException {
     CompletableFuture<Void> created = new CompletableFuture<>();
     WatchOption all = WatchOption.builder().isPrefix(true).withCreateNotify(true).build();
     client
@@ -98,11 +119,11 @@ final class EtcdDriver implements Driver {
     created.get();
   }
 
-  /** The number of the key is that of the slot. */
+  /** The number in the key is the slot. */
   private void changed(WatchResponse answer) {
     for (WatchEvent event : answer.getEvents()) {
       String key = event.getKeyValue().getKey().toString(StandardCharsets.US_ASCII);
-      ended.ended(Integer.parseInt(key.substring(key.indexOf('/') + 1)), 0);
+      listener.succeeded(Integer.parseInt(key.substring(key.indexOf('/') + 1)), 0);
     }
   }
 
@@ -121,6 +142,7 @@ final class EtcdDriver implements Driver {
       case ETCDCTL_PUT -> end(slot, run("put", text(key), text(value)).thenApply(output -> 0));
       case ETCDCTL_GET ->
           end(slot, run("get", "--print-value-only", text(key)).thenApply(String::length));
+      default -> throw new UnsupportedOperationException(operation.name());
     }
   }
 
@@ -140,7 +162,7 @@ final class EtcdDriver implements Driver {
     ProcessBuilder builder = new ProcessBuilder(command).redirectError(Redirect.INHERIT);
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
     builder.environment().put("ETCDCTL_API", "3");
-    return builder.start().onExit().thenApply(EtcdDriver::output);
+    return builder.start().onExit().thenApply(JetcdDriver::output);
   }
 
   private static String output(Process process) {
@@ -158,7 +180,7 @@ final class EtcdDriver implements Driver {
     valueBytes.whenComplete(
         (bytes, error) -> {
           if (error == null) {
-            ended.ended(slot, bytes);
+            listener.succeeded(slot, bytes);
           } else {
             failed(slot, error);
           }
@@ -166,7 +188,7 @@ final class EtcdDriver implements Driver {
   }
 
   private <T> T failed(int slot, Throwable error) {
-    ended.failed(slot, error.toString());
+    listener.failed(slot, error.toString());
     return null;
   }
 }

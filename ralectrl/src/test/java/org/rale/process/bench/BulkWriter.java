@@ -7,7 +7,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.rale.process.Client;
 
 /** Many PUTs over one connection, a bounded number of them under way. */
-final class Load {
+final class BulkWriter {
   private static final int OUTSTANDING = 512;
 
   private static final long PAUSE_NANOS = 100_000;
@@ -16,12 +16,12 @@ final class Load {
   private final int perSecond;
 
   /** As many as the node takes. */
-  Load(int valueBytes) {
+  BulkWriter(int valueBytes) {
     this(valueBytes, Integer.MAX_VALUE);
   }
 
   /** A steady load, if the node takes so many. */
-  Load(int valueBytes, int perSecond) {
+  BulkWriter(int valueBytes, int perSecond) {
     this.perSecond = perSecond;
     value = " ".concat("x".repeat(valueBytes)).concat("\n").getBytes(StandardCharsets.US_ASCII);
   }

@@ -11,8 +11,7 @@
     <relativePath>../../../../pom.xml</relativePath>
   </parent>
 
-  <!-- No module of the build: scripts/bench/compare asks it for a class path, and none of it comes near
-       what is shipped. -->
+  <!-- No module of the build: scripts/bench/compare asks it for a class path. -->
   <artifactId>load-etcd</artifactId>
   <packaging>pom</packaging>
   <name>load-etcd</name>
