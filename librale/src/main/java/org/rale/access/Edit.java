@@ -12,16 +12,16 @@ import org.rale.request.AccessRight;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
-/** A change of users or roles, and what came of it. */
+/** The result of a change to users or roles. */
 public sealed interface Edit {
-  /** What etcd calls the role {@link AccessRequest#ADMIN}. */
+  /** etcd's name for the role {@link AccessRequest#ADMIN}. */
   String ETCD_ADMIN = "root";
 
   /**
-   * The change can be made.
+   * The change is valid.
    *
-   * @param users with the change
-   * @param message a sentence that says what was done
+   * @param users the users and roles after the change
+   * @param message the confirmation for the client
    */
   record Made(Users users, String message) implements Edit {}
 
@@ -29,11 +29,11 @@ public sealed interface Edit {
   record Refused(Failed failure) implements Edit {}
 
   /**
-   * Makes a change.
+   * Applies a change.
    *
-   * @param request one that {@link AccessRequest#changes}
-   * @param password what is kept of the password in the request, or null if it has none
-   * @param owner whether the last administrator may go, too
+   * @param request a request for which {@link AccessRequest#changes} is true
+   * @param password the hash of the request's password, or null if it has none
+   * @param owner whether the caller may remove the last administrator
    */
   static Edit of(
       Users users, AccessRequest request, @Nullable StoredPassword password, boolean owner) {
@@ -64,18 +64,20 @@ public sealed interface Edit {
     } else if (request instanceof AccessRequest.RevokeRights revoke) {
       return changeRights(users, revoke.role(), revoke.rights(), /* add= */ false);
     }
-    throw new IllegalArgumentException("no change of users or roles: " + request);
+    throw new IllegalArgumentException("not a change of users or roles: " + request);
   }
 
   private static Edit addUser(
       Users users, AccessRequest.AddUser add, @Nullable StoredPassword password) {
     if (add.user().equals(AccessRequest.NODE)) {
-      return refused("no user can have the name " + AccessRequest.NODE, "the nodes use it");
+      return refused(
+          "the user name " + AccessRequest.NODE + " is reserved",
+          "the nodes use it to log in to each other");
     }
     if (users.user(add.user()) != null) {
       return refused(
-          "user " + add.user() + " exists already",
-          "USER PASSWORD changes the password, USER GRANT the roles");
+          "user " + add.user() + " already exists",
+          "use USER PASSWORD to change the password, or USER GRANT to add a role");
     }
     if (add.role() != null && !exists(users, add.role())) {
       return noRole(add.role());
@@ -137,7 +139,7 @@ public sealed interface Edit {
     if (!user.roles().contains(revoke.role())) {
       return refused(
           "user " + user.name() + " does not have the role " + revoke.role(),
-          "USER LIST shows the roles of each");
+          "USER LIST shows each user's roles");
     }
     Made made =
         new Made(
@@ -163,16 +165,17 @@ public sealed interface Edit {
         ? made
         : refused(
             "user " + user.name() + " is the last with the role " + AccessRequest.ADMIN,
-            "give another user that role first, or add FORCE over the control socket");
+            "grant the role to another user first, or add FORCE over the control socket");
   }
 
   private static Edit addRole(Users users, String role) {
     if (role.equals(ETCD_ADMIN)) {
       return refused(
-          "no role can have the name " + role, "clients of etcd use it for " + AccessRequest.ADMIN);
+          "the role name " + role + " is reserved",
+          "etcd clients use it for " + AccessRequest.ADMIN);
     }
     return exists(users, role)
-        ? refused("role " + role + " exists already", "ROLE GRANT gives it rights")
+        ? refused("role " + role + " already exists", "use ROLE GRANT to give it rights")
         : new Made(users.withRole(new Role(role, List.of())), "role " + role + " added");
   }
 
@@ -205,7 +208,7 @@ public sealed interface Edit {
       next.addAll(rights);
     } else if (next.size() == role.rights().size()) {
       return refused(
-          "role " + name + " does not have this right", "ROLE LIST shows what each role has");
+          "role " + name + " does not have this right", "ROLE LIST shows each role's rights");
     }
     return new Made(users.withRole(new Role(name, next)), sentence(name, rights, add));
   }
@@ -227,16 +230,17 @@ public sealed interface Edit {
 
   private static Edit fixed() {
     return refused(
-        "the role " + AccessRequest.ADMIN + " allows everything, and always exists",
-        "make a role of your own: ROLE ADD");
+        "the built-in role " + AccessRequest.ADMIN + " cannot be changed or removed",
+        "it allows everything; create your own role with ROLE ADD");
   }
 
   private static Edit noUser(String name) {
-    return refused("there is no user " + name, "USER LIST shows them");
+    return refused("there is no user " + name, "USER LIST shows all users");
   }
 
   private static Edit noRole(String name) {
-    return refused("there is no role " + name, "ROLE LIST shows them, ROLE ADD makes one");
+    return refused(
+        "there is no role " + name, "ROLE LIST shows all roles, and ROLE ADD creates one");
   }
 
   private static Refused refused(String message, String hint) {

@@ -12,18 +12,18 @@ import org.rale.dstore.TxnOp;
 import org.rale.request.AccessRight.Kind;
 import org.rale.request.Request;
 
-/** What a client needs to be allowed for a request. This is the one place that decides it. */
+/** The permission that a request requires. This is the only class that decides it. */
 public sealed interface Need {
-  /** Everybody may. */
+  /** Open to all clients. */
   record Nothing() implements Need {}
 
-  /** Every user may, and a node that has neither secret nor certificate. */
+  /** Open to any user, and to a node that has neither secret nor certificate. */
   record State() implements Need {}
 
-  /** Every user may. */
+  /** Open to any user. */
   record Login() implements Need {}
 
-  /** Needs a right on each of these ranges, and to be a user. */
+  /** Requires a user with a right on each of these ranges. */
   record Keys(List<Part> parts) implements Need {
     public Keys {
       parts = List.copyOf(parts);
@@ -37,16 +37,16 @@ public sealed interface Need {
    */
   record Part(Kind kind, KeyRange range) {}
 
-  /** Needs the right to write any key. */
+  /** Requires the right to write at least one key. */
   record AnyWrite() implements Need {}
 
-  /** Needs the right to write all keys of the lease. */
+  /** Requires the right to write all keys of the lease. */
   record KeysOfLease(long lease) implements Need {}
 
-  /** Only administrators may. */
+  /** Requires an administrator. */
   record Admin() implements Need {}
 
-  /** Returns what the request needs. */
+  /** Returns the permission that the request requires. */
   static Need of(Request request) {
     if (request instanceof Request.Ping) {
       return new Nothing();
@@ -70,7 +70,7 @@ public sealed interface Need {
         || request instanceof Request.LeaseKeepAlive) {
       return new Login();
     }
-    // ADD, REMOVE, TRANSFER, BACKUP and STOP; and whatever nobody has thought about.
+    // ADD, REMOVE, TRANSFER, BACKUP and STOP, and by default any new kind of request.
     return new Admin();
   }
 
@@ -95,7 +95,7 @@ public sealed interface Need {
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
       return new KeysOfLease(revoke.lease());
     }
-    // COMPACT, which takes old revisions from all clients.
+    // COMPACT, which discards old revisions for all clients.
     return new Admin();
   }
 
@@ -124,7 +124,7 @@ public sealed interface Need {
     }
   }
 
-  /** A change that returns what was there before is a read, too. */
+  /** A change that returns the previous value is also a read. */
   private static void written(KeyRange range, boolean previous, List<Part> parts) {
     parts.add(new Part(Kind.WRITE, range));
     if (previous) {
@@ -136,7 +136,7 @@ public sealed interface Need {
     return new Keys(List.of(new Part(kind, range)));
   }
 
-  /** A transaction without any part reads the revision alone. */
+  /** An empty transaction reads only the revision. */
   private static Need keys(List<Part> parts) {
     return parts.isEmpty() ? new Login() : new Keys(parts);
   }

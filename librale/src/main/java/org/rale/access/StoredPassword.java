@@ -8,9 +8,9 @@ import org.rale.bytes.Bytes;
 import org.rale.request.Secret;
 
 /**
- * What is kept of a password: PBKDF2 with HMAC-SHA-256.
+ * A password hash: PBKDF2 with HMAC-SHA-256.
  *
- * @param rounds how often the function was applied, 1 to {@value #MAX_ROUNDS}
+ * @param rounds the iteration count, 1 to {@value #MAX_ROUNDS}
  * @param salt random bytes, different for each password
  */
 public record StoredPassword(int rounds, Bytes salt, Bytes hash) {
@@ -18,22 +18,22 @@ public record StoredPassword(int rounds, Bytes salt, Bytes hash) {
   public static final int SALT_BYTES = 16;
 
   /**
-   * What OWASP's Password Storage Cheat Sheet advises for this function. Each stored password has
-   * its own number, so those of other releases stay valid.
+   * The count that OWASP's Password Storage Cheat Sheet recommends for this function. Each hash
+   * stores its own count, so hashes from other releases stay valid.
    */
   public static final int ROUNDS = 600_000;
 
-  /** A document with more would stop a node's logins. */
+  /** A higher count would stall a node's logins. */
   static final int MAX_ROUNDS = 10_000_000;
 
   static final int HASH_BYTES = 32;
 
-  /** Computes what is kept of a new password. This takes long on purpose. */
+  /** Hashes a new password. This is deliberately slow. */
   public static StoredPassword of(Secret password, Bytes salt) {
     return new StoredPassword(ROUNDS, salt, hash(password, salt, ROUNDS));
   }
 
-  /** Returns whether this is the password. This takes long on purpose. */
+  /** Returns whether the password matches. This is deliberately slow. */
   public boolean matches(Secret password) {
     return MessageDigest.isEqual(hash(password, salt, rounds).toByteArray(), hash.toByteArray());
   }
@@ -52,7 +52,7 @@ public record StoredPassword(int rounds, Bytes salt, Bytes hash) {
       return Bytes.wrap(
           SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256").generateSecret(spec).getEncoded());
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("each JDK has this function", e);
+      throw new IllegalStateException("every JDK provides this algorithm", e);
     } finally {
       spec.clearPassword();
     }

@@ -34,8 +34,8 @@ public record Users(
   /**
    * A user.
    *
-   * @param passwords those that are valid; none if the user needs a certificate
-   * @param roles the names of its roles, in order
+   * @param passwords the valid passwords; empty if the user needs a certificate
+   * @param roles the names of the user's roles, in order
    */
   public record User(String name, List<StoredPassword> passwords, List<String> roles) {
     public User {
@@ -56,7 +56,7 @@ public record Users(
     }
   }
 
-  /** Shows no key, and so suits logs. */
+  /** Omits the node key, so the text is safe to log. */
   @Override
   public String toString() {
     return users.size() + " users, " + roles.size() + " roles";
@@ -147,7 +147,7 @@ public record Users(
     return new Users(nodeKey, users, next);
   }
 
-  /** Returns the same users and roles with another key of the nodes. */
+  /** Returns the same users and roles with another node key. */
   public Users withNodeKey(Bytes key) {
     return new Users(key, users, roles);
   }

@@ -12,9 +12,9 @@ import org.rale.protocol.JsonLine;
 import org.rale.protocol.JsonObject;
 import org.rale.protocol.Rights;
 
-/** Writes and reads users and roles as JSON, which is what the cluster stores. */
+/** Writes and reads the JSON document in which the cluster stores users and roles. */
 public final class UsersFormat {
-  /** The member that has the version of the format, and tells the document from other values. */
+  /** The member that holds the format version, and distinguishes the document from other values. */
   private static final String VERSION_NAME = "rale_users";
 
   private static final int VERSION = 1;
@@ -45,7 +45,7 @@ public final class UsersFormat {
   /**
    * Reads a document.
    *
-   * @throws MalformedException if it is none, or one of a later release
+   * @throws MalformedException if the value is not such a document, or comes from a later release
    */
   public static Users read(Bytes value) throws MalformedException {
     JsonObject document = JsonObject.parse(value.toByteArray());
@@ -79,7 +79,7 @@ public final class UsersFormat {
           new StoredPassword((int) rounds, password.bytes("salt"), password.bytes("hash"));
       if (stored.salt().length() != StoredPassword.SALT_BYTES
           || stored.hash().length() != StoredPassword.HASH_BYTES) {
-        throw new MalformedException("a password that is no hash");
+        throw new MalformedException("a malformed password hash");
       }
       passwords.add(stored);
     }

@@ -16,14 +16,14 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * The key that has the users and roles. No client sees it, or writes it as a key: a range that
- * would begin with it begins behind it, so that whoever deletes all keys does not delete the users.
+ * The key that stores the users and roles. Clients can neither see nor write it: a range that would
+ * include it starts after it, so that deleting all keys does not delete the users.
  */
 public final class UsersKey {
-  /** A single zero byte, the lowest key that there is. */
+  /** A single zero byte, the lowest possible key. */
   public static final Bytes KEY = Bytes.wrap(new byte[1]);
 
-  /** The lowest key behind it. */
+  /** The next key after it. */
   private static final Bytes NEXT = Bytes.wrap(new byte[2]);
 
   private static final KeyRange ONLY = KeyRange.of(KEY);
@@ -37,7 +37,7 @@ public final class UsersKey {
     } else if (request instanceof Request.Wait wait) {
       return isKey(wait.key()) ? null : request;
     } else if (request instanceof Request.Keys keys) {
-      // The reply may have one key less, so it may need one more.
+      // Hiding the key removes one from the reply, so request one more.
       return KEY.startsWith(keys.prefix()) && keys.limit() < Limits.MAX_KEYS
           ? new Request.Keys(keys.prefix(), keys.limit() + 1)
           : request;
@@ -84,7 +84,7 @@ public final class UsersKey {
     return false;
   }
 
-  /** Whether a part of the transaction begins before the first key of clients. */
+  /** Whether any part of the transaction starts before the first client key. */
   private static boolean touches(Step step) {
     if (step instanceof Step.Put put) {
       return isKey(put.key());
@@ -156,7 +156,7 @@ public final class UsersKey {
   /**
    * Returns the reply without the key.
    *
-   * @param request the one of the client
+   * @param request the client's original request
    */
   public static Response hide(Request request, Response response) {
     if (response instanceof Response.KeyList list && request instanceof Request.Keys asked) {

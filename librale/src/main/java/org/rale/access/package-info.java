@@ -3,7 +3,7 @@
  *
  * <p>{@link org.rale.access.Users} is the document, {@link org.rale.access.Edit} changes it, and
  * {@link org.rale.access.UsersFormat} writes and reads its JSON. {@link org.rale.access.UsersKey}
- * keeps the key out of what clients see and do.
+ * hides the key from clients.
  */
 @NullMarked
 package org.rale.access;

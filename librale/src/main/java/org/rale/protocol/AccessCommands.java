@@ -47,7 +47,7 @@ final class AccessCommands {
             String right = TextRequests.required(verb, "a right", words);
             yield ofRights(verb, name, right, Arguments.prefix(words.word()));
           }
-          default -> throw new IllegalStateException(verb + " is read elsewhere");
+          default -> throw new IllegalStateException(verb + " is parsed elsewhere");
         };
     end(verb, words);
     return request;
@@ -77,15 +77,15 @@ final class AccessCommands {
               role(fields),
               fields.requiredText(JsonMember.RIGHT),
               JsonRequests.prefix(fields));
-      default -> throw new IllegalStateException(verb + " is read elsewhere");
+      default -> throw new IllegalStateException(verb + " is parsed elsewhere");
     };
   }
 
-  /** Reads a login that stands in another request, as USER:PASSWORD. */
+  /** Parses a USER:PASSWORD login that is embedded in another request. */
   static AccessRequest.Login login(String text) throws RefusedException {
     int colon = text.indexOf(':');
     if (colon < 0) {
-      throw badRequest("'auth' has no colon", "it is \"USER:PASSWORD\"");
+      throw badRequest("'auth' has no colon", "expected \"USER:PASSWORD\"");
     }
     return new AccessRequest.Login(
         name("user", text.substring(0, colon)), password(text.substring(colon + 1)));
@@ -105,11 +105,12 @@ final class AccessCommands {
               List.of(new AccessRight(Kind.READ, prefix), new AccessRight(Kind.WRITE, prefix));
           case "ADMIN" ->
               throw badRequest(
-                  "only the role admin has the right to administrate",
-                  "give a user that role: USER GRANT user admin");
+                  "only the role admin has administrative rights",
+                  "grant that role to a user: USER GRANT user admin");
           default ->
               throw badRequest(
-                  "'" + Arguments.shown(word) + "' is no right", "it is READ, WRITE or READWRITE");
+                  "unknown right '" + Arguments.shown(word) + "'",
+                  "expected READ, WRITE or READWRITE");
         };
     return verb == Verb.ROLE_GRANT
         ? new AccessRequest.GrantRights(role, rights)
@@ -140,7 +141,7 @@ final class AccessCommands {
     if (text.isEmpty() || text.length() > Limits.MAX_PASSWORD_CHARS) {
       throw badRequest(
           "the password has " + text.length() + " characters",
-          "it has 1 to " + Limits.MAX_PASSWORD_CHARS);
+          "expected 1 to " + Limits.MAX_PASSWORD_CHARS);
     }
     return new Secret(text);
   }
@@ -148,16 +149,16 @@ final class AccessCommands {
   private static String name(String what, String name) throws RefusedException {
     String fault = AccessNames.fault(name);
     if (fault != null) {
-      throw badRequest("the name of the " + what + " " + fault, AccessNames.RULE);
+      throw badRequest("the " + what + " name " + fault, AccessNames.RULE);
     }
     return name;
   }
 
-  /** Does not repeat what is too much: it may be the rest of a password. */
+  /** Does not quote the extra words: they may be the rest of a password. */
   private static void end(Verb verb, Words words) throws RefusedException {
     if (!words.atEnd()) {
       throw badRequest(
-          verb + " has more words than it takes",
+          "too many arguments for " + verb,
           TextRequests.usage(verb) + "; a password with spaces needs the JSON form");
     }
   }

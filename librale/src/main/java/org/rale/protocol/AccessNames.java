@@ -6,11 +6,13 @@ import org.rale.request.Limits;
 /** The rule for names of users and roles. */
 public final class AccessNames {
   public static final String RULE =
-      "it has 1 to " + Limits.MAX_NAME_CHARS + " characters, no colon, and no space at its ends";
+      "use 1 to "
+          + Limits.MAX_NAME_CHARS
+          + " characters, with no colon and no leading or trailing space";
 
   private AccessNames() {}
 
-  /** Returns what is wrong with the name, such as "is empty", or null. */
+  /** Returns the name's defect, such as "is empty", or null if it is valid. */
   public static @Nullable String fault(String name) {
     if (name.isEmpty()) {
       return "is empty";
@@ -19,11 +21,13 @@ public final class AccessNames {
       return "has " + name.length() + " characters";
     }
     if (name.indexOf(':') >= 0) {
-      return "has a colon";
+      return "contains a colon";
     }
     if (!name.strip().equals(name)) {
       return "begins or ends with a space";
     }
-    return name.codePoints().anyMatch(Utf8::isUnprintable) ? "can't be printed" : null;
+    return name.codePoints().anyMatch(Utf8::isUnprintable)
+        ? "contains an unprintable character"
+        : null;
   }
 }

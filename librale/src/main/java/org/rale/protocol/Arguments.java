@@ -17,7 +17,7 @@ import org.rale.typo.Nearest;
  * @param maxValueBytes the setting max_value_size, in bytes
  */
 record Arguments(int maxValueBytes) {
-  /** What other key-value stores call our commands. */
+  /** Other key-value stores' names for our commands. */
   private static final Map<String, String> OTHER_WORDS =
       Map.of("SET", "PUT", "DEL", "DELETE", "RM", "DELETE", "LS", "KEYS");
 
@@ -35,7 +35,7 @@ record Arguments(int maxValueBytes) {
 
   static Bytes key(Bytes key) throws RefusedException {
     if (key.isEmpty()) {
-      throw RefusedException.badRequest("the key is empty", "a key has 1 to 1024 bytes");
+      throw RefusedException.badRequest("the key is empty", "a key must be 1 to 1024 bytes long");
     }
     return checkLength("key", key);
   }
@@ -84,7 +84,7 @@ record Arguments(int maxValueBytes) {
   static long number(String name, long value, long min, long max) throws RefusedException {
     if (value < min || value > max) {
       throw RefusedException.badRequest(
-          name + " is " + value, "it goes from " + min + " to " + max);
+          name + " is out of range: " + value, "expected " + min + " to " + max);
     }
     return value;
   }
@@ -104,7 +104,7 @@ record Arguments(int maxValueBytes) {
     }
     if (!valid) {
       throw RefusedException.badRequest(
-          name + " is no number: '" + shown(digits) + "'", "it is written in digits alone");
+          name + " is not a number: '" + shown(digits) + "'", "use digits only");
     }
     return value;
   }
@@ -117,13 +117,13 @@ record Arguments(int maxValueBytes) {
     boolean valid = isDigits(whole, 5) && (point < 0 || isDigits(part, 3));
     if (!valid) {
       throw RefusedException.badRequest(
-          "the ttl is no number of seconds: '" + shown(seconds) + "'", "write 10 or 2.5");
+          "the ttl is not a number of seconds: '" + shown(seconds) + "'", "write 10 or 2.5");
     }
     long ms = Long.parseLong(whole) * 1000 + Long.parseLong((part + "000").substring(0, 3));
     if (ms < StoreLimits.MIN_LEASE_TTL_MS || ms > StoreLimits.MAX_LEASE_TTL_MS) {
       throw RefusedException.badRequest(
-          "the ttl is " + seconds + " s",
-          "it goes from "
+          "the ttl is out of range: " + seconds + " s",
+          "expected "
               + StoreLimits.MIN_LEASE_TTL_MS / 1000
               + " to "
               + StoreLimits.MAX_LEASE_TTL_MS / 1000
@@ -170,8 +170,8 @@ record Arguments(int maxValueBytes) {
     }
     if (!valid) {
       throw RefusedException.badRequest(
-          "'" + shown(name) + "' is no node name",
-          "it has 1 to 64 letters, digits, _ and -, and starts with a letter or a digit");
+          "'" + shown(name) + "' is not a valid node name",
+          "use 1 to 64 letters, digits, _ and -, starting with a letter or a digit");
     }
     return name;
   }
@@ -186,8 +186,8 @@ record Arguments(int maxValueBytes) {
     }
     if (!valid) {
       throw RefusedException.badRequest(
-          "'" + shown(host) + "' is no address",
-          "give an IPv4 or IPv6 address or a host name of at most 255 characters, without a port");
+          "'" + shown(host) + "' is not a valid address",
+          "use an IPv4 or IPv6 address or a host name of at most 255 characters, without a port");
     }
     return bare;
   }
@@ -205,7 +205,7 @@ record Arguments(int maxValueBytes) {
     String upper = word.toUpperCase(Locale.ROOT);
     String hint =
         SECOND_WORDS.containsKey(upper)
-            ? "a second word says what: " + SECOND_WORDS.get(upper)
+            ? "the command needs a second word: " + SECOND_WORDS.get(upper)
             : Optional.ofNullable(OTHER_WORDS.get(upper))
                 .or(() -> Nearest.to(upper, Verb.names()))
                 .map(verb -> "did you mean " + verb + "?")

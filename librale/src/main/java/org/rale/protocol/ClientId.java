@@ -23,8 +23,8 @@ record ClientId(long high, long low) {
       }
     }
     throw RefusedException.badRequest(
-        "'" + Arguments.shown(text) + "' is no client_id",
-        "draw 128 random bits, not all of them 0, and write them as 32 hexadecimal digits");
+        "'" + Arguments.shown(text) + "' is not a valid client_id",
+        "generate 128 random bits, not all 0, and write them as 32 hexadecimal digits");
   }
 
   private static String withoutHyphens(String uuid) {

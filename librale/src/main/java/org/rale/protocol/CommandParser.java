@@ -48,7 +48,7 @@ public final class CommandParser {
         Failed.of(
             ErrorCode.LINE_TOO_LONG,
             "the line has more than " + Limits.MAX_LINE_BYTES + " bytes",
-            "the connection is closed, since where the next request starts is not known");
+            "closing the connection, because the start of the next request cannot be found");
     boolean isJson = isJson(array, offset, offset + length);
     return new Rejected(failure, isJson ? new Form.Json(null, null) : new Form.Text(null));
   }

@@ -20,6 +20,6 @@ final class Incarnation {
         return incarnation;
       }
     }
-    throw new MalformedException("'" + Arguments.shown(text) + "' is no incarnation");
+    throw new MalformedException("'" + Arguments.shown(text) + "' is not a valid incarnation");
   }
 }

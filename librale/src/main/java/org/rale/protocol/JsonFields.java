@@ -16,8 +16,8 @@ import org.rale.request.Response.Failed;
 import org.rale.typo.Nearest;
 
 /**
- * The members of a JSON request. It keeps the first mistake until the whole object is read, because
- * the {@code id} may come after the mistake and must be in the reply.
+ * The members of a JSON request. The first error is deferred until the whole object has been read,
+ * because the {@code id} may come after the error and must be in the reply.
  */
 final class JsonFields {
   /**
@@ -35,7 +35,7 @@ final class JsonFields {
 
   private final Map<JsonMember, Object> values = new EnumMap<>(JsonMember.class);
 
-  /** Put into words only when it is told: a line may have thousands of elements with a mistake. */
+  /** Formatted only when it is thrown: a line may have thousands of invalid elements. */
   private @Nullable Supplier<Failed> fault;
 
   JsonFields(byte[] line) {
@@ -58,12 +58,12 @@ final class JsonFields {
       return;
     }
     if (values.containsKey(member)) {
-      fault("member '" + name + "' stands twice", "leave one of them out");
+      fault("duplicate member '" + name + "'", "remove one of them");
     }
     Object value = member == JsonMember.ID ? id(parser) : value(member, token, parser);
     if (value == null) {
       parser.skipChildren();
-      fault("member '" + name + "' has the wrong type", "it is " + member.words());
+      fault("member '" + name + "' has the wrong type", "expected " + member.words());
     } else {
       values.put(member, value);
     }
@@ -90,7 +90,7 @@ final class JsonFields {
         yield fits ? (Object) parser.getLongValue() : null;
       }
       case LIST -> token == JsonToken.START_ARRAY && !nested ? list(member, parser) : null;
-      case ANY -> throw new IllegalStateException(member + " is read elsewhere");
+      case ANY -> throw new IllegalStateException(member + " is parsed elsewhere");
     };
   }
 
@@ -105,8 +105,8 @@ final class JsonFields {
       } else if (parser.currentToken() != JsonToken.START_OBJECT) {
         parser.skipChildren();
         fault(
-            "'" + member.jsonName() + "' has an element that is no object",
-            "it is " + member.words());
+            "'" + member.jsonName() + "' has an element that is not an object",
+            "expected " + member.words());
       } else {
         JsonFields element = new JsonFields(line, /* nested= */ true);
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -125,7 +125,7 @@ final class JsonFields {
     parser.finishToken();
     int to = (int) parser.currentLocation().getByteOffset();
     if (to - from > MAX_ID_BYTES) {
-      fault("the id has " + (to - from) + " bytes", "it has at most " + MAX_ID_BYTES);
+      fault("the id has " + (to - from) + " bytes", "the limit is " + MAX_ID_BYTES);
       return "null";
     }
     String id = new String(line, from, to - from, StandardCharsets.UTF_8);
@@ -133,7 +133,7 @@ final class JsonFields {
     return Utf8.oneLine(id.replace('\t', ' '));
   }
 
-  /** Notes a mistake, unless there was one before. */
+  /** Records an error, unless there was an earlier one. */
   void fault(String message, String hint) {
     fault(() -> Failed.of(ErrorCode.BAD_REQUEST, message, hint));
   }
@@ -229,6 +229,6 @@ final class JsonFields {
 
   private static RefusedException missing(JsonMember member) {
     return RefusedException.badRequest(
-        "member '" + member.jsonName() + "' is missing", "it is " + member.words());
+        "member '" + member.jsonName() + "' is missing", "expected " + member.words());
   }
 }

@@ -81,8 +81,8 @@ final class JsonRequests {
     int bad = Utf8.firstNotJson(line, 0, line.length);
     if (bad >= 0) {
       throw badRequest(
-          "the line is no JSON in UTF-8 at position " + (bad + 1),
-          "send bytes that are no text as key_base64 or value_base64");
+          "the line is not valid UTF-8 JSON at position " + (bad + 1),
+          "send binary data as key_base64 or value_base64");
     }
     try (JsonParser parser = factory.createParser(line)) {
       JsonToken token = parser.nextToken();
@@ -90,7 +90,7 @@ final class JsonRequests {
         fields.read(parser);
       }
       if (token != JsonToken.END_OBJECT || parser.nextToken() != null) {
-        fields.fault("more follows the JSON object", "send one object a line");
+        fields.fault("unexpected text after the JSON object", "send one object per line");
       }
     } catch (JsonProcessingException e) {
       if (e instanceof StreamConstraintsException) {
@@ -98,7 +98,7 @@ final class JsonRequests {
       }
       JsonLocation location = e.getLocation();
       String where = location == null ? "" : " at column " + location.getColumnNr();
-      throw badRequest("malformed JSON" + where + ": " + fault(e), "send one JSON object a line");
+      throw badRequest("malformed JSON" + where + ": " + fault(e), "send one JSON object per line");
     } catch (IOException e) {
       throw new IllegalStateException("reading from memory failed", e);
     }
@@ -188,7 +188,7 @@ final class JsonRequests {
                   origin(fields), fields.requiredNumber(JsonMember.LEASE)));
       case LEASE_LIST -> new Request.Leases();
       case LEASE_PUT ->
-          throw badRequest("LEASE PUT is of the text form", "send PUT with the member 'lease'");
+          throw badRequest("LEASE PUT has no JSON form", "send PUT with the member 'lease'");
       case KEEP_ALIVE,
           HELP,
           QUIT,
@@ -215,7 +215,7 @@ final class JsonRequests {
       return text == null ? 0 : Incarnation.parse(text);
     } catch (MalformedException e) {
       throw badRequest(
-          String.valueOf(e.getMessage()), "give the one that LIST shows: 16 hexadecimal digits");
+          String.valueOf(e.getMessage()), "use the 16 hexadecimal digits that LIST shows");
     }
   }
 
@@ -255,7 +255,8 @@ final class JsonRequests {
     }
     if (fields.has(JsonMember.LOCAL)) {
       throw badRequest(
-          "'local' stands beside 'backup_id'", "it is for the request that begins a backup");
+          "'local' cannot be combined with 'backup_id'",
+          "it applies only to the request that begins a backup");
     }
     return Arguments.backupPiece(
         fields.requiredNumber(JsonMember.BACKUP_ID), fields.requiredNumber(JsonMember.PIECE));
@@ -284,8 +285,8 @@ final class JsonRequests {
       for (JsonMember member : ClientId.MEMBERS) {
         if (fields.has(member)) {
           throw badRequest(
-              "'" + member.jsonName() + "' stands without 'client_id'",
-              "it says something of one client's changes");
+              "'" + member.jsonName() + "' requires 'client_id'",
+              "it describes the changes of one client");
         }
       }
       return Origin.NONE;
@@ -310,7 +311,7 @@ final class JsonRequests {
     if (bytes == null) {
       throw badRequest(
           "member '" + plain.jsonName() + "' is missing",
-          "give " + plain.jsonName() + " or " + base64.jsonName());
+          "specify " + plain.jsonName() + " or " + base64.jsonName());
     }
     return bytes;
   }
@@ -322,7 +323,7 @@ final class JsonRequests {
     if (text != null && encoded != null) {
       throw badRequest(
           "both '" + plain.jsonName() + "' and '" + base64.jsonName() + "' are given",
-          "give one of them");
+          "specify only one of them");
     }
     if (text != null) {
       return utf8(plain, text);
@@ -339,8 +340,8 @@ final class JsonRequests {
       return Bytes.copyOf(buffer.array(), buffer.arrayOffset(), buffer.limit());
     } catch (CharacterCodingException e) {
       throw badRequest(
-          "'" + member.jsonName() + "' has half of a surrogate pair",
-          "send bytes that are no text as " + member.jsonName() + "_base64");
+          "'" + member.jsonName() + "' contains an unpaired surrogate",
+          "send binary data as " + member.jsonName() + "_base64");
     }
   }
 
@@ -349,8 +350,8 @@ final class JsonRequests {
       return Bytes.wrap(Base64.getDecoder().decode(encoded));
     } catch (IllegalArgumentException e) {
       throw badRequest(
-          "'" + member.jsonName() + "' is no base64",
-          "the alphabet is that of RFC 4648, section 4");
+          "'" + member.jsonName() + "' is not valid base64",
+          "use the alphabet of RFC 4648, section 4");
     }
   }
 }

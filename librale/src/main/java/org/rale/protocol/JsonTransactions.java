@@ -73,7 +73,7 @@ final class JsonTransactions {
       throw badRequest("the transaction has " + fault, "send several transactions");
     }
     if (txn.then().isEmpty() && txn.otherwise().isEmpty()) {
-      throw badRequest("the transaction has no step", "give 'then', 'else' or both");
+      throw badRequest("the transaction has no steps", "specify 'then', 'else' or both");
     }
     return txn;
   }
@@ -108,8 +108,10 @@ final class JsonTransactions {
     List<JsonMember> compared = COMPARED.stream().filter(element::has).toList();
     if (compared.size() != 1) {
       throw badRequest(
-          compared.isEmpty() ? "it compares nothing" : "it compares more than one thing",
-          "give one of revision, created_revision, version, value, value_base64, exists");
+          compared.isEmpty()
+              ? "the condition compares nothing"
+              : "the condition compares more than one field",
+          "specify one of revision, created_revision, version, value, value_base64, exists");
     }
     JsonMember what = compared.get(0);
     Relation relation = relation(element);
@@ -118,7 +120,7 @@ final class JsonTransactions {
             ? Target.VALUE
             : Target.valueOf(what.name().toUpperCase(Locale.ROOT));
     if (!target.isOrdered() && relation != Relation.EQUAL && relation != Relation.NOT_EQUAL) {
-      throw badRequest("'" + what.jsonName() + "' can't be less or greater", "use = or != with it");
+      throw badRequest("'" + what.jsonName() + "' cannot be compared with < or >", "use = or !=");
     }
     if (target == Target.VALUE) {
       return Compare.value(
@@ -141,7 +143,8 @@ final class JsonTransactions {
         return relation;
       }
     }
-    throw badRequest("'op' is '" + Arguments.shown(sign) + "'", "it is =, !=, < or >");
+    throw badRequest(
+        "unknown operator '" + Arguments.shown(sign) + "' in 'op'", "expected =, !=, < or >");
   }
 
   private TxnOp step(JsonFields element) throws RefusedException {
@@ -164,6 +167,7 @@ final class JsonTransactions {
       return new TxnOp.Get(JsonRequests.key(element));
     }
     throw badRequest(
-        "'" + Arguments.shown(word) + "' is no step of a transaction", "it is PUT, DELETE or GET");
+        "'" + Arguments.shown(word) + "' is not allowed in a transaction",
+        "expected PUT, DELETE or GET");
   }
 }

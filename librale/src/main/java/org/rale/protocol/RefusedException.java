@@ -4,8 +4,8 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
 /**
- * Thrown if a line is no valid request. It has no stack trace, because any client can cause it as
- * often as it likes.
+ * Thrown if a line is not a valid request. It has no stack trace, because any client can cause it
+ * as often as it likes.
  */
 final class RefusedException extends Exception {
   private static final long serialVersionUID = 1L;

@@ -77,8 +77,8 @@ final class TextRequests {
     throw badRequest(
         String.format(
             Locale.ROOT,
-            "the line has %s, byte 0x%02x at position %d",
-            malformed ? "bytes that are no UTF-8" : "a control character",
+            "the line contains %s, byte 0x%02x at position %d",
+            malformed ? "invalid UTF-8" : "a control character",
             array[bad] & 0xff,
             bad - from + 1),
         "send such keys and values in the JSON form");
@@ -134,7 +134,7 @@ final class TextRequests {
           ROLE_GRANT,
           ROLE_REVOKE,
           ROLE_LIST ->
-          throw new IllegalStateException(verb + " is read elsewhere");
+          throw new IllegalStateException(verb + " is parsed elsewhere");
     };
   }
 
@@ -174,7 +174,7 @@ final class TextRequests {
     if (!valueFollows) {
       throw badRequest(
           "CAS requires a value",
-          usage(Verb.CAS) + "; an empty value has one space in front of it");
+          usage(Verb.CAS) + "; for an empty value, end the line with one space");
     }
     Bytes value = arguments.value(words.valueBehindMark());
     return new Request.Change(new StoreCommand.CompareAndSet(Origin.NONE, key, expected, value));
@@ -264,7 +264,7 @@ final class TextRequests {
     if (!valueFollows) {
       throw badRequest(
           "LEASE PUT requires a value",
-          usage(Verb.LEASE_PUT) + "; an empty value has one space in front of it");
+          usage(Verb.LEASE_PUT) + "; for an empty value, end the line with one space");
     }
     Bytes value = arguments.value(words.valueBehindMark());
     return new Request.Change(new StoreCommand.Put(Origin.NONE, key, value, lease));

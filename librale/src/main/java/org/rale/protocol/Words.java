@@ -23,8 +23,8 @@ final class Words {
   }
 
   /**
-   * Takes the command, which is the next word or the next two. If they are no command, returns null
-   * and takes nothing.
+   * Takes the command, which is the next word or the next two. If they are not a command, returns
+   * null and takes nothing.
    */
   @Nullable Verb verb() {
     int start = position;

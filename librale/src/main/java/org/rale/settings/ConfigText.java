@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Splits the text of a configuration file into its settings. After a mistake it continues, so that
- * the user sees all mistakes at once.
+ * Splits the text of a configuration file into its settings. It continues after an error, so that
+ * the user sees all errors at once.
  *
  * <pre>
  * # a comment: at the start of a line, or after a blank
@@ -47,7 +47,7 @@ public final class ConfigText {
    * Splits a text into its settings.
    *
    * @param source the name of the file, for messages
-   * @param problems receives the mistakes in the text
+   * @param problems receives the errors in the text
    */
   public static List<Line> parse(String source, String text, List<Problem> problems) {
     String unix = text.replace("\r\n", "\n");
@@ -69,25 +69,28 @@ public final class ConfigText {
       at++;
     }
     String key = text.substring(start, at).strip();
-    // A secret in Base64 ends with '=', so that all before it looks like a key.
+    // A Base64 secret ends with '=', so the text before it looks like a key.
     boolean endsSecret =
         mayBeSecret(key) && (isBareSecret(key) || key.contains(" ") || key.contains("\t"));
     if (peek() == '=' && !endsSecret) {
       at++;
       String value = value(key, place);
       if (key.isEmpty()) {
-        fail(place, "there is no key before the '='", FORM);
+        fail(place, "missing key before '='", FORM);
       } else if (problems.size() == before) {
         lines.add(new Line(key, value, place));
       }
     } else if (!key.isEmpty()) {
       String shown = mayBeSecret(key) ? "" : ": \"" + key + "\"";
-      fail(place, "this line is no setting" + shown, FORM + ", or a comment after '#'.");
+      fail(place, "this line is not a setting" + shown, FORM + ", or a comment after '#'.");
     }
     skipLine();
   }
 
-  /** Messages go to logs, and a line that sets a secret does so even if it is mistyped. */
+  /**
+   * Errors are logged, so they must not quote a line that may contain a secret, even a mistyped
+   * one.
+   */
   private static boolean mayBeSecret(String key) {
     String lower = key.toLowerCase(Locale.ROOT);
     return lower.contains("secret")
@@ -156,7 +159,8 @@ public final class ConfigText {
       String rest = text.substring(at, lineEnd()).strip();
       fail(
           place,
-          "after the closing quote comes " + (mayBeSecret(key) ? "more" : "\"" + rest + "\""),
+          "unexpected text after the closing quote"
+              + (mayBeSecret(key) ? "" : ": \"" + rest + "\""),
           "Expected the end of the line, or a comment.");
     }
     return value.toString();

@@ -24,43 +24,43 @@ public final class EditorText {
   private EditorText() {}
 
   /**
-   * What stands in the file, with line feeds alone; nothing where it can't be read. The file is
-   * opened once, so it may be a pipe.
+   * Returns the file's text with Unix line ends; empty if it can't be read. The file is opened only
+   * once, so it may be a pipe.
    *
-   * @param problems gets what is wrong then
+   * @param problems receives the reason if the result is empty
    */
   public static Optional<String> read(Path file, List<Problem> problems) {
-    return read(file, "Name the configuration file with --config.", problems);
+    return read(file, "Specify the configuration file with --config.", problems);
   }
 
   /**
-   * The same for a file other than the configuration.
+   * Reads a file other than the configuration.
    *
-   * @param ifMissing the hint if there is no such file
+   * @param ifMissing the hint if the file does not exist
    */
   public static Optional<String> read(Path file, String ifMissing, List<Problem> problems) {
     return bytes(file, ifMissing, problems)
         .flatMap(bytes -> text(bytes, new Place(file.toString(), 0), problems));
   }
 
-  /** Returns the content, but at most one byte more than {@link #text} takes. */
+  /** Returns the content, but at most one byte more than {@link #text} accepts. */
   static Optional<byte[]> bytes(Path file, String ifMissing, List<Problem> problems) {
     Place place = new Place(file.toString(), 0);
     try (InputStream in = Files.newInputStream(file)) {
       return Optional.of(in.readNBytes(MAX_FILE_BYTES + 1));
     } catch (NoSuchFileException e) {
-      problems.add(Problem.error(place, "there is no such file", null, ifMissing));
+      problems.add(Problem.error(place, "no such file", null, ifMissing));
     } catch (IOException e) {
       String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
-      problems.add(Problem.error(place, "the file can't be read: " + why, null, null));
+      problems.add(Problem.error(place, "could not read the file: " + why, null, null));
     }
     return Optional.empty();
   }
 
   /**
-   * The same for a stream, which stays open.
+   * Reads a stream and leaves it open.
    *
-   * @param place what problems call it
+   * @param place the stream's name in messages
    */
   public static Optional<String> read(InputStream in, Place place, List<Problem> problems)
       throws IOException {
@@ -82,13 +82,13 @@ public final class EditorText {
       String wrong =
           charset.equals(StandardCharsets.UTF_8)
               ? "the file is not UTF-8 text"
-              : "the file begins as UTF-16, and is no such text";
+              : "the file begins like UTF-16, but is not valid UTF-16 text";
       problems.add(Problem.error(place, wrong, null, null));
       return Optional.empty();
     }
   }
 
-  /** UTF-16 is told by its mark, or by the zero that each ASCII character has in it. */
+  /** Recognizes UTF-16 by its byte order mark, or by the zero byte in each ASCII character. */
   private static Charset charset(byte[] bytes) {
     if (bytes.length < 2 || bytes[0] == bytes[1]) {
       return StandardCharsets.UTF_8;

@@ -50,7 +50,7 @@ public final class Expansion {
     }
     if (!NAME.matcher(name).matches()) {
       throw new BadValueException(
-          "\"" + name + "\" is no name of a variable: expected ${NAME} or ${NAME:default}.");
+          "\"" + name + "\" is not a valid variable name: expected ${NAME} or ${NAME:default}.");
     }
     String set = environment.getOrDefault(name, "");
     String defaultValue = reference.group("default");

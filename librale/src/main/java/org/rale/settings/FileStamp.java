@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * Differs from an earlier stamp of the same path if the file was written, replaced or removed, or a
- * symbolic link on the way to it was turned.
+ * symbolic link in its path was retargeted.
  *
  * @param attributes empty if the file can't be reached
  */

@@ -2,10 +2,10 @@ package org.rale.settings;
 
 import java.util.Optional;
 
-/** The formats besides PEM in which issuers hand out certificates and keys. */
+/** The formats other than PEM in which CAs issue certificates and keys. */
 enum OtherFormat {
-  CERTIFICATE("a certificate in DER", "openssl x509 -inform DER -in %s -out NEW.crt"),
-  KEY("a key in DER", "openssl pkey -inform DER -in %s -out NEW.key"),
+  CERTIFICATE("a DER certificate", "openssl x509 -inform DER -in %s -out NEW.crt"),
+  KEY("a DER key", "openssl pkey -inform DER -in %s -out NEW.key"),
   PKCS12("a PKCS#12 file", "openssl pkcs12 -in %s -nodes -out NEW.pem"),
   PKCS7("a PKCS#7 file", "openssl pkcs7 -inform DER -in %s -print_certs -out NEW.crt"),
   PKCS7_TEXT("a PKCS#7 file", "openssl pkcs7 -in %s -print_certs -out NEW.crt");
@@ -27,7 +27,7 @@ enum OtherFormat {
   }
 
   /**
-   * Tells the format by the first element of the outermost ASN.1 sequence.
+   * Recognizes the format by the first element of the outermost ASN.1 sequence.
    *
    * @param bytes the content of the file, one character for each byte
    */
@@ -62,7 +62,7 @@ enum OtherFormat {
     String word = file.matches("[\\w./@+-]+") ? file : "'" + file.replace("'", "'\\''") + "'";
     return Problem.error(
         place,
-        "this is " + description + ", and not PEM",
+        "this is " + description + ", not PEM",
         null,
         "Convert it: " + command.formatted(word));
   }

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads certificates and keys from the text of a PEM file, which may have other text between. */
+/** Reads certificates and keys from a PEM file, which may have other text between the blocks. */
 public final class PemFile {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
@@ -52,8 +52,8 @@ public final class PemFile {
    * Reads a file.
    *
    * @param ifMissing the hint if there is no such file
-   * @param problems gets the reason if nothing is returned. For a file in another format, its hint
-   *     is the command that converts the file
+   * @param problems receives the reason if the result is empty. For a file in another format, its
+   *     hint is the command that converts the file
    */
   public static Optional<PemFile> read(Path file, String ifMissing, List<Problem> problems) {
     Optional<byte[]> bytes = EditorText.bytes(file, ifMissing, problems);
@@ -90,13 +90,13 @@ public final class PemFile {
                   CertificateFactory.getInstance("X.509")
                       .generateCertificate(new ByteArrayInputStream(content(block))));
         } catch (CertificateException e) {
-          throw new BadValueException(file + " has a damaged certificate: " + e.getMessage());
+          throw new BadValueException(file + " contains a damaged certificate: " + e.getMessage());
         }
       }
     }
     if (certificates.isEmpty()) {
       throw new BadValueException(
-          file + " has no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----.");
+          file + " contains no PEM certificate (-----BEGIN CERTIFICATE-----).");
     }
     return certificates;
   }
@@ -124,10 +124,10 @@ public final class PemFile {
         text.contains("ENCRYPTED")
             ? "The key in "
                 + file
-                + " has a passphrase, and nobody can be asked for it. Remove it: openssl pkey -in "
+                + " has a passphrase, which is not supported. Remove it: openssl pkey -in "
                 + file
                 + " -out NEW"
-            : file + " has no private key in PEM, which begins with -----BEGIN PRIVATE KEY-----.");
+            : file + " contains no PEM private key (-----BEGIN PRIVATE KEY-----).");
   }
 
   private byte[] content(Matcher block) throws BadValueException {
@@ -143,14 +143,14 @@ public final class PemFile {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       } catch (GeneralSecurityException e) {
-        // It is of another algorithm.
+        // The key may use another algorithm.
       }
     }
     throw new BadValueException(
-        "The key in " + file + " is damaged, or of a kind that this Java runtime does not know.");
+        "The key in " + file + " is damaged, or this Java runtime does not support its type.");
   }
 
-  /** The older form of a key names its curve inside, the newer one before it. */
+  /** Converts a SEC 1 key, which names its curve inside, to PKCS#8, which names it in front. */
   private byte[] ofCurve(byte[] key) throws BadValueException {
     try {
       int at = 2 + (key[1] < 0 ? key[1] & 0x7f : 0);
@@ -161,10 +161,10 @@ public final class PemFile {
         return pkcs8(der(SEQUENCE, EC, curve), key);
       }
     } catch (ArrayIndexOutOfBoundsException e) {
-      // It ends too early.
+      // The key is truncated.
     }
     throw new BadValueException(
-        "The key in " + file + " names no curve. Convert it: openssl pkey -in " + file);
+        "The key in " + file + " does not name its curve. Convert it: openssl pkey -in " + file);
   }
 
   private static byte[] pkcs8(byte[] algorithm, byte[] key) {

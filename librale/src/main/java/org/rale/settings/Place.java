@@ -1,7 +1,7 @@
 package org.rale.settings;
 
 /**
- * The place where something was read, for messages.
+ * The location of a setting or an error, for messages.
  *
  * @param source a file, or an environment variable with a {@code $} before it
  * @param line the line number, from 1; 0 if the source has no lines
@@ -19,7 +19,7 @@ public record Place(String source, int line) implements Comparable<Place> {
   }
 
   /**
-   * Returns the place in a form that editors and terminals turn into a link, such as {@code
+   * Returns the location in a form that editors and terminals turn into a link, such as {@code
    * conf/raled1.conf:7}.
    */
   @Override

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A file with a secret or a key in it. As in PostgreSQL, only its owner may have access, or also
- * the group may read it if it belongs to root.
+ * Checks the permissions of a file that contains a secret or a key. As in PostgreSQL, only the
+ * owner may have access, except that the group may read a file owned by root.
  */
 public final class PrivateFile {
   private static final int OF_OTHERS = 077;
@@ -16,7 +16,7 @@ public final class PrivateFile {
 
   private PrivateFile() {}
 
-  /** The command that ends it if others can read or write the file. */
+  /** Returns the shell command that fixes the permissions; empty if they are already safe. */
   public static Optional<String> remedy(Path file) throws IOException {
     Map<String, Object> found = Files.readAttributes(file, "unix:mode,uid");
     boolean ofRoot = Integer.valueOf(0).equals(found.get("uid"));

@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mistake in the configuration. Like a message of PostgreSQL, it says what is wrong, and may add
- * a detail and a hint.
+ * An error or warning in the configuration. Like a message of PostgreSQL, it says what is wrong,
+ * and may add a detail and a hint.
  *
  * @param detail what was expected, or null if the message says it all
  * @param hint what to do, or null if there is nothing to recommend

@@ -1,6 +1,6 @@
 package org.rale.settings;
 
-/** A line of {@code shared_secret_file}, which raled and ralectrl must read alike. */
+/** A line of {@code shared_secret_file}, which raled and ralectrl must parse in the same way. */
 public final class SecretLine {
   private SecretLine() {}
 
@@ -9,7 +9,7 @@ public final class SecretLine {
     return line.replace("\uFEFF", "").strip();
   }
 
-  /** Returns the secret, or an empty text. Quotes as in raled.conf are no part of it. */
+  /** Returns the secret, or an empty string. Surrounding quotes are removed, as in raled.conf. */
   public static String secret(String line) {
     String text = stripped(line);
     boolean quoted =

@@ -5,7 +5,7 @@
  *
  * <p>{@link org.rale.settings.EditorText} reads a file, {@link org.rale.settings.ConfigText} splits
  * it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link
- * org.rale.settings.Problem} describes a mistake.
+ * org.rale.settings.Problem} describes an error.
  */
 @NullMarked
 package org.rale.settings;

@@ -21,10 +21,10 @@ import java.util.Set;
  * among unrelated certificates.
  */
 public final class Authorities {
-  /** The most certificates that the other side of a handshake may send. */
+  /** The maximum number of certificates that a peer may send in a handshake. */
   private static final int MAX_CHAIN = 32;
 
-  /** Bounds the work for a chain that was made to be expensive. */
+  /** Bounds the work for a maliciously expensive chain. */
   private static final int MAX_SIGNATURE_CHECKS = 2 * MAX_CHAIN;
 
   private final List<X509Certificate> trusted;
@@ -44,7 +44,10 @@ public final class Authorities {
   /** Thrown if no chain of signatures leads from a certificate to an authority. */
   public static final class UnknownIssuerException extends CertificateException {
     UnknownIssuerException(X509Certificate certificate) {
-      super("no chain leads from its issuer, " + certificate.getIssuerX500Principal() + ", to one");
+      super(
+          "no chain leads from its issuer, "
+              + certificate.getIssuerX500Principal()
+              + ", to a trusted CA");
     }
   }
 
@@ -56,12 +59,12 @@ public final class Authorities {
    * Checks the signatures, dates and constraints of a certificate's chain, but neither its names
    * nor its purpose.
    *
-   * @param shown the certificate, then any others that may be its issuers
+   * @param presented the certificate, then any others that may be its issuers
    * @throws CertificateException if the chain is not valid at that time; its causes say why
    */
-  public void verify(List<X509Certificate> shown, Instant time) throws CertificateException {
+  public void verify(List<X509Certificate> presented, Instant time) throws CertificateException {
     List<X509Certificate> path =
-        path(shown, time).orElseThrow(() -> new UnknownIssuerException(shown.get(0)));
+        path(presented, time).orElseThrow(() -> new UnknownIssuerException(presented.get(0)));
     int last = path.size() - 1;
     if (last == 0) {
       path.get(0).checkValidity(Date.from(time));
@@ -85,19 +88,21 @@ public final class Authorities {
    * Returns the certificate and its issuers, up to and including an authority; empty if the
    * signatures lead to none.
    *
-   * @param shown see {@link #verify}
-   * @param time of several possible issuers, one that is valid then is preferred
+   * @param presented see {@link #verify}
+   * @param time of several possible issuers, one that is valid at this time is preferred
    */
-  public Optional<List<X509Certificate>> path(List<X509Certificate> shown, Instant time) {
-    Search search = new Search(validFirst(trusted, time), validFirst(shown, time), shown.get(0));
-    return trusted.contains(shown.get(0)) || search.reachesAuthority()
+  public Optional<List<X509Certificate>> path(List<X509Certificate> presented, Instant time) {
+    Search search =
+        new Search(validFirst(trusted, time), validFirst(presented, time), presented.get(0));
+    return trusted.contains(presented.get(0)) || search.reachesAuthority()
         ? Optional.of(List.copyOf(search.path))
         : Optional.empty();
   }
 
   /**
-   * Returns what to send in a handshake: the certificate, then its issuers in order, without the
-   * root. It goes on beyond an intermediate authority, for clients that trust only the root.
+   * Returns the chain to send in a handshake: the certificate, then its issuers in order, without
+   * the root. The chain continues beyond a trusted intermediate, for clients that trust only the
+   * root.
    *
    * @param own see {@link #verify}
    */
@@ -126,13 +131,13 @@ public final class Authorities {
   /** A depth-first search, since an issuer may be cross-signed by several authorities. */
   private static final class Search {
     private final List<X509Certificate> trusted;
-    private final List<X509Certificate> shown;
+    private final List<X509Certificate> presented;
     private final List<X509Certificate> path = new ArrayList<>();
     private int checksLeft = MAX_SIGNATURE_CHECKS;
 
-    Search(List<X509Certificate> trusted, List<X509Certificate> shown, X509Certificate first) {
+    Search(List<X509Certificate> trusted, List<X509Certificate> presented, X509Certificate first) {
       this.trusted = trusted;
-      this.shown = shown;
+      this.presented = presented;
       path.add(first);
     }
 
@@ -144,7 +149,7 @@ public final class Authorities {
           return true;
         }
       }
-      for (X509Certificate issuer : shown) {
+      for (X509Certificate issuer : presented) {
         if (!path.contains(issuer) && issued(issuer, last)) {
           path.add(issuer);
           if (reachesAuthority()) {

@@ -21,7 +21,7 @@ import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 
-/** Reads what a single certificate says: its purpose, and the hosts or the user that it names. */
+/** Inspects a single certificate: its purpose, and the hosts or the user that it names. */
 public final class Certificates {
   private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
   private static final String CLIENT_AUTHENTICATION = "1.3.6.1.5.5.7.3.2";
@@ -34,12 +34,16 @@ public final class Certificates {
 
   private Certificates() {}
 
-  /** Whether a server may use the certificate. One without an extended key usage has no limit. */
+  /**
+   * Whether a server may use the certificate. One without an extended key usage is unrestricted.
+   */
   public static boolean isForServers(X509Certificate certificate) {
     return allows(certificate, SERVER_AUTHENTICATION);
   }
 
-  /** Whether a client may use the certificate. One without an extended key usage has no limit. */
+  /**
+   * Whether a client may use the certificate. One without an extended key usage is unrestricted.
+   */
   public static boolean isForClients(X509Certificate certificate) {
     return allows(certificate, CLIENT_AUTHENTICATION);
   }
@@ -100,7 +104,7 @@ public final class Certificates {
         .toLowerCase(Locale.ROOT);
   }
 
-  /** A star stands for all or a part of the first label, if another label follows. */
+  /** An asterisk matches all or part of the first label, if another label follows. */
   private static boolean covers(String wildcard, String host) {
     int star = wildcard.indexOf('*');
     if (star < 0 || star > wildcard.indexOf('.')) {
@@ -174,8 +178,8 @@ public final class Certificates {
   }
 
   /**
-   * Returns the certificates with the one of this key first; empty if the key belongs to none. If
-   * it belongs to several, the earliest in the list is taken.
+   * Returns the certificates with this key's certificate first; empty if the key matches none. If
+   * it matches several, the earliest in the list is used.
    */
   public static Optional<List<X509Certificate>> ownFirst(
       List<X509Certificate> certificates, PrivateKey key) {

@@ -11,8 +11,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the certificate of the other side in a handshake. It replaces the JDK's check, which
- * refuses host names with an underscore and some valid chains.
+ * Checks the certificate of the peer in a handshake. It replaces the JDK's check, which refuses
+ * host names with an underscore and some valid chains.
  */
 public class ChainCheck extends X509ExtendedTrustManager {
   /** Thrown if a server's certificate is for another host. */
@@ -68,7 +68,9 @@ public class ChainCheck extends X509ExtendedTrustManager {
     throw new CertificateException("the name of the server is unknown");
   }
 
-  /** A node also shows its certificate where it dials, even if that is for servers alone. */
+  /**
+   * A node also presents its certificate on outgoing connections, even if it is only for servers.
+   */
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
     authorities.verify(List.of(chain), Instant.now());

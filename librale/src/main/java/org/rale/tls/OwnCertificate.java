@@ -10,8 +10,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the same certificate in every handshake. Java would withhold it from a server that does not
- * list its authority, and nobody would learn why the client is not logged in.
+ * Presents the same certificate in every handshake. Java would withhold it from a server that does
+ * not list its CA, and the user would never learn why the login failed.
  */
 public final class OwnCertificate extends X509ExtendedKeyManager {
   private static final String ALIAS = "own";

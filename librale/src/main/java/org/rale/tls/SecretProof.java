@@ -22,7 +22,10 @@ public final class SecretProof {
 
   private SecretProof() {}
 
-  /** Returns one proof for each secret, with commas between: the server may know only one. */
+  /**
+   * Returns one proof for each secret, separated by commas: the server may know only one of the
+   * secrets.
+   */
   public static String of(List<String> secrets, Certificate client, Certificate server) {
     return secrets.stream()
         .map(secret -> single(secret, client, server))
@@ -50,7 +53,7 @@ public final class SecretProof {
       mac.update(client.getEncoded());
       return Base64.getEncoder().encodeToString(mac.doFinal(server.getEncoded()));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("a certificate that TLS has carried can't be hashed", e);
+      throw new IllegalStateException("could not hash a certificate from a TLS session", e);
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The rules for certificates that raled and ralectrl share: which authority has issued one ({@link
- * org.rale.tls.Authorities}), and whom it names ({@link org.rale.tls.Certificates}). They follow
- * OpenSSL, because the other clients of a cluster use that.
+ * The certificate rules that raled and ralectrl share: which CA issued a certificate ({@link
+ * org.rale.tls.Authorities}), and which hosts or user it names ({@link org.rale.tls.Certificates}).
+ * They follow OpenSSL, because a cluster's other clients use it.
  */
 @NullMarked
 package org.rale.tls;

@@ -143,15 +143,15 @@ final class EditTest {
   @Test
   void whatDoesNotExistIsNamed() {
     make(new AddUser("bob", ANY, null), new AddRole("app"));
-    isRefused(new AddUser("bob", ANY, null), "user bob exists already");
+    isRefused(new AddUser("bob", ANY, null), "user bob already exists");
     isRefused(new AddUser("eve", ANY, "none"), "there is no role none");
     isRefused(new AddUser("raled", ANY, null), "the nodes use it");
     isRefused(new SetPassword("eve", ANY, false), "there is no user eve");
     isRefused(new GrantRole("bob", "none"), "there is no role none");
     isRefused(new RevokeRole("bob", "app", false), "does not have the role app");
-    isRefused(new AddRole("app"), "role app exists already");
-    isRefused(new AddRole("root"), "no role can have the name root");
-    isRefused(new RemoveRole("admin"), "always exists");
+    isRefused(new AddRole("app"), "role app already exists");
+    isRefused(new AddRole("root"), "the role name root is reserved");
+    isRefused(new RemoveRole("admin"), "cannot be changed or removed");
     isRefused(new GrantRights("admin", List.of(right(Kind.READ, ""))), "allows everything");
     isRefused(new RevokeRights("app", List.of(right(Kind.READ, ""))), "does not have this right");
   }

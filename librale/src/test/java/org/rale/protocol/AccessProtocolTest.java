@@ -120,7 +120,7 @@ final class AccessProtocolTest {
   @Test
   void noErrorRepeatsAPassword() {
     assertThat(Lines.reply("AUTH bob my secret"))
-        .startsWith("ERROR: AUTH has more words than it takes")
+        .startsWith("ERROR: too many arguments for AUTH")
         .doesNotContain("secret");
     assertThat(Lines.reply("USER ADD bob my app secret")).doesNotContain("secret");
     assertThat(request("AUTH bob pa55").toString()).doesNotContain("pa55");
@@ -135,7 +135,7 @@ final class AccessProtocolTest {
 
   @Test
   void aNameHasNoColon() {
-    assertThat(Lines.reply("USER ADD a:b x")).contains("has a colon");
+    assertThat(Lines.reply("USER ADD a:b x")).contains("contains a colon");
     assertThat(Lines.reply("USER ADD " + "n".repeat(65))).contains("has 65 characters");
   }
 }

@@ -32,7 +32,7 @@ class JsonLimitsTest {
     String list = "'then':[" + String.join(",", Collections.nCopies(128, element)) + "],";
     String line = "{'command':'TXN'," + list.repeat(35) + "'id':'last'}";
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    assertThat(reply(line)).contains("'then' stands twice", "last");
+    assertThat(reply(line)).contains("duplicate member 'then'", "last");
 
     long before = threads.getCurrentThreadAllocatedBytes();
     reply(line);

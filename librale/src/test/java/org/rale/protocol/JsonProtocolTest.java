@@ -318,9 +318,9 @@ class JsonProtocolTest {
         "{}|member 'command' is missing",
         "{'command':1}|member 'command' has the wrong type",
         "{'command':null}|member 'command' has the wrong type",
-        "{'command':'PING'} {}|more follows the JSON object",
+        "{'command':'PING'} {}|unexpected text after the JSON object",
         "{'command':'PING'}]|malformed JSON",
-        "{'command':'PING','command':'PING'}|member 'command' stands twice",
+        "{'command':'PING','command':'PING'}|duplicate member 'command'",
         "{'command':'CAS','key':'k','value':'v','revsion':1}|unknown member 'revsion'",
         "{'command':'GET','key':'k','value':'v'}|GET does not take 'value'",
         "{'command':'PING','key':'k'}|PING does not take 'key'",
@@ -329,50 +329,50 @@ class JsonProtocolTest {
         "{'command':'GET','key':7}|member 'key' has the wrong type",
         "{'command':'GET','key':'k','local':1}|member 'local' has the wrong type",
         "{'command':'GET','key':'k','key_base64':'aw=='}|both 'key' and 'key_base64' are given",
-        "{'command':'GET','key_base64':'*'}|'key_base64' is no base64",
-        "{'command':'GET','key':'\\ud800'}|'key' has half of a surrogate pair",
+        "{'command':'GET','key_base64':'*'}|'key_base64' is not valid base64",
+        "{'command':'GET','key':'\\ud800'}|'key' contains an unpaired surrogate",
         "{'command':'PUT','key':'k'}|member 'value' is missing",
         "{'command':'CAS','key':'k','value':'v'}|member 'revision' is missing",
-        "{'command':'CAS','key':'k','value':'v','revision':-1}|revision is -1",
-        "{'command':'REMOVE','node_id':-1}|node_id is -1",
+        "{'command':'CAS','key':'k','value':'v','revision':-1}|revision is out of range: -1",
+        "{'command':'REMOVE','node_id':-1}|node_id is out of range: -1",
         "{'command':'CAS','key':'k','value':'v','revision':1.5}|member 'revision' has the wrong"
             + " type",
         "{'command':'CAS','key':'k','value':'v','revision':9223372036854775808}|member 'revision'"
             + " has the wrong type",
-        "{'command':'KEYS','limit':0}|limit is 0",
+        "{'command':'KEYS','limit':0}|limit is out of range: 0",
         "{'command':'WATCH-LEADER','leader_id':7}|member 'term' is missing",
         "{'command':'WATCH-LEADER','term':7}|member 'leader_id' is missing",
-        "{'command':'WATCH-LEADER','leader_id':-2,'term':7}|leader_id is -2",
-        "{'command':'WATCH-LEADER','leader_id':2,'term':-1}|term is -1",
+        "{'command':'WATCH-LEADER','leader_id':-2,'term':7}|leader_id is out of range: -2",
+        "{'command':'WATCH-LEADER','leader_id':2,'term':-1}|term is out of range: -1",
         "{'command':'TRANSFER','term':1}|TRANSFER does not take 'term'",
         "{'command':'BACKUP','backup_id':7}|member 'piece' is missing",
         "{'command':'BACKUP','piece':7}|member 'backup_id' is missing",
-        "{'command':'BACKUP','backup_id':0,'piece':7}|backup_id is 0",
-        "{'command':'BACKUP','backup_id':1,'piece':-1}|piece is -1",
-        "{'command':'BACKUP','backup_id':1,'piece':0,'local':true}|'local' stands beside",
-        "{'command':'KEYS','limit':10001}|limit is 10001",
-        "{'command':'PING','timeout_ms':0}|timeout_ms is 0",
-        "{'command':'PING','timeout_ms':3600001}|timeout_ms is 3600001",
+        "{'command':'BACKUP','backup_id':0,'piece':7}|backup_id is out of range: 0",
+        "{'command':'BACKUP','backup_id':1,'piece':-1}|piece is out of range: -1",
+        "{'command':'BACKUP','backup_id':1,'piece':0,'local':true}|'local' cannot be combined with",
+        "{'command':'KEYS','limit':10001}|limit is out of range: 10001",
+        "{'command':'PING','timeout_ms':0}|timeout_ms is out of range: 0",
+        "{'command':'PING','timeout_ms':3600001}|timeout_ms is out of range: 3600001",
         "{'command':'REMOVE'}|member 'node_id' is missing",
-        "{'command':'REMOVE','node_id':2,'incarnation':'0000000000000000'}|"
-            + "'0000000000000000' is no incarnation",
-        "{'command':'REMOVE','node_id':2,'incarnation':'12'}|'12' is no incarnation",
-        "{'command':'REMOVE','node_id':0}|node_id is 0",
-        "{'command':'TRANSFER','node_id':10001}|node_id is 10001",
+        "{'command':'REMOVE','node_id':2,'incarnation':'0000000000000000'}|'0000000000000000'"
+            + " is not a valid incarnation",
+        "{'command':'REMOVE','node_id':2,'incarnation':'12'}|'12' is not a valid incarnation",
+        "{'command':'REMOVE','node_id':0}|node_id is out of range: 0",
+        "{'command':'TRANSFER','node_id':10001}|node_id is out of range: 10001",
         "{'command':'ADD','node_id':4294967297,'name':'n','ip':'h','rale_port':1,'dstore_port':2}"
-            + "|node_id is 4294967297",
+            + "|node_id is out of range: 4294967297",
         "{'command':'ADD','node_id':1,'name':'n','ip':'h','rale_port':1}"
             + "|member 'dstore_port' is missing",
-        "{'command':'DELETE','key':'k','sequence':1}|'sequence' stands without 'client_id'",
+        "{'command':'DELETE','key':'k','sequence':1}|'sequence' requires 'client_id'",
         "{'command':'DELETE','key':'k','client_id':'00000000000000000000000000000001'}"
             + "|member 'sequence' is missing",
-        "{'command':'DELETE','key':'k','client_id':'0','sequence':1}|'0' is no client_id",
-        "{'command':'DELETE','key':'k','client_id':'00000000000000000000000000000000','sequence':1}"
-            + "|'00000000000000000000000000000000' is no client_id",
+        "{'command':'DELETE','key':'k','client_id':'0','sequence':1}|'0' is not a valid client_id",
+        "{'command':'DELETE','key':'k','client_id':'00000000000000000000000000000000','sequence':1}|'00000000000000000000000000000000'"
+            + " is not a valid client_id",
         "{'command':'DELETE','key':'k','client_id':'00000000000000000000000000000001','sequence':0}"
-            + "|sequence is 0",
+            + "|sequence is out of range: 0",
         "{'command':'DELETE','key':'k','client_id':'00000000000000000000000000000001','sequence':1,"
-            + "'acknowledged':1}|acknowledged is 1",
+            + "'acknowledged':1}|acknowledged is out of range: 1",
       })
   void refusesBadRequest(String line, String message) {
     assertThat(reply(json(line)))
@@ -391,13 +391,13 @@ class JsonProtocolTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "{'command':'REMOVE','node_id':'2'}|it is a whole number from 1 to 10000",
-        "{'command':'REMOVE'}|it is a whole number from 1 to 10000",
-        "{'command':'REMOVE','node_id':0}|it goes from 1 to 10000",
+        "{'command':'REMOVE','node_id':'2'}|expected a whole number from 1 to 10000",
+        "{'command':'REMOVE'}|expected a whole number from 1 to 10000",
+        "{'command':'REMOVE','node_id':0}|expected 1 to 10000",
         "{'command':'CAS','key':'k','value':'v'}"
-            + "|it is a whole number from 0 to 9223372036854775807",
-        "{'command':'PING','timeout_ms':true}|it is a whole number from 1 to 3600000",
-        "{'command':'GET','key':1}|it is a string",
+            + "|expected a whole number from 0 to 9223372036854775807",
+        "{'command':'PING','timeout_ms':true}|expected a whole number from 1 to 3600000",
+        "{'command':'GET','key':1}|expected a string",
       })
   void saysWhatAMemberMayBe(String line, String hint) {
     assertThat(reply(json(line))).endsWith("\"hint\":\"" + hint + "\"}");
@@ -421,7 +421,7 @@ class JsonProtocolTest {
   void refusesWhatIsNoUtf8() {
     byte[] line = latin("{\"command\":\"GET\",\"key\":\"\u00ff\"}").toByteArray();
     assertThat(reply(Lines.PARSER.parse(line)))
-        .contains("\"message\":\"the line is no JSON in UTF-8 at position 25\"");
+        .contains("\"message\":\"the line is not valid UTF-8 JSON at position 25\"");
     byte[] utf16 = "{\"command\":\"PING\"}".getBytes(StandardCharsets.UTF_16LE);
     assertThat(reply(Lines.PARSER.parse(utf16))).contains("BAD_REQUEST");
   }

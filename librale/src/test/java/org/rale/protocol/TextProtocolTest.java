@@ -238,27 +238,27 @@ class TextProtocolTest {
         "GET k LOCALE|GET does not take 'LOCALE'; usage: GET key [LOCAL] [AT revision]",
         "PUT|PUT requires a key and a value; usage: PUT key value",
         "PUT k|PUT requires a value; usage: PUT key value; for an empty value write PUT key=",
-        "PUT =v|the key is empty; a key has 1 to 1024 bytes",
+        "PUT =v|the key is empty; a key must be 1 to 1024 bytes long",
         "CAS|CAS requires a key; usage: CAS key revision value",
         "CAS k|CAS requires a revision; usage: CAS key revision value",
-        "CAS k 1|CAS requires a value; usage: CAS key revision value; an empty value has one space"
-            + " in front of it",
-        "CAS k -1 v|the revision is no number: '-1'; it is written in digits alone",
-        "CAS k 9223372036854775808 v|the revision is no number: '9223372036854775808'; it is"
-            + " written in digits alone",
+        "CAS k 1|CAS requires a value; usage: CAS key revision value; for an empty value, end"
+            + " the line with one space",
+        "CAS k -1 v|the revision is not a number: '-1'; use digits only",
+        "CAS k 9223372036854775808 v|the revision is not a number: '9223372036854775808'; use"
+            + " digits only",
         "DELETE|DELETE requires a key; usage: DELETE key",
         "DELETE a b|DELETE does not take 'b'; usage: DELETE key",
         "KEYS a b|KEYS does not take 'b'; usage: KEYS [prefix]",
         "BACKUP 7|BACKUP requires a piece; usage: BACKUP [LOCAL], BACKUP backup_id piece",
-        "BACKUP x 1|the backup id is no number: 'x'; it is written in digits alone",
-        "BACKUP 0 1|backup_id is 0; it goes from 1 to 9223372036854775807",
+        "BACKUP x 1|the backup id is not a number: 'x'; use digits only",
+        "BACKUP 0 1|backup_id is out of range: 0; expected 1 to 9223372036854775807",
         "BACKUP LOCAL 1|BACKUP does not take '1'; usage: BACKUP [LOCAL], BACKUP backup_id piece",
         "WATCH-LEADER 2|WATCH-LEADER requires a term; usage: WATCH-LEADER [leader_id term"
             + " [timeout_ms]]",
-        "WATCH-LEADER -2 5|leader_id is no number: '-2'; it is written in digits alone",
-        "WATCH-LEADER 10001 5|leader_id is 10001; it goes from -1 to 10000",
-        "WATCH-LEADER 2 -1|term is no number: '-1'; it is written in digits alone",
-        "WATCH-LEADER 2 5 0|timeout_ms is 0; it goes from 1 to 3600000",
+        "WATCH-LEADER -2 5|leader_id is not a number: '-2'; use digits only",
+        "WATCH-LEADER 10001 5|leader_id is out of range: 10001; expected -1 to 10000",
+        "WATCH-LEADER 2 -1|term is not a number: '-1'; use digits only",
+        "WATCH-LEADER 2 5 0|timeout_ms is out of range: 0; expected 1 to 3600000",
         "WATCH-LEADER 2 5 9 x|WATCH-LEADER does not take 'x'; usage: WATCH-LEADER [leader_id term"
             + " [timeout_ms]]",
         "PING x|PING does not take 'x'; usage: PING",
@@ -267,29 +267,29 @@ class TextProtocolTest {
         "ADD 1|ADD requires a node name; usage: ADD id name ip rale_port dstore_port",
         "ADD 1 n h 5|ADD requires a dstore_port; usage: ADD id name ip rale_port dstore_port",
         "ADD 1 n h 5 6 7|ADD does not take '7'; usage: ADD id name ip rale_port dstore_port",
-        "ADD x n h 5 6|the node id is no number: 'x'; it is written in digits alone",
-        "ADD 0 n h 5 6|node_id is 0; it goes from 1 to 10000",
-        "ADD 10001 n h 5 6|node_id is 10001; it goes from 1 to 10000",
-        "ADD 1 -n h 5 6|'-n' is no node name; it has 1 to 64 letters, digits, _ and -, and starts"
-            + " with a letter or a digit",
-        "ADD 1 n h/x 5 6|'h/x' is no address; give an IPv4 or IPv6 address or a host name of at"
-            + " most 255 characters, without a port",
-        "ADD 1 n h 0 6|rale_port is 0; it goes from 1 to 65535",
-        "ADD 1 n h 5 65536|dstore_port is 65536; it goes from 1 to 65535",
+        "ADD x n h 5 6|the node id is not a number: 'x'; use digits only",
+        "ADD 0 n h 5 6|node_id is out of range: 0; expected 1 to 10000",
+        "ADD 10001 n h 5 6|node_id is out of range: 10001; expected 1 to 10000",
+        "ADD 1 -n h 5 6|'-n' is not a valid node name; use 1 to 64 letters, digits, _ and -,"
+            + " starting with a letter or a digit",
+        "ADD 1 n h/x 5 6|'h/x' is not a valid address; use an IPv4 or IPv6 address or a host"
+            + " name of at most 255 characters, without a port",
+        "ADD 1 n h 0 6|rale_port is out of range: 0; expected 1 to 65535",
+        "ADD 1 n h 5 65536|dstore_port is out of range: 65536; expected 1 to 65535",
         "REMOVE|REMOVE requires a node id; usage: REMOVE id",
-        "REMOVE two|the node id is no number: 'two'; it is written in digits alone",
-        "TRANSFER 0|node_id is 0; it goes from 1 to 10000",
+        "REMOVE two|the node id is not a number: 'two'; use digits only",
+        "TRANSFER 0|node_id is out of range: 0; expected 1 to 10000",
         "WATCH a b|WATCH does not take 'b'; usage: WATCH [prefix] [FROM revision [timeout_ms]]",
         "WATCH FROM|WATCH requires a revision; usage: WATCH [prefix] [FROM revision"
             + " [timeout_ms]]",
         "WATCH a FROM|WATCH requires a revision; usage: WATCH [prefix] [FROM revision"
             + " [timeout_ms]]",
-        "WATCH FROM x|the revision is no number: 'x'; it is written in digits alone",
-        "WATCH a FROM 1 0|timeout_ms is 0; it goes from 1 to 3600000",
+        "WATCH FROM x|the revision is not a number: 'x'; use digits only",
+        "WATCH a FROM 1 0|timeout_ms is out of range: 0; expected 1 to 3600000",
         "WATCH a FROM 1 2 3|WATCH does not take '3'; usage: WATCH [prefix] [FROM revision"
             + " [timeout_ms]]",
         "WAIT|WAIT requires a key; usage: WAIT key [revision [timeout_ms]]",
-        "WAIT a -1|the revision is no number: '-1'; it is written in digits alone",
+        "WAIT a -1|the revision is not a number: '-1'; use digits only",
         "WAIT a 1 2 3|WAIT does not take '3'; usage: WAIT key [revision [timeout_ms]]",
       })
   void refusesBadRequest(String line, String message) {
@@ -367,11 +367,11 @@ class TextProtocolTest {
   void refusesWhatIsNotText() {
     assertThat(reply(Lines.PARSER.parse(latin("PUT k \u00ff").toByteArray())))
         .isEqualTo(
-            "ERROR: the line has bytes that are no UTF-8, byte 0xff at position 7; send such keys"
-                + " and values in the JSON form");
+            "ERROR: the line contains invalid UTF-8, byte 0xff at position 7; send such keys and"
+                + " values in the JSON form");
     for (String bad : List.of("\0", "\n", "\r", "\u001b", "\u007f", "\u0085", "\u2028")) {
       assertThat(reply("PUT k a" + bad + "b"))
-          .startsWith("ERROR: the line has a control character, byte 0x");
+          .startsWith("ERROR: the line contains a control character, byte 0x");
     }
   }
 

@@ -88,9 +88,9 @@ final class TransactionProtocolTest {
   static Stream<Arguments> faults() {
     String put = "{'command':'PUT','key':'k','value':'v'}";
     return Stream.of(
-        arguments("{'command':'TXN'}", "the transaction has no step"),
+        arguments("{'command':'TXN'}", "the transaction has no steps"),
         arguments("{'command':'TXN','then':{}}", "member 'then' has the wrong type"),
-        arguments("{'command':'TXN','then':[7]}", "'then' has an element that is no object"),
+        arguments("{'command':'TXN','then':[7]}", "'then' has an element that is not an object"),
         arguments(
             "{'command':'TXN','then':[{'command':'PUT','key':'k','value':'v','then':[]}]}",
             "'then', element 1: member 'then' has the wrong type"),
@@ -99,7 +99,7 @@ final class TransactionProtocolTest {
             "the transaction has key k changed twice in a list"),
         arguments(
             "{'command':'TXN','then':[" + put + ",{'command':'CAS','key':'k'}]}",
-            "'then', element 2: 'CAS' is no step of a transaction"),
+            "'then', element 2: 'CAS' is not allowed in a transaction"),
         arguments(
             "{'command':'TXN','else':[{'command':'GET','key':'k','value':'v'}]}",
             "'else', element 1: GET in a transaction does not take 'value'"),
@@ -108,16 +108,16 @@ final class TransactionProtocolTest {
             "'else', element 1: unknown member 'revsion'"),
         arguments(
             "{'command':'TXN','compare':[{'key':'k'}],'then':[" + put + "]}",
-            "'compare', element 1: it compares nothing"),
+            "'compare', element 1: the condition compares nothing"),
         arguments(
             "{'command':'TXN','compare':[{'key':'k','version':1,'revision':1}]}",
-            "'compare', element 1: it compares more than one thing"),
+            "'compare', element 1: the condition compares more than one field"),
         arguments(
             "{'command':'TXN','compare':[{'key':'k','value':'v','op':'<'}]}",
-            "'compare', element 1: 'value' can't be less or greater"),
+            "'compare', element 1: 'value' cannot be compared with < or >"),
         arguments(
             "{'command':'TXN','compare':[{'key':'k','version':1,'op':'=='}]}",
-            "'compare', element 1: 'op' is '=='"),
+            "'compare', element 1: unknown operator '==' in 'op'"),
         arguments(
             "{'command':'TXN','compare':[{'version':1}]}",
             "'compare', element 1: member 'key' is missing"),
@@ -127,23 +127,23 @@ final class TransactionProtocolTest {
         arguments(
             "{'command':'TXN','then':[" + (put + ",").repeat(128) + put + "]}",
             "'then' has more than 128 elements"),
-        arguments("{'command':'PUT','key':'k','value':'v','lease':0}", "lease is 0"),
+        arguments("{'command':'PUT','key':'k','value':'v','lease':0}", "lease is out of range: 0"),
         arguments("{'command':'LEASE'}", "Unknown command 'LEASE'"),
         arguments("{'command':'LEASE GRANT'}", "member 'ttl_ms' is missing"),
-        arguments("{'command':'LEASE GRANT','ttl_ms':999}", "ttl_ms is 999"),
-        arguments("{'command':'LEASE PUT'}", "LEASE PUT is of the text form"),
+        arguments("{'command':'LEASE GRANT','ttl_ms':999}", "ttl_ms is out of range: 999"),
+        arguments("{'command':'LEASE PUT'}", "LEASE PUT has no JSON form"),
         arguments("TXN", "TXN has no text form"),
         arguments("LEASE", "Unknown command 'LEASE'"),
         arguments("LEASE FOO", "Unknown command 'LEASE'"),
         arguments("LEASE GRANT", "LEASE GRANT requires a ttl in seconds"),
-        arguments("LEASE GRANT ten", "the ttl is no number of seconds: 'ten'"),
-        arguments("LEASE GRANT 1.", "the ttl is no number of seconds: '1.'"),
-        arguments("LEASE GRANT 0.999", "the ttl is 0.999 s"),
-        arguments("LEASE GRANT 86400.001", "the ttl is 86400.001 s"),
+        arguments("LEASE GRANT ten", "the ttl is not a number of seconds: 'ten'"),
+        arguments("LEASE GRANT 1.", "the ttl is not a number of seconds: '1.'"),
+        arguments("LEASE GRANT 0.999", "the ttl is out of range: 0.999 s"),
+        arguments("LEASE GRANT 86400.001", "the ttl is out of range: 86400.001 s"),
         arguments("LEASE GRANT 10 s", "LEASE GRANT does not take 's'"),
         arguments("LEASE KEEPALIVE", "LEASE KEEPALIVE requires a lease"),
-        arguments("LEASE REVOKE x", "the lease is no number: 'x'"),
-        arguments("LEASE REVOKE 0", "lease is 0"),
+        arguments("LEASE REVOKE x", "the lease is not a number: 'x'"),
+        arguments("LEASE REVOKE 0", "lease is out of range: 0"),
         arguments("LEASE LIST 7", "LEASE LIST does not take '7'"),
         arguments("LEASE PUT 7", "LEASE PUT requires a key"),
         arguments("LEASE PUT 7 k", "LEASE PUT requires a value"));

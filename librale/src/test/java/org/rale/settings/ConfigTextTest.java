@@ -85,14 +85,14 @@ class ConfigTextTest {
         .containsExactly(line("c", "1", 5));
     assertThat(problems.stream().map(Problem::render))
         .containsExactly(
-            "t:1: error: this line is no setting: \"nonsense\"\n"
-                + "  detail: Expected: key = value, or a comment after '#'.",
-            "t:2: error: there is no key before the '='\n  detail: Expected: key = value",
+            "t:1: error: this line is not a setting: \"nonsense\"\n  detail: Expected: key ="
+                + " value, or a comment after '#'.",
+            "t:2: error: missing key before '='\n  detail: Expected: key = value",
             "t:3: error: the quote ' is not closed\n  detail: Expected: key = 'value'",
-            "t:4: error: after the closing quote comes \"y\"\n"
-                + "  detail: Expected the end of the line, or a comment.",
-            "t:6: error: this line is no setting: \"[section]\"\n"
-                + "  detail: Expected: key = value, or a comment after '#'.");
+            "t:4: error: unexpected text after the closing quote: \"y\"\n  detail: Expected the"
+                + " end of the line, or a comment.",
+            "t:6: error: this line is not a setting: \"[section]\"\n  detail: Expected: key ="
+                + " value, or a comment after '#'.");
   }
 
   @Test

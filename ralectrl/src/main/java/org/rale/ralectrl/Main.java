@@ -8,7 +8,7 @@ import org.rale.InstalledFiles;
 
 /** The main class of ralectrl. */
 public final class Main {
-  /** Set by scripts/ralectrl if the standard error is a terminal, because Java 17 can't tell. */
+  /** Set by scripts/ralectrl if standard error is a terminal, because Java 17 can't tell. */
   private static final String TERMINAL_PROPERTY = "rale.terminal";
 
   private Main() {}

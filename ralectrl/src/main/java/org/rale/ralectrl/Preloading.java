@@ -11,10 +11,10 @@ import java.security.SecureRandom;
 import java.util.List;
 
 /**
- * Has Java set up what nearly every command needs, on other threads, while the command line is
- * read. That is a third of a command's time.
+ * Initializes the classes that nearly every command needs, on other threads, while the command line
+ * is parsed. Initializing them takes a third of a command's time.
  */
-// No lambdas: the first one of a program takes milliseconds.
+// No lambdas: linking the first one takes milliseconds.
 enum Preloading implements Runnable {
   SOCKETS {
     @Override
@@ -23,7 +23,7 @@ enum Preloading implements Runnable {
       SocketChannel.open().close();
     }
   },
-  /** Java's Unix sockets begin with this generator, which takes longest of all. */
+  /** Java's Unix sockets initialize this generator, which is the slowest step. */
   UNIX_SOCKETS {
     @Override
     void load() throws NoSuchAlgorithmException {
@@ -63,7 +63,7 @@ enum Preloading implements Runnable {
     try {
       load();
     } catch (IOException | NoSuchAlgorithmException e) {
-      // A command that needs it meets the same failure, and reports it.
+      // A command that needs these classes gets the same failure and reports it.
     }
   }
 }

@@ -23,7 +23,7 @@ import org.rale.request.ErrorCode;
  * Runs the program once: reads the command line, and runs the command.
  *
  * <p>The command line is read in two steps: first the global options up to the name of the command,
- * then what follows the name.
+ * then the arguments after the name.
  */
 public final class Ralectrl {
   private final Map<String, String> environment;
@@ -68,7 +68,7 @@ public final class Ralectrl {
    * The parsed command line.
    *
    * @param command null if there is none
-   * @param arguments what follows the command
+   * @param arguments the arguments after the command
    */
   private record Invocation(
       GlobalOptions options, Format format, @Nullable Command command, Arguments arguments) {
@@ -84,8 +84,8 @@ public final class Ralectrl {
     for (String word : words) {
       if (word.indexOf('\uFFFD') >= 0) {
         throw Failure.usage(
-            "an argument is not text in the encoding of the locale",
-            "Set LC_ALL=C.UTF-8, and pass a value that is no text by standard input: PUT KEY -.");
+            "an argument is not valid text in the locale's encoding",
+            "Set LC_ALL=C.UTF-8, and pass binary values on standard input: PUT KEY -.");
       }
     }
     Arguments before = ArgumentReader.global(words);
@@ -119,14 +119,15 @@ public final class Ralectrl {
       return ExitCode.DONE;
     }
     if (command == null) {
-      throw Failure.usage("there is no command", "Commands: " + Catalog.names() + ".");
+      throw Failure.usage("no command specified", "Commands: " + Catalog.names() + ".");
     }
     String apiKey = options.apiKey();
     if (apiKey != null && !apiKey.startsWith("@")) {
       output.warning(
           apiKey.indexOf(':') > 0
-              ? "other users can see the password of --api-key: better give @FILE, or RALE_API_KEY"
-              : "--api-key has no effect: it is no USER:PASSWORD");
+              ? "other users can see the password in --api-key; use @FILE or RALE_API_KEY"
+                  + " instead"
+              : "--api-key has no effect because it is not of the form USER:PASSWORD");
     }
     CommandContext.of(options, environment, in, output, terminal)
         .run(command, invocation.arguments());
@@ -139,7 +140,7 @@ public final class Ralectrl {
     return version == null ? "(not packaged)" : version;
   }
 
-  /** Reports that the standard input or output failed, if the standard error still works. */
+  /** Reports that standard input or output failed, if standard error still works. */
   private int streamFailed(IOException e) {
     Failure failure =
         Failure.of(
@@ -155,7 +156,7 @@ public final class Ralectrl {
     try {
       new Output(out, err, format).failure(failure);
     } catch (IOException ignored) {
-      // The message can't be printed, so only the exit code tells of the failure.
+      // The message can't be printed, so only the exit code reports the failure.
     }
     return failure.exitCode();
   }

@@ -6,7 +6,7 @@
  *   <li>{@code commands}: the commands, one file each
  *   <li>{@code client}: sends requests to the servers
  *   <li>{@code backup}: downloads backups
- *   <li>{@code bench}: measures how fast a cluster is
+ *   <li>{@code bench}: measures throughput and latency
  *   <li>{@code lock}: runs a command while it holds a lock
  *   <li>{@code db}: shows the contents of a cluster.db
  *   <li>{@code manual}: writes the manual pages and the completion for shells, at build time

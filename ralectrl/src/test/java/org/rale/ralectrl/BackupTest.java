@@ -195,7 +195,7 @@ class BackupTest {
     char other = piece.charAt(at) == 'A' ? 'B' : 'A';
     pieces.set(3, piece.substring(0, at) + other + piece.substring(at + 1));
     try (FakeServer server = FakeServer.tcp(giving())) {
-      assertNothing(backup(server), 1, "error: piece 3 of the backup came damaged\n");
+      assertNothing(backup(server), 1, "error: piece 3 of the backup was damaged in transit\n");
     }
   }
 
@@ -208,7 +208,7 @@ class BackupTest {
     }
     pieces.set(3, pieces.get(4));
     try (FakeServer server = FakeServer.tcp(giving())) {
-      assertNothing(backup(server), 1, "not understood: another piece than number 3\n");
+      assertNothing(backup(server), 1, "BACKUP: expected piece 3, got another\n");
     }
   }
 
@@ -221,7 +221,7 @@ class BackupTest {
               1,
               """
               ralectrl: error: could not create file "%s": It exists already
-              ralectrl: hint: Name another file, or replace it with --force.
+              ralectrl: hint: Specify another file, or use --force to overwrite it.
               """
                   .formatted(file));
       assertThat(server.requests()).isEmpty();
@@ -239,8 +239,8 @@ class BackupTest {
           .failed(
               1,
               """
-              ralectrl: error: file "%s" is the cluster.db of a node, and is not replaced by a backup
-              ralectrl: hint: Name another file.
+              ralectrl: error: file "%s" is the cluster.db of a node, and cannot be replaced by a backup
+              ralectrl: hint: Specify another file.
               """
                   .formatted(file));
       assertThat(server.requests()).isEmpty();
@@ -258,7 +258,7 @@ class BackupTest {
     Files.write(file, bytes);
     Program.Run check = new Program().run("DB", "check", file.toString());
     assertThat(check.exit()).isEqualTo(7);
-    assertThat(check.out()).contains("backup          yes, and not to be used\n");
+    assertThat(check.out()).contains("backup          yes, but unusable\n");
   }
 
   @Test
@@ -278,13 +278,13 @@ class BackupTest {
       assertWhole(backup(server));
     }
     String note =
-        "ralectrl: note: this is a backup of cluster 0000000000000abc, and no node's file\n";
+        "ralectrl: note: this is a backup of cluster 0000000000000abc, not a node's data file\n";
     Program.Run check = new Program().run("DB", "check", file.toString());
     assertThat(check.exit()).isZero();
     assertThat(check.out())
         .startsWith("verdict         sound\n")
         .contains("cluster id      0000000000000abc\n")
-        .contains("backup          yes: raled --restore starts a new cluster with it\n")
+        .contains("backup          yes: raled --restore starts a new cluster from it\n")
         .contains("snapshot        index 40, term 3, 40 keys")
         .contains("  member        2:two:[::1]:7400:7401\n")
         .doesNotContain("node id", "incarnation");

@@ -59,8 +59,8 @@ class BenchTest {
       Program.Run run = run(server, "get", "--value-size", "8", "--prefix", "b/");
       assertThat(run.exit()).isZero();
       assertThat(run.err())
-          .contains("reads 20 keys, and puts those that are missing, b/000000000 to b/000000019,")
-          .contains("19 keys were missing, and were put")
+          .contains("reads 20 keys, and writes any that are missing, b/000000000 to b/000000019,")
+          .contains("wrote 19 missing keys")
           .contains("\"ralectrl BENCH clean --keys 20 --prefix b/\" deletes them");
       assertThat(run.out()).contains("operation     get\n").contains("errors        0\n");
       assertThat(keys).hasSize(22).containsEntry("b/000000003", "12345678");

@@ -171,8 +171,9 @@ class CommandsTest {
       assertThat(run.out()).isEqualTo("node 2 added\n");
       assertThat(run.err())
           .isEqualTo(
-              "ralectrl: note: node 2 founded a new cluster. Where it was to join one: stop it,"
-                  + " empty its data directory, and give the ADD to a member of that one\n");
+              "ralectrl: note: node 2 founded a new cluster. If it should have joined an"
+                  + " existing cluster, stop it, empty its data directory, and send the ADD to a"
+                  + " member of that cluster\n");
     }
   }
 
@@ -264,7 +265,7 @@ class CommandsTest {
           .isEqualTo(
               """
               ralectrl: warning: there are more keys than the 1 shown
-              ralectrl: hint: Give a longer prefix.
+              ralectrl: hint: Use a longer prefix.
               """);
       assertThat(run.exit()).isZero();
     }
@@ -291,7 +292,9 @@ class CommandsTest {
       Program.Run run = run(server, List.of("PING", "-k", "secret"));
       assertThat(run.out()).isEqualTo("PONG\n");
       assertThat(run.err())
-          .isEqualTo("ralectrl: warning: --api-key has no effect: it is no USER:PASSWORD\n");
+          .isEqualTo(
+              "ralectrl: warning: --api-key has no effect because it is not of the form"
+                  + " USER:PASSWORD\n");
       assertThat(run.exit()).isZero();
       assertThat(server.requests().toString()).doesNotContain("secret");
     }

@@ -27,8 +27,8 @@ import org.rale.clusterdb.SampleFiles;
 class DbTest {
   private static final FileTime LONG_AGO = FileTime.fromMillis(1_000_000_000_000L);
   private static final String UNCOMMITTED =
-      "ralectrl: note: the file does not say which of the entries 7 to 8 are committed: what has a"
-          + " revision above 6 is theirs, and they may have deleted keys. --snapshot shows the"
+      "ralectrl: note: the file does not record which of the entries 7 to 8 are committed."
+          + " They wrote the revisions above 6, and may have deleted keys. --snapshot shows the"
           + " table as of index 4\n";
 
   @TempDir private Path directory;
@@ -114,7 +114,7 @@ class DbTest {
     Program.Run check = db("check", file);
     assertThat(check.out())
         .startsWith("verdict         sound\n")
-        .endsWith("torn tail       48 bytes: a start cuts it off\n");
+        .endsWith("torn tail       48 bytes: truncated at the next start\n");
     assertThat(check.err()).contains("If this is a copy, compare its size with the original's");
     assertThat(check.exit()).isZero();
     assertThat(db("check -o json", file).out())
@@ -122,8 +122,9 @@ class DbTest {
     Program.Run dump = db("dump", file);
     assertThat(dump.out())
         .endsWith(
-            "The last whole batch, 3, ends at byte 4640. Behind it stand 48 bytes of a torn tail,"
-                + " which a start cuts off. Records of batch 4 do not count.\n");
+            "The last complete batch, 3, ends at byte 4640. It is followed by 48 bytes of a"
+                + " torn tail, which the next start truncates. The records of batch 4 are"
+                + " ignored.\n");
     assertThat(dump.exit()).isZero();
     assertThat(db("dump -o json", file).out())
         .endsWith("{\"offset\":4640,\"kind\":\"end\",\"torn_bytes\":48}\n");
@@ -218,7 +219,7 @@ class DbTest {
             8,
             """
             ralectrl: error: could not open file "%s": Is a directory
-            ralectrl: hint: Name the file in it: %s/cluster.db.
+            ralectrl: hint: Specify the file in it: %s/cluster.db.
             """
                 .formatted(directory, directory));
     Path missing = directory.resolve("missing");
@@ -239,7 +240,7 @@ class DbTest {
     Path link = Files.createSymbolicLink(directory.resolve("link"), file);
     assertThat(db("check", link).out())
         .startsWith("verdict         sound\n")
-        .contains("link            this is a symbolic link, and raled opens none\n");
+        .contains("link            this is a symbolic link, which raled refuses to open\n");
     assertThat(db("check -o json", link).out()).contains("\"symbolic_link\":true");
     assertThat(db("dump", link).out()).isEqualTo(db("dump", file).out());
   }

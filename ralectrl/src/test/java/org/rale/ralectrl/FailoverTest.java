@@ -199,7 +199,7 @@ class FailoverTest {
               """
               ralectrl: error: outcome unknown: the request was sent, and may or may not have been carried out
               ralectrl: detail: %s: the server closed the connection without an answer
-              ralectrl: hint: See with LIST whether the node is a member before you repeat it.
+              ralectrl: hint: Check with LIST whether the node is a member before you retry.
               """
                   .formatted(first.address()));
       assertThat(second.requests()).isEmpty();
@@ -223,7 +223,7 @@ class FailoverTest {
               """
               ralectrl: error: no answer within 300 ms
               ralectrl: detail: %s: no answer in time
-              ralectrl: hint: Give it more time with --timeout, or name another server with --server.
+              ralectrl: hint: Increase --timeout, or specify another server with --server.
               """
                   .formatted(server.address()));
     }
@@ -261,7 +261,7 @@ class FailoverTest {
     try (FakeServer server = FakeServer.tcp(replying("HTTP/1.1 400 Bad Request"))) {
       Program.Run run = ask(server.address(), "GET", "k");
       assertThat(run.exit()).isEqualTo(3);
-      assertThat(run.err()).contains("the reply is not understood: ");
+      assertThat(run.err()).contains("could not parse the reply: ");
     }
   }
 

@@ -52,7 +52,7 @@ class KeyListingTest {
     Program.Run run = run("KEYS", "a");
     assertThat(run.out()).isEqualTo("a1\na2\n");
     assertThat(run.exit()).isEqualTo(1);
-    assertThat(run.err()).contains("can list neither ranges nor more than 10000 keys");
+    assertThat(run.err()).contains("cannot list ranges or more than 10000 keys");
   }
 
   @Test

@@ -48,8 +48,8 @@ class LocalNodeTest {
         .failed(
             3,
             """
-            ralectrl: error: raled ended with exit code 3
-            ralectrl: hint: Its messages are above, or in its log.
+            ralectrl: error: raled exited with code 3
+            ralectrl: hint: See its messages above or in its log.
             """);
   }
 
@@ -59,9 +59,9 @@ class LocalNodeTest {
         .failed(
             3,
             """
-            ralectrl: error: the node did not serve in time
+            ralectrl: error: the node did not become ready in time
             ralectrl: detail: It does not answer on %s.
-            ralectrl: hint: It may still be starting: see its log, or give it more time with --timeout.
+            ralectrl: hint: It may still be starting. Check its log, or increase --timeout.
             """
                 .formatted(socket));
   }
@@ -85,9 +85,9 @@ class LocalNodeTest {
         .failed(
             1,
             """
-            ralectrl: error: raled is not found
-            ralectrl: detail: It is neither named by RALED nor in a directory of PATH.
-            ralectrl: hint: Start ralectrl by scripts/ralectrl, or set RALED.
+            ralectrl: error: raled not found
+            ralectrl: detail: RALED is not set, and raled is not in PATH.
+            ralectrl: hint: Run ralectrl through scripts/ralectrl, or set RALED.
             """);
   }
 
@@ -142,8 +142,8 @@ class LocalNodeTest {
               3,
               """
               ralectrl: error: node 7 did not stop in time
-              ralectrl: detail: Its process is %d.
-              ralectrl: hint: It was asked to: see its log, or give it more time with --timeout.
+              ralectrl: detail: Its process ID is %d.
+              ralectrl: hint: The node was asked to stop. Check its log, or increase --timeout.
               """
                   .formatted(pid));
       assertThat(node.requests()).hasSize(2);
@@ -173,8 +173,8 @@ class LocalNodeTest {
             3,
             """
             ralectrl: error: the node is not running
-            ralectrl: detail: %s: there is no such socket
-            ralectrl: hint: START starts it.
+            ralectrl: detail: %s: no such socket
+            ralectrl: hint: Start it with ralectrl START.
             """
                 .formatted(socket));
   }

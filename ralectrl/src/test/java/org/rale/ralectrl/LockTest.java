@@ -198,8 +198,8 @@ class LockTest {
       lock(server, "--", "true")
           .failed(
               122,
-              "ralectrl: warning: the lock was lost before the command ended: somebody ended its"
-                  + " lease\n");
+              "ralectrl: warning: the lock was lost before the command exited: another client"
+                  + " revoked its lease\n");
     }
   }
 
@@ -211,8 +211,8 @@ class LockTest {
       lock(server, "--", "sh", "-c", "exit 3")
           .failed(
               3,
-              "ralectrl: warning: the lock \"a\" was not given back, and stays until its 10 s are"
-                  + " over: no\n");
+              "ralectrl: warning: the lock \"a\" could not be released, and expires within 10"
+                  + " s: no\n");
     }
   }
 
@@ -312,9 +312,9 @@ class LockTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "no/such/command|127|there is no command \"no/such/command\"",
-        "nosuchcommand|127|there is no command \"nosuchcommand\"",
-        "''|127|there is no command \"\"",
+        "no/such/command|127|command \"no/such/command\" not found",
+        "nosuchcommand|127|command \"nosuchcommand\" not found",
+        "''|127|command \"\" not found",
         "/etc/passwd|126|the command \"/etc/passwd\" can't be executed",
         "/etc|126|the command \"/etc\" can't be executed"
       })
@@ -324,7 +324,8 @@ class LockTest {
         .run("LOCK", "a", "--", command)
         .failed(
             exit,
-            "ralectrl: error: %s\nralectrl: hint: Name a program; what is of the shell goes by sh -c.\n"
+            ("ralectrl: error: %s\nralectrl: hint: Name an executable program; use sh -c for"
+                    + " shell syntax.\n")
                 .formatted(message));
   }
 
@@ -334,9 +335,9 @@ class LockTest {
       value = {
         "LOCK|LOCK: -- is missing before the command",
         "LOCK a true|LOCK: -- is missing before the command",
-        "LOCK -- true|LOCK: 1 NAME is expected before --, but there are 0",
-        "LOCK a b -- true|LOCK: 1 NAME is expected before --, but there are 2",
-        "LOCK a --|LOCK: COMMAND is missing behind --",
+        "LOCK -- true|LOCK: expected 1 NAME before --, got 0",
+        "LOCK a b -- true|LOCK: expected 1 NAME before --, got 2",
+        "LOCK a --|LOCK: COMMAND is missing after --",
         "LOCK a --ttl 0.5 -- true|invalid value for --ttl: \"0.5\"",
         "LOCK a --wait -1 -- true|invalid value for --wait: \"-1\"",
         "LOCK a --wait 86401 -- true|invalid value for --wait: \"86401\"",

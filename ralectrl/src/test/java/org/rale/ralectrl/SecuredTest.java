@@ -109,11 +109,12 @@ class SecuredTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "elsewhere|the server's certificate is not for 127.0.0.1, but for node9, 10.9.9.9",
+        "elsewhere|the server's certificate does not match 127.0.0.1: it is valid for node9,"
+            + " 10.9.9.9",
         "expired|the certificate \"CN=node1\" expired at 2021-01-01T00:00:00Z",
-        "future|the certificate \"CN=node1\" is valid from 2110-01-01T00:00:00Z, and this machine's"
-            + " clock shows",
-        "of-a-client|the certificate \"CN=app\" is not one of a server"
+        "future|the certificate \"CN=node1\" is not valid until 2110-01-01T00:00:00Z, but this"
+            + " machine's clock shows",
+        "of-a-client|the certificate \"CN=app\" is not a server certificate"
       })
   void aCertificateThatIsNoneForThisServerIsRefused(String certificate, String why)
       throws Exception {
@@ -132,7 +133,8 @@ class SecuredTest {
       String other = FILES.resolve("another-ca.pem").toString();
       assertThat(new Program().run("PING", "-s", server.address(), "--tls-ca-file", other).err())
           .contains(
-              "the certificate \"CN=node1\" is of \"CN=RALE test CA\", which is not in " + other);
+              "the certificate \"CN=node1\" was issued by \"CN=RALE test CA\", which is not in "
+                  + other);
     }
   }
 
@@ -143,8 +145,7 @@ class SecuredTest {
           new Program()
               .with("RALE_API_KEY", "app:secret")
               .run("PING", "-s", server.address(), "--tls-ca-file", CA, "-t", "3");
-      assertThat(run.err())
-          .contains("the server does not speak TLS on this port", "settings of TLS");
+      assertThat(run.err()).contains("the server does not use TLS on this port", "TLS settings");
       assertThat(server.requests()).isEmpty();
     }
   }
@@ -157,7 +158,7 @@ class SecuredTest {
               new Program()
                   .run("PING", "-s", server.address(), "--tls-ca-file", CA, "-t", "0.2")
                   .err())
-          .contains("no answer to the TLS handshake in time");
+          .contains("timed out during the TLS handshake");
     } finally {
       over.countDown();
     }
@@ -167,7 +168,7 @@ class SecuredTest {
     try {
       latch.await();
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
+      throw new IllegalStateException("unexpected interrupt", e);
     }
   }
 
@@ -193,8 +194,8 @@ class SecuredTest {
       Program.Run run = new Program().run("PING", "-s", server.address(), "-k", "app:secret");
       assertThat(run.err())
           .isEqualTo(
-              "ralectrl: warning: other users can see the password of --api-key: better give"
-                  + " @FILE, or RALE_API_KEY\n");
+              "ralectrl: warning: other users can see the password in --api-key; use @FILE or"
+                  + " RALE_API_KEY instead\n");
       assertThat(run.out()).isEqualTo("PONG\n");
     }
   }
@@ -252,7 +253,7 @@ class SecuredTest {
           .failed(
               2,
               """
-              ralectrl: error: %s:1: there is no setting "api_kee"
+              ralectrl: error: %s:1: unknown setting "api_kee"
               ralectrl: hint: Settings: server, api_key, enable_tls, tls_ca_file, tls_cert_file, tls_key_file.
               """
                   .formatted(file));
@@ -280,12 +281,12 @@ class SecuredTest {
     Path text = Files.writeString(directory.resolve("text.pem"), "hello");
     for (List<String> each :
         List.of(
-            List.of(none.toString(), "there is no such file"),
-            List.of(text.toString(), "has no certificate in PEM"))) {
+            List.of(none.toString(), "no such file"),
+            List.of(text.toString(), "contains no PEM certificate"))) {
       Program.Run run =
           new Program().run("PING", "-s", FakeServer.closedAddress(), "--tls-ca-file", each.get(0));
       assertThat(run.exit()).isEqualTo(2);
-      assertThat(run.err()).contains("TLS can't use " + each.get(0), each.get(1));
+      assertThat(run.err()).contains("cannot use " + each.get(0) + " for TLS", each.get(1));
     }
   }
 

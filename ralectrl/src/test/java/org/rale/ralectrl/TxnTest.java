@@ -115,9 +115,9 @@ class TxnTest {
         .failed(
             2,
             """
-            ralectrl: error: TXN: %s can't be read
+            ralectrl: error: TXN: could not read %s
             ralectrl: detail: java.nio.file.NoSuchFileException: %s
-            ralectrl: hint: Give the path of a file, - for the standard input, or the document \
+            ralectrl: hint: Specify a file path, - for standard input, or the document \
             itself, which begins with {.
             """
                 .formatted(path, path));
@@ -128,11 +128,11 @@ class TxnTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "[]|it is no JSON object",
-        "{\"then\":[]} {}|more follows the JSON object",
-        "{\"than\":[]}|it has the member \"than\"",
-        "{\"command\":\"PUT\"}|its command is \"PUT\"",
-        "{\"client_id\":\"a\"}|it has the member \"client_id\"",
+        "[]|it is not a JSON object",
+        "{\"then\":[]} {}|unexpected text after the JSON object",
+        "{\"than\":[]}|unknown member \"than\"",
+        "{\"command\":\"PUT\"}|the command is \"PUT\", not TXN",
+        "{\"client_id\":\"a\"}|unknown member \"client_id\"",
         "{\"then\":[],\"then\":[]}|Duplicate field 'then'",
         "{\"then\":[{]}|line 1, column 11: Unexpected close marker ']': expected '}'",
         "`{\"then\":[{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"a\nb\"}]}`|Illegal unquoted"
@@ -141,7 +141,7 @@ class TxnTest {
     Program.Run run = new Program().reading(document.getBytes(UTF_8)).run("TXN", "-");
     assertThat(run.exit()).isEqualTo(2);
     assertThat(run.err())
-        .startsWith("ralectrl: error: TXN: the document is not one\nralectrl: detail: ")
+        .startsWith("ralectrl: error: TXN: invalid document\nralectrl: detail: ")
         .contains(detail)
         .doesNotContain("Source");
   }
@@ -153,8 +153,8 @@ class TxnTest {
         .failed(
             2,
             """
-            ralectrl: error: TXN: 'then', element 1: 'CAS' is no step of a transaction
-            ralectrl: hint: it is PUT, DELETE or GET
+            ralectrl: error: TXN: 'then', element 1: 'CAS' is not allowed in a transaction
+            ralectrl: hint: expected PUT, DELETE or GET
             """);
   }
 }

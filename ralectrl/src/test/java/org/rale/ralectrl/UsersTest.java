@@ -93,7 +93,7 @@ class UsersTest {
           .failed(
               2,
               """
-              ralectrl: error: USER: NAME is expected behind add, but there are 2
+              ralectrl: error: USER: expected NAME after add, got 2
               ralectrl: hint: Try "ralectrl HELP USER".
               """);
       assertThat(server.requests()).isEmpty();
@@ -136,7 +136,7 @@ class UsersTest {
       String twice = server.address() + "," + server.address();
       Program.Run run = new Program().run("ROLE", "add", "r", "--server", twice);
       assertThat(run.exit()).isEqualTo(6);
-      assertThat(run.err()).contains("See with USER list and ROLE list whether it was done.");
+      assertThat(run.err()).contains("Check the result with USER list and ROLE list.");
       assertThat(server.requests()).hasSize(1);
     }
   }

@@ -50,9 +50,8 @@ class ValuesTest {
           .run("-s", server.address(), "PUT", "k", "-")
           .failed(
               1,
-              "ralectrl: error: the value has more than 1048576 bytes\n"
-                  + "ralectrl: hint: max_value_size in the configuration of the nodes can only be"
-                  + " less.\n");
+              "ralectrl: error: the value has more than 1048576 bytes\nralectrl: hint: This"
+                  + " is the highest limit that max_value_size can set.\n");
       assertThat(server.requests()).isEmpty();
     }
   }
@@ -65,7 +64,7 @@ class ValuesTest {
             2,
             """
             ralectrl: error: the key is too long
-            ralectrl: detail: It has 1026 bytes of UTF-8, more than 1024.
+            ralectrl: detail: It is 1026 bytes long in UTF-8; the limit is 1024.
             ralectrl: hint: Use a shorter key.
             """);
   }

@@ -180,7 +180,7 @@ class WatchLeaderTest {
             """
             ralectrl: error: no server could be reached
             ralectrl: detail: %s: connection refused
-            ralectrl: hint: Check that raled runs there, or name another server with --server, --socket or --config.
+            ralectrl: hint: Check that raled is running there, or specify another server with --server, --socket or --config.
             """
                 .formatted(closed));
     try (FakeServer server = FakeServer.tcp(saying(leader(1, 2)), silent())) {

@@ -85,8 +85,8 @@ class WhereTest {
             3,
             """
             ralectrl: error: no server could be reached
-            ralectrl: detail: /tmp/rale_65432.sock: there is no such socket
-            ralectrl: hint: Check that raled runs there, or name another server with --server, --socket or --config.
+            ralectrl: detail: /tmp/rale_65432.sock: no such socket
+            ralectrl: hint: Check that raled is running there, or specify another server with --server, --socket or --config.
             """);
   }
 
@@ -141,9 +141,9 @@ class WhereTest {
             """
             ralectrl: error: no server could be reached
             ralectrl: detail: %s: connection refused
-            ralectrl: detail: /none: there is no such socket
-            ralectrl: detail: These are the addresses in %s.
-            ralectrl: hint: Check that raled runs there, or name another server with --server, --socket or --config.
+            ralectrl: detail: /none: no such socket
+            ralectrl: detail: These addresses come from %s.
+            ralectrl: hint: Check that raled is running there, or specify another server with --server, --socket or --config.
             """
                 .formatted(closed, file));
   }
@@ -154,7 +154,7 @@ class WhereTest {
     // Something may listen there, so it is the failure's address that is looked at, if any.
     Program.Run run = atHome().run("PING", "-t", "0.5");
     if (run.exit() != 0) {
-      assertThat(run.err()).contains("127.0.0.1:7401: ", file + ":1: this line is no setting");
+      assertThat(run.err()).contains("127.0.0.1:7401: ", file + ":1: this line is not a setting");
     }
   }
 
@@ -185,8 +185,8 @@ class WhereTest {
         .failed(
             2,
             """
-            ralectrl: error: --server and --port name the server twice
-            ralectrl: hint: Give one of them.
+            ralectrl: error: --server and --port cannot be used together
+            ralectrl: hint: Use only one of these options.
             """);
   }
 
@@ -204,14 +204,14 @@ class WhereTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "::1:7401|an IPv6 address stands in brackets",
+        "::1:7401|an IPv6 address must be in brackets",
         "[::1|the bracket is not closed",
         "[::1]7401|only a port can follow the bracket",
-        "a:b|a port is a number from 1 to 65535",
-        "a:0|a port is a number from 1 to 65535",
-        "a:65536|a port is a number from 1 to 65535",
+        "a:b|the port must be a number from 1 to 65535",
+        "a:0|the port must be a number from 1 to 65535",
+        "a:65536|the port must be a number from 1 to 65535",
         ":7401|the host is missing",
-        "http://a:7401|a server is named without a scheme or a path"
+        "http://a:7401|a scheme or path is not allowed"
       })
   void whatIsNoServerIsToldSo(String server, String why) {
     new Program()
@@ -219,7 +219,7 @@ class WhereTest {
         .failed(
             2,
             """
-            ralectrl: error: --server: "%s" is not a server: %s
+            ralectrl: error: --server: "%s" is not a valid server address: %s
             ralectrl: hint: Write HOST:PORT[,HOST:PORT...], for example 10.0.0.1:7401 or [::1]:7401.
             """
                 .formatted(server, why));
@@ -239,8 +239,8 @@ class WhereTest {
         .run("STATUS", "--config", config.toString())
         .failed(
             2,
-            "ralectrl: error: %s: there is no such file\n".formatted(config)
-                + "ralectrl: hint: Name the configuration file with --config.\n");
+            "ralectrl: error: %s: no such file\n".formatted(config)
+                + "ralectrl: hint: Specify the configuration file with --config.\n");
   }
 
   @Test
@@ -251,7 +251,7 @@ class WhereTest {
         .failed(
             2,
             """
-            ralectrl: error: %s:2: this line is no setting: "nonsense"
+            ralectrl: error: %s:2: this line is not a setting: "nonsense"
             ralectrl: detail: Expected: key = value, or a comment after '#'.
             """
                 .formatted(config));

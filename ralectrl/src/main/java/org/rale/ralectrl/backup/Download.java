@@ -32,7 +32,7 @@ public final class Download {
   private final boolean terminal;
 
   /**
-   * @param file where the backup goes
+   * @param file the backup file to write
    * @param replace whether an existing file may be replaced
    * @param terminal whether to show the progress
    */
@@ -65,9 +65,9 @@ public final class Download {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
-          "file \"" + file + "\" is the cluster.db of a node, and is not replaced by a backup",
+          "file \"" + file + "\" is the cluster.db of a node, and cannot be replaced by a backup",
           List.of(),
-          "Name another file.");
+          "Specify another file.");
     }
   }
 
@@ -76,8 +76,8 @@ public final class Download {
     try (ClusterDbFile existing = ClusterDbFile.open(file)) {
       return !existing.isBackup();
     } catch (ClusterDbException e) {
-      // This also protects damaged files, which somebody may want to repair, and those of a newer
-      // release.
+      // This also protects damaged files, which an operator may want to repair, and those of a
+      // newer release.
       return e.kind() != ClusterDbException.Kind.NOT_OURS;
     } catch (IOException e) {
       return Files.exists(file);
@@ -155,7 +155,7 @@ public final class Download {
     if (response instanceof BackupPart part && part.piece() == number) {
       return part;
     }
-    throw notUnderstood("another piece than number " + number);
+    throw notUnderstood("expected piece " + number + ", got another");
   }
 
   private void write(BackupFile partialFile, BackupPart part, int number) throws Failure {
@@ -168,9 +168,9 @@ public final class Download {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
-          "piece " + number + " of the backup came damaged",
-          List.of("Its checksum is not the one that the server made."),
-          "Try again; if it happens again, look at the memory and the network of both machines.");
+          "piece " + number + " of the backup was damaged in transit",
+          List.of("Its checksum does not match the server's."),
+          "Try again. If the error recurs, check the memory and network of both machines.");
     }
   }
 
@@ -181,9 +181,9 @@ public final class Download {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
-          "what was written to file \"" + file + "\" does not read as it was written",
+          "could not verify file \"" + file + "\" after writing it",
           List.of(String.valueOf(e.getMessage()), e.detail()),
-          "Look at the disk, or write the backup to another one.");
+          "Check the disk, or write the backup to another disk.");
     } catch (IOException e) {
       throw unwritable(e);
     }
@@ -193,9 +193,9 @@ public final class Download {
     return Failure.of(
         ExitCode.FAILED,
         ErrorCode.INTERNAL,
-        "the reply to BACKUP is not understood: " + why,
+        "could not parse the reply to BACKUP: " + why,
         List.of(),
-        "Use the ralectrl of the release that the server runs.");
+        "Use ralectrl from the same release as the server.");
   }
 
   private Failure unwritable(IOException e) {
@@ -205,6 +205,8 @@ public final class Download {
         ErrorCode.INTERNAL,
         message,
         List.of(),
-        message.contains("It exists") ? "Name another file, or replace it with --force." : null);
+        message.contains("It exists")
+            ? "Specify another file, or use --force to overwrite it."
+            : null);
   }
 }

@@ -8,8 +8,8 @@ import org.rale.ralectrl.tls.TlsContext;
 import org.rale.request.AccessRequest;
 
 /**
- * How this user gets into servers over TCP. Control sockets need none of it, so it is asked for
- * only when a TCP connection is opened.
+ * The TLS settings and login for TCP connections. Control sockets need neither, so they are looked
+ * up only when a TCP connection is opened.
  */
 public interface Access {
   /** Neither TLS nor a login. */
@@ -32,27 +32,27 @@ public interface Access {
       };
 
   /**
-   * Returns what encrypts; null if connections are plain.
+   * Returns the TLS context; null if connections are unencrypted.
    *
-   * @throws Failure if the settings are wrong
+   * @throws Failure if the settings are invalid
    */
   @Nullable TlsContext tls() throws Failure;
 
   /**
-   * Returns who logs in; null if nobody does.
+   * Returns the login; null if there is none.
    *
-   * @throws Failure if the settings are wrong
+   * @throws Failure if the settings are invalid
    */
   AccessRequest.@Nullable Login login() throws Failure;
 
-  /** Returns the shared secrets to prove along with a node's certificate, if nobody logs in. */
+  /** Returns the shared secrets to prove along with a node's certificate when there is no login. */
   default List<String> secrets() throws Failure {
     return List.of();
   }
 
   /**
-   * Hears that a server has refused the login. The connection goes on without it: if the server
-   * demands one, it refuses the requests, too.
+   * Called when a server refuses the login. The connection continues unauthenticated: a server that
+   * requires a login will refuse the requests too.
    */
   void refused(ServerAddress server, String reason) throws IOException;
 }

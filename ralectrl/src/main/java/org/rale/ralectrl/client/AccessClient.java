@@ -18,7 +18,7 @@ import org.rale.request.AccessResponse;
  */
 public record AccessClient(List<ServerAddress> servers, Access access, Duration timeout) {
   /**
-   * A reply that is no failure.
+   * A successful reply.
    *
    * @param json the reply as received, without the line end
    */

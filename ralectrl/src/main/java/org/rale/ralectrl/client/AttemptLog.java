@@ -26,9 +26,10 @@ final class AttemptLog {
   private boolean outcomeUnknown;
   private boolean timedOut;
 
-  /** What to do if no server was reached. */
+  /** The hint to show if no server was reached. */
   private String advice =
-      "Check that raled runs there, or name another server with --server, --socket or --config.";
+      "Check that raled is running there, or specify another server with --server, --socket"
+          + " or --config.";
 
   private @Nullable ServerReply refusal;
 
@@ -41,7 +42,7 @@ final class AttemptLog {
     this.timeout = timeout;
   }
 
-  /** Does the same for a request about users. */
+  /** Creates the log for a request about users. */
   AttemptLog(AccessRequest request, String timeout) {
     this.changes = request.changes();
     this.request = null;
@@ -53,10 +54,10 @@ final class AttemptLog {
     notes.add(server + ": " + reason);
     if (reason.equals(Client.PERMISSION_DENIED)) {
       advice =
-          "Use the account of raled, or one that is in the group of its socket, or name a server"
-              + " with --server.";
+          "Run as raled's user or as a member of the socket's group, or specify a server with"
+              + " --server.";
     } else if (reason.contains("certificate") || reason.contains("TLS")) {
-      advice = "Check the certificates and settings of TLS, here and at the server.";
+      advice = "Check the certificates and TLS settings of both client and server.";
     }
     timedOut |= deadlinePassed;
   }
@@ -77,9 +78,9 @@ final class AttemptLog {
   }
 
   /**
-   * Returns whether the reply tells the outcome of the request. If an earlier attempt has an
-   * unknown outcome, most errors tell only about the last attempt. The errors listed here are the
-   * store's result for the change itself, so they hold for all attempts.
+   * Returns whether the reply settles the outcome of the request. After an attempt with an unknown
+   * outcome, most errors describe only the last attempt. The errors listed here are the store's
+   * result for the change itself, so they hold for all attempts.
    */
   boolean tellsOutcome(ServerReply reply) {
     return !outcomeUnknown
@@ -103,7 +104,7 @@ final class AttemptLog {
           ErrorCode.TIMEOUT,
           "no answer within " + timeout,
           notes,
-          "Give it more time with --timeout, or name another server with --server.");
+          "Increase --timeout, or specify another server with --server.");
     }
     return Failure.of(
         ExitCode.UNAVAILABLE,
@@ -124,34 +125,34 @@ final class AttemptLog {
 
   private String hint() {
     if (request == null) {
-      return "See with USER list and ROLE list whether it was done.";
+      return "Check the result with USER list and ROLE list.";
     }
     if (request instanceof Request.Add || request instanceof Request.Remove) {
-      return "See with LIST whether the node is a member before you repeat it.";
+      return "Check with LIST whether the node is a member before you retry.";
     }
     if (request instanceof Request.Transfer) {
-      return "See with LIST who leads before you repeat it.";
+      return "Check with LIST which node is the leader before you retry.";
     }
     if (request instanceof Request.Stop) {
-      return "See with PING whether the node still answers.";
+      return "Check with PING whether the node is still running.";
     }
     if (request instanceof Request.Change change
         && change.command() instanceof StoreCommand.LeaseGrant) {
-      return "Ask for another lease: this one, if there is one, ends when its time is over.";
+      return "Request another lease. If this one was granted, it will expire by itself.";
     }
     if (request instanceof Request.Change change
         && change.command() instanceof StoreCommand.LeaseRevoke) {
-      return "See with LEASE list whether it is still there.";
+      return "Check with LEASE list whether the lease still exists.";
     }
     return request instanceof Request.Change change && change.command() instanceof StoreCommand.Txn
-        ? "Read its keys with GET before you write again."
+        ? "Read the transaction's keys with GET before you write again."
         : "Read the key with GET before you write again.";
   }
 
   /**
    * Turns a server's error reply into a failure.
    *
-   * @param notes what happened at other servers
+   * @param notes the results from other servers
    */
   static Failure asFailure(ServerReply reply, List<String> notes) {
     Response.Failed failed = (Response.Failed) reply.response();

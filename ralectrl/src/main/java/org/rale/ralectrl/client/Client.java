@@ -62,7 +62,7 @@ public final class Client {
     return ask(request, timeout);
   }
 
-  /** Does the same as {@link #ask(Request)}, but with a time limit of its own. */
+  /** Like {@link #ask(Request)}, but with its own timeout. */
   public ServerReply ask(Request request, Duration limit) throws Failure {
     Deadline deadline = Deadline.in(limit);
     Servers servers = new Servers(addresses);
@@ -248,7 +248,7 @@ public final class Client {
       case "null", "" -> e.getClass().getSimpleName();
       case "Connection refused" -> "connection refused";
       case "Connection timed out" -> "connection timed out";
-      case "No such file or directory" -> "there is no such socket";
+      case "No such file or directory" -> "no such socket";
       case "Permission denied" -> PERMISSION_DENIED;
       case "Connection reset", "Connection reset by peer", "Broken pipe" ->
           "the server closed the connection without an answer";

@@ -10,9 +10,9 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Reports the changes of all keys with a prefix, each change once and in order. It asks one server
- * as long as that has changes to report. A server without any may be cut off, so the next one is
- * asked then, from the revision that was reached.
+ * Reports the changes to all keys with a prefix, each once and in order. It stays with one server
+ * as long as that server has changes to report. A quiet server may be partitioned, so the watch
+ * then resumes on the next server from the last revision.
  */
 public final class KeyWatch implements Closeable {
   /** The pause after each round in which no server gave a usable reply. */
@@ -34,7 +34,7 @@ public final class KeyWatch implements Closeable {
   /**
    * @param servers the servers, at least one, in the order to try them
    * @param from reports only changes with a higher revision; -1: only those from now on
-   * @param timeout how long to go on trying while no server gives a usable reply
+   * @param timeout how long to keep trying while no server gives a usable reply
    */
   public KeyWatch(
       List<ServerAddress> servers, Access access, Bytes prefix, long from, Duration timeout) {
@@ -51,7 +51,7 @@ public final class KeyWatch implements Closeable {
    *
    * @throws Failure with REVISION_TOO_OLD if the servers have forgotten the next changes; also if
    *     no server gave a usable reply within the timeout, or if one reported an error that the
-   *     others would report, too
+   *     others would report too
    */
   public Response.Events next() throws Failure {
     while (true) {

@@ -9,8 +9,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Reports each change of the leader. It asks one server as long as that replies and knows a leader,
- * and then the next one.
+ * Reports each change of the leader. It stays with one server as long as that server replies and
+ * knows a leader, then moves to the next.
  *
  * <p>The reported terms never decrease: a lower term than the last reported one comes from a server
  * that lags behind, and is ignored.
@@ -33,7 +33,7 @@ public final class LeaderWatch implements Closeable {
 
   /**
    * @param servers the servers, at least one, in the order to try them
-   * @param timeout how long to go on trying while no server gives a usable reply
+   * @param timeout how long to keep trying while no server gives a usable reply
    */
   public LeaderWatch(List<ServerAddress> servers, Access access, Duration timeout) {
     this.servers = List.copyOf(servers);
@@ -46,7 +46,7 @@ public final class LeaderWatch implements Closeable {
    * Waits for the next change. The first call returns the current state.
    *
    * @throws Failure if no server gave a usable reply within the timeout, or if one reported an
-   *     error that the others would report, too
+   *     error that the others would report too
    */
   public ServerReply next() throws Failure {
     while (true) {

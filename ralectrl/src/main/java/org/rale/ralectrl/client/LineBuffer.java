@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Splits received bytes into lines. It grows with what has arrived, never with an announced length
- * (S-17).
+ * Splits received bytes into lines. It grows with the bytes received, never with an announced
+ * length (S-17).
  */
 final class LineBuffer {
   /**

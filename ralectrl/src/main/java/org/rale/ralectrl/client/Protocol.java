@@ -61,7 +61,7 @@ final class Protocol {
       Response response = new ReplyParser().parse(request, line);
       return new ServerReply(response, new String(line, StandardCharsets.UTF_8));
     } catch (MalformedException e) {
-      throw new IOException("the reply is not understood: " + e.getMessage(), e);
+      throw new IOException("could not parse the reply: " + e.getMessage(), e);
     }
   }
 
@@ -74,7 +74,7 @@ final class Protocol {
     try {
       return new ReplyParser().parse(request, line);
     } catch (MalformedException e) {
-      throw new IOException("the reply is not understood: " + e.getMessage(), e);
+      throw new IOException("could not parse the reply: " + e.getMessage(), e);
     }
   }
 

@@ -14,8 +14,8 @@ enum RetryRule {
   AS_THE_SAME_CHANGE,
 
   /**
-   * The request must not be sent again: it might be carried out twice, or undo what others have
-   * changed since the first time.
+   * The request must not be sent again: it might be carried out twice, or undo other clients'
+   * changes since the first attempt.
    */
   NEVER;
 

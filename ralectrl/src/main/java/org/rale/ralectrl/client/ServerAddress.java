@@ -6,8 +6,8 @@ import java.util.List;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * The address of a server. As text it is used in messages; that of a TCP address is also valid for
- * {@code --server}.
+ * The address of a server. Its text form is used in messages and, for a TCP address, is also valid
+ * for {@code --server}.
  */
 public sealed interface ServerAddress {
   int DEFAULT_PORT = 7401;
@@ -62,10 +62,10 @@ public sealed interface ServerAddress {
       host = colon < 0 ? text : text.substring(0, colon);
       rest = colon < 0 ? "" : text.substring(colon);
       if (rest.indexOf('/') >= 0) {
-        throw malformed(text, source, "a server is named without a scheme or a path");
+        throw malformed(text, source, "a scheme or path is not allowed");
       }
       if (rest.lastIndexOf(':') > 0) {
-        throw malformed(text, source, "an IPv6 address stands in brackets");
+        throw malformed(text, source, "an IPv6 address must be in brackets");
       }
     }
     if (host.isEmpty()) {
@@ -87,12 +87,12 @@ public sealed interface ServerAddress {
         return port;
       }
     }
-    throw malformed(text, source, "a port is a number from 1 to 65535");
+    throw malformed(text, source, "the port must be a number from 1 to 65535");
   }
 
   private static Failure malformed(String text, String source, String why) {
     return Failure.usage(
-        "%s: \"%s\" is not a server: %s".formatted(source, text, why),
+        "%s: \"%s\" is not a valid server address: %s".formatted(source, text, why),
         "Write HOST:PORT[,HOST:PORT...], for example 10.0.0.1:7401 or [::1]:7401.");
   }
 }

@@ -33,7 +33,7 @@ public final class ServerConnection implements Closeable {
   private final Selector selector;
   private final SelectionKey key;
 
-  /** What requests and replies pass through: the channel itself, or TLS over it. */
+  /** The channel for requests and replies: the socket itself, or TLS over it. */
   private ByteChannel data;
 
   private ServerConnection(SocketChannel channel, Selector selector, SelectionKey key) {
@@ -113,7 +113,7 @@ public final class ServerConnection implements Closeable {
         while (!channel.finishConnect()) {
           long leftMs = deadline.leftMs();
           if (leftMs == 0) {
-            throw new TimeoutException("no connection in time");
+            throw new TimeoutException("timed out while connecting");
           }
           selector.select(leftMs);
         }
@@ -134,7 +134,7 @@ public final class ServerConnection implements Closeable {
     for (int awaited = encrypted.shakeHands(); awaited != 0; awaited = encrypted.shakeHands()) {
       long leftMs = deadline.leftMs();
       if (leftMs == 0) {
-        throw new TimeoutException("no answer to the TLS handshake in time");
+        throw new TimeoutException("timed out during the TLS handshake");
       }
       key.interestOps(awaited);
       selector.select(leftMs);
@@ -144,8 +144,8 @@ public final class ServerConnection implements Closeable {
   }
 
   /**
-   * A server without a secret, or of an older release, refuses the proof and is content with the
-   * certificate. Any other server says what is missing when it refuses the request.
+   * A server that has no secret, or runs an older release, refuses the proof and accepts the
+   * certificate alone. Any other server explains the problem when it refuses the request.
    */
   private void proveSecret(TlsChannel encrypted, List<String> secrets, Deadline deadline)
       throws IOException {
@@ -180,8 +180,8 @@ public final class ServerConnection implements Closeable {
    * An open connection without a selector.
    *
    * @param channel the non-blocking channel to wait for
-   * @param data what requests and replies pass through: the same channel, or TLS over it. After a
-   *     read that has filled its buffer there may be more, which no selector tells
+   * @param data the channel for requests and replies: the same channel, or TLS over it. After a
+   *     read that fills its buffer, more data may be buffered, which a selector does not report
    */
   public record Channels(SocketChannel channel, ByteChannel data) {}
 

@@ -23,7 +23,7 @@ public record ServerReply(Response response, String json) {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
-          "the server replied to another request than the one it got",
+          "the server's reply does not match the request",
           List.of("Reply: " + json),
           null);
     }

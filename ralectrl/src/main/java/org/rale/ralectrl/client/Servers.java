@@ -47,7 +47,7 @@ final class Servers {
             .filter(server -> all.size() < limit && !all.contains(server))
             .forEach(all::add);
       } catch (Failure e) {
-        // Ignore what is no valid address: the refusal itself is reported anyway.
+        // Ignore invalid addresses: the refusal itself is reported anyway.
       }
     }
     return all.size() - known;

@@ -7,9 +7,10 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class AddCommand implements Command {
-  private static final Option NODE_ID = Option.text("ID", "1 to 10000.", "-i", "--node-id");
+  private static final Option NODE_ID =
+      Option.text("ID", "The node ID, 1 to 10000.", "-i", "--node-id");
   private static final Option NODE_NAME =
-      Option.text("NAME", "1 to 64 letters, digits, _ and -.", "-n", "--node-name");
+      Option.text("NAME", "The node name: 1 to 64 letters, digits, _ and -.", "-n", "--node-name");
   private static final Option NODE_IP =
       Option.text("IP", "The node's node_ip: an address or a host name.", "-p", "--node-ip");
   private static final Option RALE_PORT =
@@ -21,16 +22,16 @@ final class AddCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "ADD",
-        "add a node to the cluster, or found one",
+        "add a node to the cluster, or found a new cluster",
         List.of(
             "ralectrl [GLOBAL OPTIONS] ADD --node-id ID --node-name NAME --node-ip IP",
             "           --rale-port PORT --dstore-port PORT",
             "       ralectrl [GLOBAL OPTIONS] ADD ID NAME IP RALE_PORT DSTORE_PORT"),
         List.of(
-            "Adds a node to the cluster, and waits until it is a member with a vote. Given to a"
-                + " node that is in no cluster, and naming that node itself, it founds a cluster."
-                + " Behind ADD the option -p is --node-ip."),
-        new Syntax.Positions("VALUE", "The five values in the order above."),
+            "Adds a node to the cluster and waits until it is a voting member. If the server"
+                + " is not in a cluster and ADD names the server itself, it founds a new cluster."
+                + " After ADD, the option -p means --node-ip."),
+        new Syntax.Positions("VALUE", "The five values, in the order shown above."),
         List.of(NODE_ID, NODE_NAME, NODE_IP, RALE_PORT, DSTORE_PORT));
   }
 
@@ -71,13 +72,13 @@ final class AddCommand implements Command {
   }
 
   /**
-   * Returns a note that warns of a mistake: if the data directory of a member was emptied, and the
-   * node then gets an ADD for itself, it founds a second cluster instead of joining its old one.
+   * Warns of a likely mistake: a member whose data directory was emptied and that then receives an
+   * ADD for itself founds a second cluster instead of rejoining the old one.
    */
   private static String foundedNote(int id) {
     return "node "
         + id
-        + " founded a new cluster. Where it was to join one: stop it, empty its data directory, and"
-        + " give the ADD to a member of that one";
+        + " founded a new cluster. If it should have joined an existing cluster, stop it, empty"
+        + " its data directory, and send the ADD to a member of that cluster";
   }
 }

@@ -10,10 +10,10 @@ import org.rale.ralectrl.output.Failure;
 /**
  * Splits command lines into options and positional arguments.
  *
- * <p>It only reads simple ones: each option is given once, by one of its full names, and no value
- * of an option begins with a hyphen. All others, and so all mistakes, are left to picocli, which
- * knows more ways to write an option. Loading picocli takes half the time of a whole run, and most
- * command lines are simple.
+ * <p>This class reads only simple command lines, in which each option appears once, under one of
+ * its full names, and no option value begins with a hyphen. It leaves all others, including every
+ * invalid one, to picocli, which accepts more spellings. Loading picocli takes half the time of a
+ * whole run, and most command lines are simple.
  */
 public final class ArgumentReader {
   private static final String END_OF_OPTIONS = "--";
@@ -29,15 +29,15 @@ public final class ArgumentReader {
   }
 
   /**
-   * Reads the global options before the command. The command and all that follows it become the
-   * positions.
+   * Reads the global options before the command. The command and everything after it become
+   * positional arguments.
    */
   public static Arguments global(List<String> words) throws Failure {
     Arguments simple = simpleGlobal(words);
     return simple == null ? Picocli.global(words) : simple;
   }
 
-  /** Reads what follows the command: its own options, global options and values. */
+  /** Reads the words after the command: its own options, global options and values. */
   public static Arguments command(Command command, List<String> words) throws Failure {
     Syntax syntax = command.syntax();
     Arguments simple = simpleCommand(syntax, words);
@@ -77,7 +77,7 @@ public final class ArgumentReader {
     return tooMany ? null : new Arguments(words, reader.found, positions);
   }
 
-  /** A single hyphen is a value: it stands for the standard input. */
+  /** A single hyphen is a value: it means standard input. */
   private boolean isAtOption() {
     return next < words.size() && words.get(next).length() > 1 && words.get(next).startsWith("-");
   }

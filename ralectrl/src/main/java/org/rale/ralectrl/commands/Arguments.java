@@ -5,13 +5,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user's arguments, split into options and positions.
+ * The user's arguments, split into options and positional arguments.
  *
- * @param words all arguments, as they were written
- * @param options the given options by their long names, with their values; the value of a flag has
- *     no meaning
- * @param positions the arguments that belong to no option, in order. Those before the command end
- *     with the command and all that follows it
+ * @param words all arguments, as written
+ * @param options the values of the given options, by long name; a flag's value has no meaning
+ * @param positions the arguments that belong to no option, in order. In the global arguments, these
+ *     are the command and everything after it
  */
 public record Arguments(List<String> words, Map<String, String> options, List<String> positions) {
   public static final Arguments NONE = new Arguments(List.of(), Map.of(), List.of());

@@ -18,29 +18,28 @@ import org.rale.request.Response.BackupBegun;
 
 final class BackupCommand implements Command {
   private static final Option LOCAL =
-      Option.flag("What the node has applied, without a majority; it may be stale.", "--local");
-  private static final Option FORCE = Option.flag("Replace a file of that name.", "--force");
+      Option.flag("Copy the node's local state, which may be stale; needs no quorum.", "--local");
+  private static final Option FORCE = Option.flag("Overwrite an existing file.", "--force");
 
   @Override
   public Syntax syntax() {
     return new Syntax(
         "BACKUP",
-        "write what a node holds to a file",
+        "write a backup of the store to a file",
         List.of("ralectrl [GLOBAL OPTIONS] BACKUP [--local] [--force] FILE"),
         List.of(
-            "Writes what a node holds to a file: all keys with their revisions, as of one moment,"
-                + " while the node goes on. Any node will do. The file is FILE.partial until it is"
-                + " whole, checked and on the disk.",
-            "\"raled --restore FILE\" starts a new cluster with it, DB check looks into it."),
-        new Syntax.Positions("FILE", "Where the backup goes."),
+            "Writes a consistent copy of all keys and their revisions to a file, while the"
+                + " node keeps running. Any node can serve a backup. The file is named FILE.partial"
+                + " until it is complete, verified and synced to disk.",
+            "\"raled --restore FILE\" starts a new cluster from the backup; DB check inspects it."),
+        new Syntax.Positions("FILE", "The backup file to write."),
         List.of(LOCAL, FORCE));
   }
 
   @Override
   public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
     if (arguments.positions().size() != 1) {
-      throw CommandValues.wrong(
-          "BACKUP", "1 FILE is expected, but there are " + arguments.positions().size());
+      throw CommandValues.wrong("BACKUP", "expected 1 FILE, got " + arguments.positions().size());
     }
     Path file = ServerSelection.path("FILE", arguments.positions().get(0));
     Download download =

@@ -22,22 +22,24 @@ import org.rale.request.Limits;
 
 final class BenchCommand implements Command {
   private static final Option VALUE_SIZE =
-      Option.text("BYTES", "Of each value (256).", "--value-size");
+      Option.text("BYTES", "The size of each value (256).", "--value-size");
   private static final Option KEYS =
-      Option.text("NUMBER", "How many there are (100000).", "--keys");
+      Option.text("NUMBER", "The number of keys (100000).", "--keys");
   private static final Option OUTSTANDING =
-      Option.text("NUMBER", "Requests under way, all connections together (64).", "--outstanding");
+      Option.text("NUMBER", "Requests in flight, over all connections (64).", "--outstanding");
   private static final Option CONNECTIONS =
-      Option.text("NUMBER", "Each has its part of the requests (1).", "--connections");
+      Option.text("NUMBER", "Connections that share the requests (1).", "--connections");
   private static final Option SECONDS =
       Option.text("SECONDS", "How long to measure (10).", "--seconds");
   private static final Option WARM_UP =
-      Option.text("SECONDS", "How long to run before that; 0: not at all (3).", "--warm-up");
+      Option.text(
+          "SECONDS", "How long to run before measuring; 0 for no warm-up (3).", "--warm-up");
   private static final Option READS =
-      Option.text("PERCENT", "Of mix: the part of get (90).", "--reads");
-  private static final Option PREFIX = Option.text("PREFIX", "Of the keys (bench/).", "--prefix");
+      Option.text("PERCENT", "For mix: the percentage of reads (90).", "--reads");
+  private static final Option PREFIX =
+      Option.text("PREFIX", "The key prefix (bench/).", "--prefix");
   private static final Option SEED =
-      Option.text("NUMBER", "The same one chooses the same keys and values (1).", "--seed");
+      Option.text("NUMBER", "The random seed for keys and values (1).", "--seed");
   private static final Option CLEAN = Option.flag("Delete the keys at the end.", "--clean");
 
   private static final String CLEANING = "clean";
@@ -48,17 +50,17 @@ final class BenchCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "BENCH",
-        "measure how fast the cluster is",
+        "measure throughput and latency",
         List.of("ralectrl [GLOBAL OPTIONS] BENCH put|get|local|mix|clean [OPTIONS]"),
         List.of(
-            "Measures how many operations a second the cluster takes, and how long each one lasts:"
-                + " put, get (linearizable), local (GET LOCAL) or mix (get and put). It reads and"
-                + " writes its own keys alone: the prefix and nine digits. Those that get, local"
-                + " and mix need are put first where they are missing. The keys stay; clean deletes"
-                + " them.",
-            "Ctrl-C ends it, and prints what was measured. --timeout is how long a server may be"
-                + " silent before its connection counts as lost."),
-        new Syntax.Positions("OPERATION", "What is measured; clean deletes the keys instead."),
+            "Measures the throughput and latency of an operation: put, get (linearizable),"
+                + " local (GET LOCAL) or mix (get and put). It touches only its own keys, which"
+                + " consist of the prefix and nine digits. Before get, local and mix, it writes any"
+                + " missing keys. The keys remain until clean deletes them.",
+            "Ctrl-C stops the run and prints the results so far. --timeout is how long a"
+                + " server may be silent before its connection is considered lost."),
+        new Syntax.Positions(
+            "OPERATION", "The operation to measure; clean deletes the keys instead."),
         List.of(
             VALUE_SIZE,
             KEYS,
@@ -101,7 +103,7 @@ final class BenchCommand implements Command {
       context.output().note(whatIsWritten(settings));
       Report report = report(context, bench, settings, clean);
       if (report == null) {
-        context.output().note("it was interrupted before anything was measured");
+        context.output().note("interrupted before anything was measured");
       } else if (report.allFailed()) {
         throw Failure.of(
             ExitCode.FAILED, ErrorCode.INTERNAL, "no operation succeeded", List.of(), null);
@@ -123,7 +125,7 @@ final class BenchCommand implements Command {
     try {
       ended.await();
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
+      throw new IllegalStateException("unexpected interrupt", e);
     }
     Runtime.getRuntime().halt(exitCode.get());
   }
@@ -135,7 +137,7 @@ final class BenchCommand implements Command {
     if (settings.operation() != Operation.PUT) {
       int missing = bench.fill();
       if (missing > 0) {
-        context.output().note(missing + " keys were missing, and were put");
+        context.output().note("wrote " + missing + " missing keys");
       }
     }
     Report report = bench.measure();
@@ -148,7 +150,7 @@ final class BenchCommand implements Command {
       context
           .output()
           .note(
-              "the keys stay; \"ralectrl BENCH clean --keys %d --prefix %s\" deletes them"
+              "the keys remain; \"ralectrl BENCH clean --keys %d --prefix %s\" deletes them"
                   .formatted(settings.keys(), settings.prefix()));
     }
     return report;
@@ -162,7 +164,7 @@ final class BenchCommand implements Command {
                 ? "writes %d keys".formatted(settings.keys())
                 : settings.operation() == Operation.MIX
                     ? "reads and writes %d keys".formatted(settings.keys())
-                    : "reads %d keys, and puts those that are missing".formatted(settings.keys()),
+                    : "reads %d keys, and writes any that are missing".formatted(settings.keys()),
             settings.key(0),
             settings.key(settings.keys() - 1),
             settings.valueBytes());
@@ -185,13 +187,13 @@ final class BenchCommand implements Command {
     Operation operation = operation(word);
     String reads = arguments.text(READS);
     if (reads != null && operation != Operation.MIX) {
-      throw CommandValues.wrong("BENCH", "--reads is for mix");
+      throw CommandValues.wrong("BENCH", "--reads applies only to mix");
     }
     int all = count(OUTSTANDING, arguments, 64, MAX_OUTSTANDING);
     int lanes = count(CONNECTIONS, arguments, 1, MAX_CONNECTIONS);
     if (lanes > all) {
       throw CommandValues.wrong(
-          "BENCH", "%d connections need as many requests under way".formatted(lanes));
+          "BENCH", "%d connections need at least as many outstanding requests".formatted(lanes));
     }
     return new BenchSettings(
         operation,
@@ -216,7 +218,8 @@ final class BenchCommand implements Command {
       case "mix" -> Operation.MIX;
       default ->
           throw CommandValues.wrong(
-              "BENCH", "unknown operation \"%s\": put, get, local, mix or clean".formatted(word));
+              "BENCH",
+              "unknown operation \"%s\": expected put, get, local, mix or clean".formatted(word));
     };
   }
 
@@ -231,8 +234,8 @@ final class BenchCommand implements Command {
   }
 
   /**
-   * Checks the prefix. BENCH sends keys in the text protocol, which allows no blanks in them. An
-   * empty prefix is refused, because the keys might be somebody else's.
+   * Checks the prefix. BENCH sends keys in the text protocol, which allows no spaces in them. An
+   * empty prefix is refused, because the keys might belong to an application.
    */
   private static String prefix(String text) throws Failure {
     int most = Limits.MAX_KEY_BYTES - BenchSettings.DIGITS;
@@ -240,7 +243,7 @@ final class BenchCommand implements Command {
     if (text.isEmpty() || blank || Bytes.utf8(text).length() > most) {
       throw Failure.usage(
           "invalid value for --prefix: \"%s\"".formatted(text),
-          "Give 1 to %d bytes without blanks, for example bench/.".formatted(most));
+          "Use 1 to %d bytes without spaces, for example bench/.".formatted(most));
     }
     return text;
   }

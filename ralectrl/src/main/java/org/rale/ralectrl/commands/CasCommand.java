@@ -15,21 +15,21 @@ final class CasCommand implements Command {
       Option.text("REVISION", "The same as REVISION.", "--revision");
   private static final Option VALUE = Option.text("VALUE", "The same as VALUE.", "--value");
   private static final Option LEASE =
-      Option.text("LEASE", "The key vanishes when this lease ends.", "--lease");
+      Option.text("LEASE", "Delete the key when this lease ends.", "--lease");
 
   @Override
   public Syntax syntax() {
     return new Syntax(
         "CAS",
-        "give a key a value if it is at a revision",
+        "set a key if it is at a given revision",
         List.of("ralectrl [GLOBAL OPTIONS] CAS [--lease LEASE] KEY REVISION VALUE"),
         List.of(
-            "Gives a key a value if the key is at the revision, and prints the new revision."
-                + " Revision 0 stands for a key that does not exist. The value - stands for the"
-                + " standard input. Exits with 5 when the key is at another revision, and changes"
-                + " nothing then."),
+            "Sets a key if it is at the given revision, and prints the new revision. Revision"
+                + " 0 means that the key must not exist. The value - means standard input. If the"
+                + " key is at another revision, changes nothing and exits with 5."),
         new Syntax.Positions(
-            "KEY REVISION VALUE", "The key, its revision as of GET --output json, and the value."),
+            "KEY REVISION VALUE",
+            "The key, its revision (shown by GET --output json), and the value."),
         List.of(KEY, REVISION, VALUE, LEASE));
   }
 

@@ -44,8 +44,8 @@ public final class Catalog {
    * Creates the command with this name, in any case; null if there is none. SET is another
    * documented name of PUT.
    */
-  // A switch, and not a map of constructors: creating each of those takes time, and only one is
-  // needed.
+  // A switch rather than a map of constructors: each constructor reference takes time to create,
+  // and only one is needed.
   public static @Nullable Command find(String name) {
     return switch (name.toUpperCase(Locale.ROOT)) {
       case "PUT", "SET" -> new PutCommand();

@@ -10,8 +10,8 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.settings.ConfigText.Line;
 
 /**
- * The settings of ralectrl, for all that would have to be said with each command: where the cluster
- * is, and how to get in. Variables RALE_KEY count over ralectrl.conf.
+ * The defaults that save users from repeating options: the servers, TLS and the login. RALE_KEY
+ * environment variables override ralectrl.conf.
  *
  * @param file null if there is none
  */
@@ -27,9 +27,9 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
       List.of(SERVER, API_KEY, ENABLE_TLS, CA_FILE, CERT_FILE, KEY_FILE);
 
   /**
-   * Reads the user's file, else that of the machine.
+   * Reads the user's file, or else the system-wide file.
    *
-   * @throws Failure if it has mistakes, or a password that others can read
+   * @throws Failure if the file is invalid, or contains a password that other users can read
    */
   static ClientSettings find(Map<String, String> environment) throws Failure {
     for (File place : ThisNode.places("ralectrl.conf", environment)) {
@@ -47,7 +47,7 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
       String key = line.key().toLowerCase(Locale.ROOT);
       if (!KEYS.contains(key)) {
         throw Failure.usage(
-            "%s: there is no setting \"%s\"".formatted(line.place(), line.key()),
+            "%s: unknown setting \"%s\"".formatted(line.place(), line.key()),
             "Settings: " + String.join(", ", KEYS) + ".");
       }
       if (key.equals(API_KEY) && !line.value().startsWith("@")) {
@@ -70,7 +70,10 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
     return environment.getOrDefault("RALE_" + key.toUpperCase(Locale.ROOT), "");
   }
 
-  /** Returns the path in a setting; null if it is missing. In the file it is relative to that. */
+  /**
+   * Returns the path in a setting; null if the setting is missing. A path in the file is relative
+   * to the file's directory.
+   */
   @Nullable Path path(String key) throws Failure {
     String text = text(key);
     return text == null ? null : resolved(key, text);

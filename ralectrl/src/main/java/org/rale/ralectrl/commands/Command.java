@@ -10,11 +10,11 @@ public interface Command {
   Syntax syntax();
 
   /**
-   * Runs the command, and prints the result.
+   * Runs the command and prints the result.
    *
-   * @param arguments what follows the command on the command line
+   * @param arguments the arguments after the command name
    * @throws Failure if the command fails; the caller prints it
-   * @throws IOException if the standard input or output fails
+   * @throws IOException if standard input or output fails
    */
   void run(Arguments arguments, CommandContext context) throws Failure, IOException;
 

@@ -20,12 +20,12 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * What every command needs: the global options, the environment and the standard streams.
+ * The state that all commands share: the global options, the environment and the standard streams.
  *
- * @param access how to get into servers
- * @param input the standard input
- * @param output the standard output and error
- * @param terminal whether the standard error is a terminal
+ * @param access the TLS settings and login for servers
+ * @param input standard input
+ * @param output standard output and standard error
+ * @param terminal whether standard error is a terminal
  */
 public record CommandContext(
     GlobalOptions options,
@@ -93,7 +93,7 @@ public record CommandContext(
     void print(R response) throws IOException;
   }
 
-  /** Does the same for a request about users. */
+  /** Sends a request about users and prints the reply. */
   <R extends AccessResponse> void show(AccessRequest request, Class<R> type, AccessText<R> text)
       throws Failure, IOException {
     AccessClient.Reply reply =
@@ -105,7 +105,7 @@ public record CommandContext(
     }
   }
 
-  /** Changes users or roles, and prints what was done. */
+  /** Changes users or roles and prints the confirmation. */
   void change(AccessRequest request) throws Failure, IOException {
     show(request, AccessResponse.Done.class, done -> output.line(done.message()));
   }
@@ -128,13 +128,14 @@ public record CommandContext(
         : List.of(NodeAddresses.of(node, environment).dstore());
   }
 
-  /** Runs the command, and lets a failure to reach a server say how that was found. */
+  /** Runs the command. If no server is reachable, adds to the failure how the server was chosen. */
   public void run(Command command, Arguments arguments) throws Failure, IOException {
     String key = options.apiKey();
-    // A key in another form has never been a login.
+    // A key in any other form is not a login.
     if (options.socket() != null && key != null && (key.startsWith("@") || key.contains(":"))) {
       output.warning(
-          "--api-key is ignored, since a control socket allows everything: use --server");
+          "--api-key is ignored because the control socket allows everything; use --server to"
+              + " log in");
     }
     try {
       command.run(arguments, this);
@@ -144,10 +145,10 @@ public record CommandContext(
   }
 
   /**
-   * Returns the servers, those that are in a cluster first.
+   * Returns the servers, with cluster members first.
    *
-   * <p>This is for ADD, which does something else on a node that is in no cluster: a node whose
-   * data directory was emptied would found a second cluster if it gets an ADD for itself.
+   * <p>ADD needs this order, because a node whose data directory was emptied would found a second
+   * cluster if it received an ADD for itself.
    */
   List<ServerAddress> membersFirst() throws Failure {
     List<ServerAddress> all = servers();

@@ -52,12 +52,8 @@ final class CommandValues {
     if (positions.size() != values.length) {
       throw wrong(
           command,
-          "%d %s expected, but there %s %d"
-              .formatted(
-                  values.length,
-                  values.length == 1 ? "value is" : "values are",
-                  positions.size() == 1 ? "is" : "are",
-                  positions.size()));
+          "expected %d %s, got %d"
+              .formatted(values.length, values.length == 1 ? "value" : "values", positions.size()));
     }
     return positions;
   }
@@ -73,28 +69,25 @@ final class CommandValues {
       return option;
     }
     if (option != null) {
-      throw wrong(command, "a value is given both by position and by option");
+      throw wrong(command, "the value is given both by position and by option");
     }
     if (positions.size() > 1) {
-      throw wrong(command, "at most 1 value is expected, but there are " + positions.size());
+      throw wrong(command, "expected at most 1 value, got " + positions.size());
     }
     return positions.get(0);
   }
 
   /**
-   * Checks how many words follow the first one, which says what to do.
+   * Checks how many words follow the subcommand.
    *
-   * @param expected what should follow, for messages
-   * @return the first word behind it; empty if none may follow
+   * @param expected the words that should follow, for messages
+   * @return the first word after the subcommand; empty if none follows
    */
   static String behindVerb(String command, List<String> words, int least, int most, String expected)
       throws Failure {
     int count = words.size() - 1;
     if (count < least || count > most) {
-      throw wrong(
-          command,
-          "%s is expected behind %s, but there %s %d"
-              .formatted(expected, words.get(0), count == 1 ? "is" : "are", count));
+      throw wrong(command, "expected %s after %s, got %d".formatted(expected, words.get(0), count));
     }
     return count == 0 ? "" : words.get(1);
   }

@@ -17,9 +17,9 @@ import org.rale.settings.Expansion;
 import org.rale.settings.Problem;
 
 /**
- * A configuration file of a node or of ralectrl. It checks only the settings that are asked for.
+ * A configuration file of a node or of ralectrl. Only the requested settings are checked.
  *
- * @param environment its variables RALE_KEY override the file, as in raled
+ * @param environment its RALE_KEY variables override the file, as in raled
  */
 record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) {
 
@@ -36,7 +36,7 @@ record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) 
   /**
    * Returns the setting; null if it is missing.
    *
-   * @param names its name, and others that it has had
+   * @param names the setting's name and aliases
    */
   @Nullable String setting(List<String> names) throws Failure {
     for (String name : names) {
@@ -55,18 +55,18 @@ record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) 
 
   private String expanded(Line line) throws Failure {
     if (line.value().indexOf('$') < 0) {
-      // The first regular expression of a program takes milliseconds.
+      // Compiling the first regular expression takes milliseconds.
       return line.value();
     }
     try {
       return Expansion.expand(line.value(), environment);
     } catch (BadValueException e) {
       boolean secret = line.key().equalsIgnoreCase(ClientSettings.API_KEY);
-      String reason = secret ? "Write $${ for ${ in it." : e.reason();
+      String reason = secret ? "Write $${ for a literal ${." : e.reason();
       throw Failure.of(
           ExitCode.USAGE,
           ErrorCode.BAD_REQUEST,
-          "%s: the value of %s can't be expanded".formatted(line.place(), line.key()),
+          "%s: could not expand the value of %s".formatted(line.place(), line.key()),
           reason == null ? List.of() : List.of(reason),
           null);
     }

@@ -28,9 +28,9 @@ import org.rale.settings.PrivateFile;
 import org.rale.settings.SecretLine;
 
 /**
- * Finds what TLS and the login need: in the options, else in variables, else in {@link
- * ClientSettings}. TLS may also come from the node of this machine, if this user can read its
- * configuration.
+ * Finds the TLS files and the login in the options, then in environment variables, then in {@link
+ * ClientSettings}. The TLS files may also come from the local node's configuration, if this user
+ * can read it.
  */
 final class Credentials implements Access {
   private final GlobalOptions options;
@@ -73,7 +73,7 @@ final class Credentials implements Access {
     return tls;
   }
 
-  /** Reads them for each connection, since they may be changed while a command runs. */
+  /** Reads the secrets for each connection, since they may change while a command runs. */
   @Override
   public synchronized List<String> secrets() throws Failure {
     find();
@@ -155,12 +155,15 @@ final class Credentials implements Access {
     try {
       return file == null ? null : ConfigFile.read(file.toPath(), environment);
     } catch (Failure e) {
-      // raled tells of its mistakes. Here it is only one of several places to look.
+      // raled reports errors in its configuration. Here the file is only one of several sources.
       return null;
     }
   }
 
-  /** Returns what the node of this machine uses; null if it has no TLS, or this user can't tell. */
+  /**
+   * Returns the local node's TLS files; null if it has TLS off or this user can't read its
+   * configuration.
+   */
   private @Nullable TlsFiles tlsOfTheNode() throws Failure {
     ConfigFile node = nodeConfig();
     if (node == null) {
@@ -177,7 +180,9 @@ final class Credentials implements Access {
         path(node, CA_FILE), usable ? path(node, CERT_FILE) : null, usable ? key : null);
   }
 
-  /** What to do about an open key is for raled to say: the remedy depends on who must read it. */
+  /**
+   * If other users can read the key, raled reports that: the remedy depends on which users need it.
+   */
   private static boolean isPrivate(Path key) {
     try {
       return PrivateFile.remedy(key).isEmpty();
@@ -206,14 +211,14 @@ final class Credentials implements Access {
       Path file = ServerSelection.path("--api-key", option.substring(1));
       return login(file.toString(), Passwords.in(file));
     }
-    // A key without a colon is no login. It never had an effect, and is no failure.
+    // A key without a colon is not a login. It is ignored rather than refused, for compatibility.
     return option.indexOf(':') > 0 ? login("--api-key", option) : null;
   }
 
   private static AccessRequest.Login login(String source, String text) throws Failure {
     int colon = text.indexOf(':');
     if (colon <= 0) {
-      throw Failure.usage(source + " holds no login", "Write USER:PASSWORD.");
+      throw Failure.usage(source + " does not contain a login", "Write USER:PASSWORD.");
     }
     return new AccessRequest.Login(text.substring(0, colon), new Secret(text.substring(colon + 1)));
   }

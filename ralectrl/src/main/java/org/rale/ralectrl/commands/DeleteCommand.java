@@ -18,8 +18,8 @@ final class DeleteCommand implements Command {
         "remove a key",
         List.of("ralectrl [GLOBAL OPTIONS] DELETE KEY"),
         List.of(
-            "Removes a key, and prints \"deleted 1\", or \"deleted 0\" when there was none; both"
-                + " exit with 0."),
+            "Removes a key and prints \"deleted 1\", or \"deleted 0\" if the key did not"
+                + " exist. Exits with 0 in both cases."),
         new Syntax.Positions("KEY", "The key."),
         List.of(KEY));
   }

@@ -10,13 +10,11 @@ final class GetCommand implements Command {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
   private static final Option LOCAL =
       Option.flag(
-          "Read the state of the node that is asked, which may be old; needs no quorum.",
-          "-l",
-          "--local");
+          "Read the server's local state, which may be stale; needs no quorum.", "-l", "--local");
   private static final Option REVISION =
-      Option.text("REVISION", "The value that the key had at this revision.", "--revision");
+      Option.text("REVISION", "Read the value as of this revision.", "--revision");
   private static final Option NO_NEWLINE =
-      Option.flag("Print the value alone.", "-n", "--no-newline");
+      Option.flag("Do not print a trailing newline.", "-n", "--no-newline");
 
   @Override
   public Syntax syntax() {
@@ -25,9 +23,9 @@ final class GetCommand implements Command {
         "print the value of a key",
         List.of("ralectrl [GLOBAL OPTIONS] GET [--local] [--revision REVISION] [--no-newline] KEY"),
         List.of(
-            "Prints the value of a key: its bytes as they are, and a newline behind them. The value"
-                + " is the latest one of the whole cluster, unless --local or --revision is given."
-                + " Nodes know about the last 16 MiB of changes."),
+            "Prints the value of a key, byte for byte, followed by a newline. The read is"
+                + " linearizable unless --local or --revision is given. Nodes keep about the last"
+                + " 16 MiB of changes."),
         new Syntax.Positions("KEY", "The key."),
         List.of(KEY, LOCAL, REVISION, NO_NEWLINE));
   }

@@ -6,11 +6,11 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output.Format;
 
 /**
- * The options that all commands have. They may stand before or after the command; those after it
- * win.
+ * The options that all commands share. They may appear before or after the command; options after
+ * it win.
  *
- * <p>All values are kept as text. This program checks them itself, and not picocli, so that all
- * messages are in its own words.
+ * <p>All values are kept as text. This program validates them itself instead of leaving that to
+ * picocli, so that all messages have the same style.
  *
  * @param before the arguments before the command
  * @param after the arguments after it
@@ -19,7 +19,7 @@ public record GlobalOptions(Arguments before, Arguments after) {
   private static final Option SERVER =
       Option.text(
           "HOST:PORT[,...]",
-          "Servers to ask, tried in turn; IPv6 addresses in brackets.",
+          "Servers to try in order; put IPv6 addresses in brackets.",
           "-s",
           "--server");
   private static final Option HOST =
@@ -29,28 +29,26 @@ public record GlobalOptions(Arguments before, Arguments after) {
   private static final Option SOCKET =
       Option.text("PATH", "A node's control socket.", "-S", "--socket");
   private static final Option CONFIG =
-      Option.text("FILE", "A node's configuration: its control socket is used.", "-c", "--config");
+      Option.text(
+          "FILE", "Use the control socket of the node with this configuration.", "-c", "--config");
   private static final Option TIMEOUT =
       Option.text(
-          "SECONDS",
-          "How long to wait in all (5; ADD, START, STOP and WAIT: 60).",
-          "-t",
-          "--timeout");
+          "SECONDS", "Overall timeout (5; 60 for ADD, START, STOP and WAIT).", "-t", "--timeout");
   private static final Option OUTPUT =
-      Option.text("text|json", "How results and failures look (text).", "-o", "--output");
+      Option.text("text|json", "The format of results and errors (text).", "-o", "--output");
   private static final Option API_KEY =
-      Option.text("LOGIN", "USER:PASSWORD, which others can see, or @FILE.", "-k", "--api-key");
+      Option.text("LOGIN", "USER:PASSWORD (visible to other users) or @FILE.", "-k", "--api-key");
   private static final Option CA_FILE =
-      Option.text("FILE", "Use TLS, with servers that these CAs vouch for.", "--tls-ca-file");
+      Option.text("FILE", "Use TLS, and verify servers against these CAs.", "--tls-ca-file");
   private static final Option CERT_FILE =
-      Option.text("FILE", "The client's certificate for TLS.", "--tls-cert-file");
+      Option.text("FILE", "The TLS client certificate.", "--tls-cert-file");
   private static final Option KEY_FILE =
       Option.text(
-          "FILE", "The key of that certificate, if not in the same file.", "--tls-key-file");
+          "FILE", "The certificate's private key, if it is in a separate file.", "--tls-key-file");
   private static final Option HELP =
-      Option.flag("Show help, for a command behind one, and end.", "-h", "--help");
+      Option.flag("Show general help, or help for the command, and exit.", "-h", "--help");
   private static final Option VERSION =
-      Option.flag("Show the version, and end.", "-V", "--version");
+      Option.flag("Show the version and exit.", "-V", "--version");
 
   static final List<Option> ALL =
       List.of(
@@ -89,11 +87,11 @@ public record GlobalOptions(Arguments before, Arguments after) {
       case "json" -> Format.JSON;
       default ->
           throw Failure.usage(
-              "invalid value for --output: \"%s\"".formatted(output), "Give text or json.");
+              "invalid value for --output: \"%s\"".formatted(output), "Use text or json.");
     };
   }
 
-  /** Returns who logs in: USER:PASSWORD or @FILE. */
+  /** Returns the login: USER:PASSWORD or @FILE. */
   public @Nullable String apiKey() {
     return text(API_KEY);
   }
@@ -119,8 +117,8 @@ public record GlobalOptions(Arguments before, Arguments after) {
   }
 
   /**
-   * Returns the arguments that name the servers. If any option after the command does so, those
-   * before it don't count.
+   * Returns the arguments that name the servers. Server options after the command replace all those
+   * before it.
    */
   private Arguments serverArguments() {
     return namesServer(after) ? after : before;

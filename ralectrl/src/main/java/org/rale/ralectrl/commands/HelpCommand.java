@@ -9,9 +9,9 @@ final class HelpCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "HELP",
-        "explain a command",
+        "show help for a command",
         List.of("ralectrl HELP [COMMAND]"),
-        List.of("Explains a command, or says which there are."),
+        List.of("Shows help for a command, or lists all commands."),
         new Syntax.Positions("COMMAND", "The command, in any case."),
         List.of());
   }

@@ -25,21 +25,21 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Prints the keys of a range. It fetches them in pages, all as of the revision of the first one, so
- * that no key is missed, or listed twice, because others change meanwhile.
+ * Prints the keys of a range. All pages are fetched at the revision of the first page, so that
+ * concurrent changes cause no key to be missed or listed twice.
  *
- * @param values whether to print the values, too
+ * @param values whether to print the values too
  */
 record KeyListing(Client client, Output output, boolean values) {
 
   /**
    * Prints the keys of the range.
    *
-   * @param most the maximum number of keys
-   * @param revision the revision whose state is read; 0 for the present
+   * @param limit the maximum number of keys
+   * @param revision the revision to read at; 0 for the latest
    */
-  void print(KeyRange range, int most, long revision) throws Failure, IOException {
-    print(jsonBegun(), 0, range, most, revision);
+  void print(KeyRange range, int limit, long revision) throws Failure, IOException {
+    print(jsonBegun(), 0, range, limit, revision);
   }
 
   /**
@@ -60,18 +60,18 @@ record KeyListing(Client client, Output output, boolean values) {
   }
 
   /**
-   * Prints the rest: as text each page when it comes, and as JSON all together at the end.
+   * Prints the remaining keys: as text page by page, or as JSON all at once at the end.
    *
-   * @param before how many keys there are in {@code json}, or printed
+   * @param before how many keys are already in {@code json} or printed
    */
-  private void print(JsonLine json, int before, KeyRange range, int most, long revision)
+  private void print(JsonLine json, int before, KeyRange range, int limit, long revision)
       throws Failure, IOException {
     KeyRange rest = range;
     long at = revision;
     int shown = 0;
     boolean more = !rest.isEmpty();
-    while (more && shown < most) {
-      Response.NestedTxn reply = read(rest, Math.min(most - shown, Limits.MAX_KEYS), at);
+    while (more && shown < limit) {
+      Response.NestedTxn reply = read(rest, Math.min(limit - shown, Limits.MAX_KEYS), at);
       StepResult.Found found = (StepResult.Found) reply.result().results().get(0);
       at = at == 0 ? reply.revision() : at;
       shown += found.items().size();
@@ -114,10 +114,10 @@ record KeyListing(Client client, Output output, boolean values) {
       throw Failure.of(
           e.exitCode(),
           e.code(),
-          "a node of an older version can list neither ranges nor more than %d keys"
+          "a node of an older version cannot list ranges or more than %d keys"
               .formatted(Limits.MAX_KEYS),
           List.of(e.text()),
-          "Give a longer prefix, or update all nodes.");
+          "Use a longer prefix, or update all nodes.");
     }
   }
 
@@ -150,11 +150,11 @@ record KeyListing(Client client, Output output, boolean values) {
   void warnOfMore(boolean more, int shown) throws IOException {
     if (more) {
       output.warning("there are more keys than the %d shown".formatted(shown));
-      output.hint("Give a longer prefix.");
+      output.hint("Use a longer prefix.");
     }
   }
 
-  /** Returns the beginning of what the server would reply to KEYS or RANGE without a limit. */
+  /** Returns the opening of a server's reply to KEYS or RANGE. */
   private JsonLine jsonBegun() {
     return new JsonLine(1024)
         .open('{')
@@ -179,8 +179,8 @@ record KeyListing(Client client, Output output, boolean values) {
   }
 
   /**
-   * Returns the key as text. It refuses a key with line breaks, control characters or invalid
-   * UTF-8, which could look like other keys, or like none.
+   * Returns the key as text. Refuses a key with line breaks, control characters or invalid UTF-8,
+   * which could be mistaken for other keys or be invisible.
    */
   private static String oneLine(Bytes key) throws Failure {
     try {

@@ -11,19 +11,19 @@ import org.rale.request.Limits;
 /**
  * Converts arguments to keys and values, and checks their length.
  *
- * <p>A key is the argument in UTF-8. It may have blanks and control characters, because requests
+ * <p>A key is the argument in UTF-8. It may contain spaces and control characters, because requests
  * are sent as JSON.
  *
- * <p>The limits of the store are also checked here, so that a huge value is not sent in vain. A key
- * that no server accepts is a usage error. But each cluster has its own limit for values, so a
- * value that is too long gives the same error as a server would.
+ * <p>Checking the store's limits here avoids sending a huge value only to have it refused. A key
+ * that no server accepts is a usage error. Each cluster has its own limit for values, however, so
+ * an oversized value gives the same error as a server would.
  */
 final class Keys {
   private Keys() {}
 
   static Bytes key(String text) throws Failure {
     if (text.isEmpty()) {
-      throw Failure.usage("the key is empty", "A key has 1 to 1024 bytes.");
+      throw Failure.usage("the key is empty", "A key must be 1 to 1024 bytes long.");
     }
     return prefix(text);
   }
@@ -36,7 +36,7 @@ final class Keys {
           ErrorCode.KEY_TOO_LONG,
           "the key is too long",
           List.of(
-              "It has %d bytes of UTF-8, more than %d."
+              "It is %d bytes long in UTF-8; the limit is %d."
                   .formatted(key.length(), Limits.MAX_KEY_BYTES)),
           "Use a shorter key.");
     }
@@ -50,7 +50,7 @@ final class Keys {
           ErrorCode.VALUE_TOO_LARGE,
           "the value has more than %d bytes".formatted(Limits.MAX_VALUE_BYTES),
           List.of(),
-          "max_value_size in the configuration of the nodes can only be less.");
+          "This is the highest limit that max_value_size can set.");
     }
     return value;
   }

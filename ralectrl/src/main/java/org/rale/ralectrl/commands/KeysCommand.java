@@ -14,14 +14,14 @@ import org.rale.request.Response;
 
 final class KeysCommand implements Command {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");
-  private static final Option START = Option.text("KEY", "Begin with this key.", "--start");
-  private static final Option END = Option.text("KEY", "End before this key.", "--end");
+  private static final Option START = Option.text("KEY", "Start at this key.", "--start");
+  private static final Option END = Option.text("KEY", "Stop before this key.", "--end");
   private static final Option LIMIT =
-      Option.text("NUMBER", "At most so many keys, 1 to 10000 (all).", "--limit");
+      Option.text("NUMBER", "Print at most this many keys, 1 to 10000 (all).", "--limit");
   private static final Option REVISION =
-      Option.text("REVISION", "The keys that there were at this revision.", "--revision");
+      Option.text("REVISION", "List the keys as of this revision.", "--revision");
   private static final Option VALUES =
-      Option.flag("With the values, in quotes and escaped.", "--values");
+      Option.flag("Also print the values, quoted and escaped.", "--values");
 
   @Override
   public Syntax syntax() {
@@ -30,9 +30,9 @@ final class KeysCommand implements Command {
         "list the keys that begin with a prefix",
         List.of("ralectrl [GLOBAL OPTIONS] KEYS [OPTIONS] [PREFIX]"),
         List.of(
-            "Prints the keys that begin with the prefix, one a line, sorted by their bytes, all as"
-                + " of one revision. A warning says when there are more than the limit."),
-        new Syntax.Positions("PREFIX", "All keys without one."),
+            "Prints the keys that begin with the prefix, one per line, in byte order and as"
+                + " of a single revision. Warns if there are more keys than the limit."),
+        new Syntax.Positions("PREFIX", "The key prefix (all keys)."),
         List.of(PREFIX, START, END, LIMIT, REVISION, VALUES));
   }
 
@@ -54,7 +54,7 @@ final class KeysCommand implements Command {
       listing.print(range, limit == null ? Integer.MAX_VALUE : most, revision);
       return;
     }
-    // KEYS does not send the values, and the nodes of all versions know it.
+    // KEYS does not send the values, and every release supports it.
     ServerReply reply = client.ask(new Request.Keys(prefix, most));
     Response.KeyList first = reply.as(Response.KeyList.class);
     if (first.truncated() && limit == null) {

@@ -10,7 +10,7 @@ import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 
-/** Finds the program raled. */
+/** Finds the raled launcher. */
 final class Launcher {
   /**
    * The script ralectrl sets this variable to the raled beside it, in the checkout and when
@@ -40,8 +40,8 @@ final class Launcher {
     throw Failure.of(
         ExitCode.FAILED,
         ErrorCode.INTERNAL,
-        "raled is not found",
-        List.of("It is neither named by %s nor in a directory of PATH.".formatted(VARIABLE)),
-        "Start ralectrl by scripts/ralectrl, or set %s.".formatted(VARIABLE));
+        "raled not found",
+        List.of("%s is not set, and raled is not in PATH.".formatted(VARIABLE)),
+        "Run ralectrl through scripts/ralectrl, or set %s.".formatted(VARIABLE));
   }
 }

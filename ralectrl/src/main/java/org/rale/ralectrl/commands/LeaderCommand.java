@@ -18,14 +18,14 @@ final class LeaderCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "LEADER",
-        "print who leads",
+        "print the current leader",
         List.of("ralectrl [GLOBAL OPTIONS] LEADER"),
         List.of(
-            "Prints who leads: \"leader ID NAME IP DSTORE_PORT term TERM\" or \"no leader term"
-                + " TERM\".",
-            "Exits with 0 where the node that is asked is the leader, with 10 where another one is,"
-                + " and with 11 where it knows of none. It is what this node knows, and no proof:"
-                + " what only one may do at a time is done under LOCK."),
+            "Prints the current leader: \"leader ID NAME IP DSTORE_PORT term TERM\" or \"no"
+                + " leader term TERM\".",
+            "Exits with 0 if the server is the leader, 10 if another node is, and 11 if the"
+                + " server knows of no leader. The answer is the server's local view and may be"
+                + " stale; use LOCK for mutual exclusion."),
         null,
         List.of());
   }

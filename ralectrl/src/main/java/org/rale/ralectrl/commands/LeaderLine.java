@@ -3,8 +3,8 @@ package org.rale.ralectrl.commands;
 import org.rale.request.Response;
 
 /**
- * Formats the leader as one line. Each leader has the same number of words, so that the shell
- * command {@code read} can split them.
+ * Formats the leader as one line. The number of words is the same for every leader, so that the
+ * shell's {@code read} can split them.
  */
 final class LeaderLine {
   private LeaderLine() {}

@@ -20,20 +20,20 @@ final class LeaseCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "LEASE",
-        "make, keep, end or list leases",
+        "grant, renew, revoke or list leases",
         List.of(
             "ralectrl [GLOBAL OPTIONS] LEASE grant TTL",
             "       ralectrl [GLOBAL OPTIONS] LEASE keepalive LEASE",
             "       ralectrl [GLOBAL OPTIONS] LEASE revoke LEASE",
             "       ralectrl [GLOBAL OPTIONS] LEASE list"),
         List.of(
-            "Leases, and with them the keys that PUT --lease, CAS --lease or TXN hung on them, end"
-                + " when nobody keeps them alive.",
-            "grant:     makes one that lasts TTL seconds, 1 to 86400, and prints its id.",
-            "keepalive: it lasts its whole time again, counted from when this was sent.",
-            "revoke:    ends it at once, with its keys, and prints how many those were.",
-            "list:      those that there are."),
-        new Syntax.Positions("TTL|LEASE", "Seconds, decimals allowed; the id of a lease."),
+            "A lease expires unless it is renewed. The keys that PUT --lease, CAS --lease or"
+                + " TXN attached to it are then deleted.",
+            "grant:     creates a lease of TTL seconds, 1 to 86400, and prints its ID.",
+            "keepalive: renews the lease for its full TTL, from when the request is sent.",
+            "revoke:    ends the lease now, deletes its keys, and prints their number.",
+            "list:      lists all leases."),
+        new Syntax.Positions("TTL|LEASE", "The TTL in seconds (decimals allowed), or a lease ID."),
         List.of());
   }
 
@@ -52,7 +52,9 @@ final class LeaseCommand implements Command {
       case "list" -> list(arguments.positions(), context);
       default ->
           throw CommandValues.wrong(
-              "LEASE", "unknown word \"%s\": %s".formatted(arguments.positions().get(0), WORDS));
+              "LEASE",
+              "unknown subcommand \"%s\": expected %s"
+                  .formatted(arguments.positions().get(0), WORDS));
     }
   }
 
@@ -61,8 +63,7 @@ final class LeaseCommand implements Command {
     if (positions.size() != 2) {
       throw CommandValues.wrong(
           "LEASE",
-          "1 %s is expected behind %s, but there are %d"
-              .formatted(name, positions.get(0), positions.size() - 1));
+          "expected 1 %s after %s, got %d".formatted(name, positions.get(0), positions.size() - 1));
     }
     return positions.get(1);
   }
@@ -95,7 +96,7 @@ final class LeaseCommand implements Command {
       throws Failure, IOException {
     if (positions.size() > 1) {
       throw CommandValues.wrong(
-          "LEASE", "nothing is expected behind list, but there are " + (positions.size() - 1));
+          "LEASE", "expected nothing after list, got " + (positions.size() - 1));
     }
     context.show(
         new Request.Leases(),

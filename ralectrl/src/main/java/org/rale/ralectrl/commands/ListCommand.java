@@ -8,7 +8,7 @@ import org.rale.request.Response;
 
 final class ListCommand implements Command {
   private static final Option PRETTY =
-      Option.flag("A table with lines, and the number of nodes.", "--pretty");
+      Option.flag("Print a table with borders, and the number of nodes.", "--pretty");
 
   @Override
   public Syntax syntax() {
@@ -16,7 +16,7 @@ final class ListCommand implements Command {
         "LIST",
         "list the members of the cluster",
         List.of("ralectrl [GLOBAL OPTIONS] LIST [--pretty]"),
-        List.of("Prints the members of the cluster, as the node that is asked sees them."),
+        List.of("Prints the members of the cluster, as the server sees them."),
         null,
         List.of(PRETTY));
   }

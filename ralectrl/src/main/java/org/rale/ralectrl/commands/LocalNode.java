@@ -46,10 +46,14 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
             ErrorCode.FORBIDDEN,
             "this user may not open the control socket of the node",
             e.details(),
-            "Use the account of raled, or one that is in the group of the socket.");
+            "Run as raled's user, or as a member of the socket's group.");
       }
       throw Failure.of(
-          e.exitCode(), e.code(), "the node is not running", e.details(), "START starts it.");
+          e.exitCode(),
+          e.code(),
+          "the node is not running",
+          e.details(),
+          "Start it with ralectrl START.");
     }
     Response.StatusReport status = reply.as(Response.StatusReport.class);
     return new LocalNode(socket, (int) number(status, "node_id"), number(status, "pid"));
@@ -75,8 +79,8 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
             ExitCode.UNAVAILABLE,
             ErrorCode.TIMEOUT,
             "node %d did not stop in time".formatted(id),
-            pid > 0 ? List.of("Its process is %d.".formatted(pid)) : List.of(),
-            "It was asked to: see its log, or give it more time with --timeout.");
+            pid > 0 ? List.of("Its process ID is %d.".formatted(pid)) : List.of(),
+            "The node was asked to stop. Check its log, or increase --timeout.");
       }
       pause();
     }

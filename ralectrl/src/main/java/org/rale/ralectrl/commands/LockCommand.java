@@ -20,7 +20,8 @@ final class LockCommand implements Command {
   private static final Option TTL =
       Option.text("SECONDS", "How long the lock outlives its holder, 1 to 86400 (10).", "--ttl");
   private static final Option WAIT =
-      Option.text("SECONDS", "How long to wait for it, 0 to 86400; 0: try once (0).", "--wait");
+      Option.text(
+          "SECONDS", "How long to wait for the lock, 0 to 86400; 0 tries once (0).", "--wait");
 
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
   private static final String END_OF_OPTIONS = "--";
@@ -31,28 +32,30 @@ final class LockCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "LOCK",
-        "run a command while a lock is held",
+        "run a command while holding a lock",
         List.of(
             "ralectrl [GLOBAL OPTIONS] LOCK NAME [--ttl SECONDS] [--wait SECONDS] -- COMMAND"
                 + " [ARG...]"),
         List.of(
-            "Runs a command while a lock is held that one has at a time in the whole cluster: the"
-                + " key lock/NAME, which hangs on a lease. Where the lock can't be kept, the"
-                + " command and all that it started is sent TERM when 0.7 of the ttl have gone by"
-                + " without a renewal, and KILL after 0.9: before somebody else can have the lock."
-                + " INT, TERM and HUP are passed on. The lock is given back when nothing of the"
-                + " command is left.",
-            "The command finds in its environment RALE_LOCK_TOKEN, the revision at which the lock"
-                + " was taken (a later holder has a higher one), RALE_LOCK_NAME, RALE_LOCK_KEY and"
-                + " RALE_LOCK_LEASE.",
-            "Exits with the command's code, 128 + N where signal N ended it, or, with a message:",
-            "2    wrong usage; the command was not started, as with 121, 125, 126 and 127",
-            "121  somebody else has the lock, and --wait is over",
-            "122  the lock was lost before the command had ended",
-            "125  anything else, such as no server reachable",
-            "126  the command can't be executed",
-            "127  there is no such command"),
-        new Syntax.Positions("NAME -- COMMAND [ARG...]", "The lock, and what to run."),
+            "Runs a command while holding a cluster-wide exclusive lock: the key lock/NAME,"
+                + " attached to a lease. If the lease cannot be renewed, the command and all its"
+                + " child processes receive TERM after 70 percent of the TTL and KILL after 90"
+                + " percent, before another client can acquire the lock. INT, TERM and HUP are"
+                + " forwarded. The lock is released when all of the command's processes have"
+                + " exited.",
+            "The command's environment contains RALE_LOCK_NAME, RALE_LOCK_KEY,"
+                + " RALE_LOCK_LEASE and RALE_LOCK_TOKEN, the revision at which the lock was"
+                + " acquired (higher for each later holder).",
+            "Exits with the command's exit code, with 128 + N if signal N terminated the"
+                + " command, or with a message and one of these codes:",
+            "2    usage error; the command was not started (also for 121, 125, 126 and 127)",
+            "121  another client holds the lock, and --wait has expired",
+            "122  the lock was lost before the command exited",
+            "125  any other failure, such as no server reachable",
+            "126  the command cannot be executed",
+            "127  the command was not found"),
+        new Syntax.Positions(
+            "NAME -- COMMAND [ARG...]", "The lock's name, and the command to run."),
         List.of(TTL, WAIT));
   }
 
@@ -70,7 +73,7 @@ final class LockCommand implements Command {
       if (e.exitCode() >= ExitCode.LOCK_IS_HELD) {
         throw e;
       }
-      // Exit codes below this one are the command's.
+      // Lower exit codes are reserved for the command.
       throw Failure.of(ExitCode.LOCK_FAILED, e.code(), e.text(), e.details(), e.hint());
     }
   }
@@ -88,10 +91,10 @@ final class LockCommand implements Command {
     int after = arguments.words().size() - end - 1;
     int before = arguments.positions().size() - after;
     if (before != 1) {
-      throw CommandValues.wrong("LOCK", "1 NAME is expected before --, but there are " + before);
+      throw CommandValues.wrong("LOCK", "expected 1 NAME before --, got " + before);
     }
     if (after == 0) {
-      throw CommandValues.wrong("LOCK", "COMMAND is missing behind --");
+      throw CommandValues.wrong("LOCK", "COMMAND is missing after --");
     }
     String name = ValueParser.notEmpty("NAME", arguments.positions().get(0));
     Keys.key(Lock.PREFIX + name);
@@ -104,7 +107,7 @@ final class LockCommand implements Command {
         arguments.positions().subList(1, arguments.positions().size()));
   }
 
-  /** Checks the command first, so that nobody waits for the lock in vain. */
+  /** Checks the command first, so that a typo does not cost a wait for the lock. */
   private static void requireExecutable(String command, Map<String, String> environment)
       throws Failure {
     boolean exists = false;
@@ -119,9 +122,9 @@ final class LockCommand implements Command {
         ErrorCode.BAD_REQUEST,
         exists
             ? "the command \"%s\" can't be executed".formatted(command)
-            : "there is no command \"%s\"".formatted(command),
+            : "command \"%s\" not found".formatted(command),
         List.of(),
-        "Name a program; what is of the shell goes by sh -c.");
+        "Name an executable program; use sh -c for shell syntax.");
   }
 
   private static List<Path> candidates(String command, Map<String, String> environment) {

@@ -8,8 +8,8 @@ import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * Finds in the configuration of a node where it listens. It reads only the settings that determine
- * that: raled checks the others.
+ * Finds a node's listen addresses in its configuration. Reads only the settings that determine
+ * them; raled checks the rest.
  */
 final class NodeAddresses {
   private static final List<String> SOCKET = List.of("communication_socket", "socket_path");
@@ -43,11 +43,11 @@ final class NodeAddresses {
     } catch (InvalidPathException e) {
       throw Failure.usage(
           "%s: invalid value for %s: \"%s\"".formatted(config.file(), SOCKET.get(0), socket),
-          "Give the path of a file.");
+          "Specify a file path.");
     }
   }
 
-  /** Returns the address for clients as this machine reaches it. */
+  /** Returns the client address as seen from this machine. */
   ServerAddress.Tcp dstore() throws Failure {
     String port = config.setting(DSTORE_PORT);
     String host = config.setting(BIND_IP);

@@ -4,10 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An option of the command line.
+ * A command-line option.
  *
- * @param names its names with their hyphens. The last one is the long name, which no other option
- *     has
+ * @param names its names, with hyphens. The last is the long name, which is unique
  * @param label the name of its value in help; null if it takes none
  * @param description a sentence for help
  */

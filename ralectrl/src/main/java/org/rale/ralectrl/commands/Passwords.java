@@ -13,25 +13,25 @@ import org.rale.settings.Place;
 import org.rale.settings.PrivateFile;
 import org.rale.settings.Problem;
 
-/** Reads passwords: from files that nobody else can read, or from the user. */
+/** Reads passwords from private files or from the terminal. */
 final class Passwords {
-  private static final String EXPECTED = "Name a text file with one line.";
+  private static final String EXPECTED = "Specify a text file that contains one line.";
 
   /**
-   * Set by scripts/ralectrl if the standard input is a terminal. Java's console is there only if
-   * the standard output is one, too.
+   * Set by scripts/ralectrl if standard input is a terminal. Java provides a console only if
+   * standard output is a terminal too.
    */
   private static final String ASKS = "rale.terminal.input";
 
   private Passwords() {}
 
   /**
-   * Returns a new password: the only line of the standard input, or if that is a terminal, what is
-   * typed there twice, unseen.
+   * Returns a new password: the only line of standard input or, on a terminal, the text typed twice
+   * without echo.
    *
-   * @param user whose password it is
+   * @param user the user name, for the prompt
    */
-  @SuppressWarnings("SystemConsoleNull") // From Java 22 on it is there in any case, and can ask.
+  @SuppressWarnings("SystemConsoleNull") // Java 22 and later always have a usable console.
   static String ask(String user, InputStream input) throws Failure, IOException {
     if (!Boolean.getBoolean(ASKS)) {
       String source = "standard input";
@@ -43,13 +43,12 @@ final class Passwords {
     Console console = System.console();
     if (console == null) {
       throw Failure.usage(
-          "the password can't be asked for, because the output is redirected",
-          "Name a file with --password-file.");
+          "cannot prompt for a password because output is redirected", "Use --password-file.");
     }
     char[] first = console.readPassword("Password for %s: ", user);
     char[] second = first == null ? null : console.readPassword("Again: ");
     if (first == null || first.length == 0 || !Arrays.equals(first, second)) {
-      throw Failure.usage("the two passwords differ, or are empty", "Try again.");
+      throw Failure.usage("the passwords do not match or are empty", "Try again.");
     }
     return new String(first);
   }
@@ -57,7 +56,8 @@ final class Passwords {
   /**
    * Returns the only line of the file.
    *
-   * @throws Failure if others can read or write the file, or if it has not one line
+   * @throws Failure if other users can read or write the file, or if it does not have exactly one
+   *     line
    */
   static String in(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
@@ -83,7 +83,7 @@ final class Passwords {
         text.replace("\uFEFF", "").lines().filter(each -> !each.isBlank()).toList();
     if (lines.size() != 1) {
       throw Failure.usage(
-          "%s: one line is expected, but there are %d".formatted(source, lines.size()), EXPECTED);
+          "%s: expected one line, got %d".formatted(source, lines.size()), EXPECTED);
     }
     return lines.get(0);
   }
@@ -98,11 +98,11 @@ final class Passwords {
     try {
       remedy = PrivateFile.remedy(file).orElse(null);
     } catch (IOException e) {
-      throw Failure.usage("%s can't be read: %s".formatted(file, e.getMessage()), EXPECTED);
+      throw Failure.usage("could not read %s: %s".formatted(file, e.getMessage()), EXPECTED);
     }
     if (remedy != null) {
       throw Failure.usage(
-          "other users can read or write %s, which holds a password".formatted(file),
+          "other users can read or write %s, which contains a password".formatted(file),
           "Run: " + remedy);
     }
   }

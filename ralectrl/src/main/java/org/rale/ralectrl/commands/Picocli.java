@@ -15,10 +15,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Reads command lines with picocli, which takes each argument literally, and writes help.
+ * Parses command lines with picocli, taking each argument literally, and generates help.
  *
- * <p>It only reads command lines that {@link ArgumentReader} can't, and tells what is wrong with
- * them.
+ * <p>It parses only the command lines that {@link ArgumentReader} can't, and reports their errors.
  */
 final class Picocli {
   private static final int WIDTH = 90;
@@ -123,8 +122,8 @@ final class Picocli {
   }
 
   /**
-   * Reads the arguments. The first step reads the global options, and leaves the command and what
-   * follows it. The second step reads all that follows the command, or fails.
+   * Parses the arguments. The first step reads the global options and leaves the command and its
+   * arguments. The second step reads everything after the command, or fails.
    *
    * @param command the name of the command, for messages; empty in the first step
    */

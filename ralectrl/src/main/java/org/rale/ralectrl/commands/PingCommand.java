@@ -11,9 +11,9 @@ final class PingCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "PING",
-        "see whether a server answers",
+        "check whether a server responds",
         List.of("ralectrl [GLOBAL OPTIONS] PING"),
-        List.of("Prints PONG when a server answers, in a cluster or not."),
+        List.of("Prints PONG if a server responds, whether or not it is in a cluster."),
         null,
         List.of());
   }

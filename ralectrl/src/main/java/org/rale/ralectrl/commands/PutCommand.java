@@ -13,21 +13,21 @@ final class PutCommand implements Command {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
   private static final Option VALUE = Option.text("VALUE", "The same as VALUE.", "--value");
   private static final Option LEASE =
-      Option.text("LEASE", "The key vanishes when this lease ends.", "--lease");
+      Option.text("LEASE", "Delete the key when this lease ends.", "--lease");
 
   @Override
   public Syntax syntax() {
     return new Syntax(
         "PUT",
-        "give a key a value (also: SET)",
+        "set a key (alias: SET)",
         List.of(
             "ralectrl [GLOBAL OPTIONS] PUT [--lease LEASE] KEY VALUE",
             "       ralectrl [GLOBAL OPTIONS] PUT [--lease LEASE] KEY=VALUE",
             "       ralectrl [GLOBAL OPTIONS] PUT [--lease LEASE] KEY -"),
         List.of(
-            "Gives a key a value. The value - stands for the standard input, whose bytes are taken"
-                + " as they are. Put -- before a key or value that begins with a hyphen. SET is the"
-                + " same command."),
+            "Sets a key to a value. The value - means standard input, which is stored byte"
+                + " for byte. Put -- before a key or value that begins with a hyphen. SET is an"
+                + " alias of PUT."),
         new Syntax.Positions("KEY VALUE", "The key and the value."),
         List.of(KEY, VALUE, LEASE));
   }

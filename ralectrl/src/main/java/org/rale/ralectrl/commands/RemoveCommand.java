@@ -16,9 +16,9 @@ final class RemoveCommand implements Command {
         "remove a node from the cluster",
         List.of("ralectrl [GLOBAL OPTIONS] REMOVE ID"),
         List.of(
-            "Removes a node from the cluster; a leader hands its power over first. The node goes on"
-                + " to run, but has no vote and no part in the cluster any more."),
-        new Syntax.Positions("ID", "The node's id."),
+            "Removes a node from the cluster; a leader transfers leadership first. The node"
+                + " keeps running, but no longer votes or takes part in the cluster."),
+        new Syntax.Positions("ID", "The node ID."),
         List.of(NODE_ID));
   }
 

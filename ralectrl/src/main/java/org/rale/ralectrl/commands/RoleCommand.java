@@ -28,10 +28,10 @@ final class RoleCommand implements Command {
             "       ralectrl [GLOBAL OPTIONS] ROLE grant ROLE read|write|readwrite [PREFIX]",
             "       ralectrl [GLOBAL OPTIONS] ROLE revoke ROLE read|write|readwrite [PREFIX]"),
         List.of(
-            "A role has rights on all keys with a prefix; without PREFIX, on all keys. read is also"
-                + " for watching, and write does not include it. USER grant gives a role to a"
-                + " user."),
-        new Syntax.Positions("ROLE [RIGHT [PREFIX]]", "The role, and what it allows."),
+            "A role grants rights on all keys with a prefix, or on all keys if PREFIX is"
+                + " omitted. The right read includes watching; write does not include read. USER"
+                + " grant assigns a role to a user."),
+        new Syntax.Positions("ROLE [RIGHT [PREFIX]]", "The role, the right, and the key prefix."),
         List.of());
   }
 
@@ -56,7 +56,9 @@ final class RoleCommand implements Command {
         List<AccessRight> rights = rights(words);
         context.change(new AccessRequest.RevokeRights(words.get(1), rights));
       }
-      default -> throw CommandValues.wrong("ROLE", "list, add, remove, grant or revoke?");
+      default ->
+          throw CommandValues.wrong(
+              "ROLE", "expected a subcommand: list, add, remove, grant or revoke");
     }
   }
 
@@ -75,7 +77,8 @@ final class RoleCommand implements Command {
       case "readwrite" -> List.of(read, write);
       default ->
           throw CommandValues.wrong(
-              "ROLE", "\"%s\" is no right: read, write or readwrite".formatted(words.get(2)));
+              "ROLE",
+              "unknown right \"%s\": expected read, write or readwrite".formatted(words.get(2)));
     };
   }
 

@@ -11,9 +11,9 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 
 /**
- * Finds out which servers to ask: those that the command line names, else those of RALE_SERVER or
- * ralectrl.conf, else {@link ThisNode}. The command line may name them in one way only, because it
- * would be unclear which way should win.
+ * Chooses the servers: those on the command line, else those in RALE_SERVER or ralectrl.conf, else
+ * {@link ThisNode}. The command line may name them in only one way, because it would be unclear
+ * which should win.
  */
 final class ServerSelection {
   static final String VARIABLE = "RALE_SERVER";
@@ -30,7 +30,8 @@ final class ServerSelection {
     addIfGiven(ways, "--config", options.config());
     if (ways.size() > 1) {
       throw Failure.usage(
-          "%s name the server twice".formatted(String.join(" and ", ways)), "Give one of them.");
+          "%s cannot be used together".formatted(String.join(" and ", ways)),
+          "Use only one of these options.");
     }
     if (options.socket() != null) {
       return List.of(new ServerAddress.Unix(path("--socket", options.socket())));
@@ -51,12 +52,10 @@ final class ServerSelection {
     String setting = ClientSettings.find(environment).text(ClientSettings.SERVER);
     return setting == null
         ? List.of(ThisNode.find(environment).addressUnlessServed(ThisNode.USUAL))
-        : ServerAddress.parseList(setting, "the server of ralectrl.conf");
+        : ServerAddress.parseList(setting, "server in ralectrl.conf");
   }
 
-  /**
-   * Adds to a failure to reach a server how that server was found, if the user has not named it.
-   */
+  /** If the user named no server and none was reachable, adds how the server was chosen. */
   static Failure explained(Failure failure, GlobalOptions options, Map<String, String> environment)
       throws Failure {
     boolean unreached =
@@ -90,7 +89,7 @@ final class ServerSelection {
 
   private static Failure noPath(String option, String text) {
     return Failure.usage(
-        "invalid value for %s: \"%s\"".formatted(option, text), "Give the path of a file.");
+        "invalid value for %s: \"%s\"".formatted(option, text), "Specify a file path.");
   }
 
   private static ServerAddress tcp(@Nullable String host, @Nullable String port) throws Failure {
@@ -100,7 +99,7 @@ final class ServerSelection {
     if (bare.isEmpty() || bare.indexOf('/') >= 0 || bare.indexOf(',') >= 0) {
       throw Failure.usage(
           "invalid value for --host: \"%s\"".formatted(name),
-          "Give one host name or address; --server takes several with their ports.");
+          "Specify one host name or address. Use --server for several servers with their ports.");
     }
     int number = port == null ? ServerAddress.DEFAULT_PORT : ValueParser.port("--port", port);
     return new ServerAddress.Tcp(bare, number);

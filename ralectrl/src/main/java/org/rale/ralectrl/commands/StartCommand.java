@@ -14,17 +14,18 @@ import org.rale.request.ErrorCode;
 
 final class StartCommand implements Command {
   private static final Option STDOUT =
-      Option.text("FILE", "Where raled's standard output goes; nowhere without it.", "--stdout");
+      Option.text(
+          "FILE", "Append raled's standard output to this file (default: discard it).", "--stdout");
 
   @Override
   public Syntax syntax() {
     return new Syntax(
         "START",
-        "start a node of this machine",
+        "start a node on this machine",
         List.of("ralectrl [GLOBAL OPTIONS] START --config FILE [--stdout FILE]"),
         List.of(
-            "Starts raled --daemon with a configuration, and waits until the node serves. When"
-                + " raled fails, its exit code is this program's."),
+            "Starts raled --daemon with the given configuration and waits until the node is"
+                + " ready. If raled fails, ralectrl exits with the same code."),
         null,
         List.of(STDOUT));
   }
@@ -40,7 +41,7 @@ final class StartCommand implements Command {
           ErrorCode.BAD_REQUEST,
           "the node of %s runs already".formatted(config),
           List.of("It answers on %s.".formatted(socket)),
-          "See it with STATUS --config " + config + ".");
+          "Check it with STATUS --config " + config + ".");
     }
     Process process = launch(Launcher.raled(context.environment()), config, arguments.text(STDOUT));
     LocalNode node = await(process, socket, deadline);
@@ -79,7 +80,7 @@ final class StartCommand implements Command {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
-          "raled can't be started",
+          "could not start raled",
           message == null ? List.of() : List.of(message),
           null);
     }
@@ -92,8 +93,8 @@ final class StartCommand implements Command {
   }
 
   /**
-   * Waits until the node serves. The first process of {@code raled --daemon} ends with 0 when the
-   * node serves, and with another exit code if it fails.
+   * Waits until the node is ready. The first process of {@code raled --daemon} exits with 0 when
+   * the node is ready, and with another code if it fails.
    */
   private static LocalNode await(Process process, ServerAddress.Unix socket, Deadline deadline)
       throws Failure {
@@ -105,9 +106,9 @@ final class StartCommand implements Command {
           throw Failure.of(
               process.exitValue(),
               ErrorCode.INTERNAL,
-              "raled ended with exit code " + process.exitValue(),
+              "raled exited with code " + process.exitValue(),
               List.of(),
-              "Its messages are above, or in its log.");
+              "See its messages above or in its log.");
         }
       }
       if (ended && runs(socket, deadline)) {
@@ -118,8 +119,8 @@ final class StartCommand implements Command {
     throw Failure.of(
         ExitCode.UNAVAILABLE,
         ErrorCode.TIMEOUT,
-        "the node did not serve in time",
+        "the node did not become ready in time",
         List.of("It does not answer on %s.".formatted(socket)),
-        "It may still be starting: see its log, or give it more time with --timeout.");
+        "It may still be starting. Check its log, or increase --timeout.");
   }
 }

@@ -8,7 +8,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class StatusCommand implements Command {
-  private static final Option PRETTY = Option.flag("One field a line.", "--pretty");
+  private static final Option PRETTY = Option.flag("Print one field per line.", "--pretty");
 
   @Override
   public Syntax syntax() {
@@ -17,8 +17,8 @@ final class StatusCommand implements Command {
         "print the state of a node",
         List.of("ralectrl [GLOBAL OPTIONS] STATUS [--pretty]"),
         List.of(
-            "Prints the state of the node that is asked, as it sees itself. With --config FILE that"
-                + " is the node of the configuration."),
+            "Prints the server's own view of its state. With --config FILE, the server is the"
+                + " node with that configuration."),
         null,
         List.of(PRETTY));
   }
@@ -32,8 +32,8 @@ final class StatusCommand implements Command {
   }
 
   /**
-   * Formats the reply as in the text protocol. A loop does this, because the first stream of a
-   * program takes milliseconds.
+   * Formats the reply as in the text protocol. Uses a loop because loading the stream classes takes
+   * milliseconds.
    */
   private static String line(Response.StatusReport reply) {
     StringBuilder line = new StringBuilder("STATUS: ");

@@ -12,12 +12,12 @@ final class StopCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "STOP",
-        "stop a node of this machine",
+        "stop a node on this machine",
         List.of("ralectrl [GLOBAL OPTIONS] STOP [--config FILE]"),
         List.of(
-            "Stops the node of a configuration over its control socket, and waits until its process"
-                + " is gone. With --socket PATH it is the node of that socket. Without either it is"
-                + " the node that /etc/rale/raled.conf describes."),
+            "Stops a node through its control socket and waits until its process has exited."
+                + " --config FILE or --socket PATH selects the node; the default is the node of"
+                + " /etc/rale/raled.conf."),
         null,
         List.of());
   }

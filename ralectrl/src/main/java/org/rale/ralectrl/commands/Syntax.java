@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the command in upper case
  * @param summary its line in the list of all commands
- * @param synopsis the ways to write it, one a line
+ * @param synopsis the ways to write it, one per line
  * @param description the paragraphs of its help
  * @param positions its positional arguments; null if it takes none
  * @param options its own options, without the global ones

@@ -14,16 +14,15 @@ import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * The node that a user means who names no server: the one at 127.0.0.1:7401, as ever, or if nobody
- * listens there, that of the first configuration, where raled looks for it too, that this user can
- * read.
+ * The node to use if the user names no server: 127.0.0.1:7401 or, if nothing listens there, the
+ * node of the first configuration file in raled's search path that this user can read.
  *
- * <p>Other than raled, this does not look into the working directory: the same command would ask
- * different nodes in different directories, even one that somebody else has put there.
+ * <p>Unlike raled, this class does not search the working directory: the same command would reach
+ * different nodes from different directories, even a node that another user has planted there.
  *
- * @param address its control socket if this user may open it, else its address for clients
+ * @param address the control socket if this user may open it, else the client address
  * @param configuration null if there is none
- * @param notes what was tried in vain, for messages
+ * @param notes the failed attempts, for messages
  */
 record ThisNode(ServerAddress address, @Nullable Path configuration, List<String> notes) {
   static final ServerAddress.Tcp USUAL =
@@ -31,7 +30,7 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
 
   private static final String NAME = "raled.conf";
 
-  /** On this machine an answer comes at once. */
+  /** A local connection is accepted or refused at once. */
   private static final int CONNECT_MS = 200;
 
   static ThisNode find(Map<String, String> environment) {
@@ -44,22 +43,22 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
       try {
         return configured(file, NodeAddresses.of(file, environment), notes);
       } catch (Failure e) {
-        // Such a file is no reason to fail: without it, too, a node may answer.
+        // An unusable file is not an error: a node may still answer at the default address.
         notes.add(e.text());
       }
     }
     return new ThisNode(USUAL, null, notes);
   }
 
-  /** Returns the usual address if somebody listens there, and otherwise the node's own. */
+  /** Returns the default address if a process listens there, and otherwise the node's own. */
   ServerAddress addressUnlessServed(ServerAddress.Tcp usual) {
-    // Not equals: the first one of a record takes 30 ms.
+    // Avoids equals: its first call on a record takes 30 ms.
     if (address instanceof ServerAddress.Tcp tcp
         && tcp.port() == usual.port()
         && tcp.host().equals(usual.host())) {
       return address;
     }
-    // A channel, since the classes of a plain socket would take milliseconds more.
+    // Uses a channel, since loading the plain socket classes would take milliseconds more.
     try (SocketChannel channel = SocketChannel.open()) {
       channel.socket().connect(new InetSocketAddress(usual.host(), usual.port()), CONNECT_MS);
       return usual;
@@ -75,16 +74,13 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
     if (!Files.isWritable(socket.path())) {
       address = node.dstore();
       notes.add(
-          socket
-              + (Files.notExists(socket.path())
-                  ? ": there is no such socket"
-                  : ": permission denied"));
+          socket + (Files.notExists(socket.path()) ? ": no such socket" : ": permission denied"));
     }
-    notes.add("These are the addresses in " + file + ".");
+    notes.add("These addresses come from " + file + ".");
     return new ThisNode(address, file, notes);
   }
 
-  /** Returns the first configuration of a node that is there; null if there is none. */
+  /** Returns the first readable node configuration; null if there is none. */
   static @Nullable File file(Map<String, String> environment) {
     for (File file : places(NAME, environment)) {
       if (file.canRead()) {
@@ -94,9 +90,8 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
     return null;
   }
 
-  /** Returns where a configuration file may be: the user's own place first. */
-  // Files, and not paths: most often there is none, and the first path of a program takes
-  // milliseconds.
+  /** Returns the search path for a configuration file, with the user's own directory first. */
+  // File rather than Path: usually none exists, and creating the first Path takes milliseconds.
   static List<File> places(String name, Map<String, String> environment) {
     File shared = new File("/etc/rale", name);
     String home = environment.getOrDefault("HOME", "");

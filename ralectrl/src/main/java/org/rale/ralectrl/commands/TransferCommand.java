@@ -13,11 +13,10 @@ final class TransferCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "TRANSFER",
-        "hand leadership over",
+        "transfer leadership to another node",
         List.of("ralectrl [GLOBAL OPTIONS] TRANSFER [ID]"),
-        List.of("Hands leadership over, and prints who leads then."),
-        new Syntax.Positions(
-            "ID", "The node that shall lead; without one, the most up-to-date node."),
+        List.of("Transfers leadership and prints the new leader."),
+        new Syntax.Positions("ID", "The new leader (the most up-to-date node)."),
         List.of(NODE_ID));
   }
 

@@ -21,27 +21,26 @@ final class TxnCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "TXN",
-        "several conditions and changes as one step",
+        "run a conditional transaction",
         List.of("ralectrl [GLOBAL OPTIONS] TXN DOCUMENT|FILE|-"),
         List.of(
-            "Several conditions and changes as one step: where all conditions hold, the one list,"
-                + " else the other one. The JSON document begins with {, or is in a file, or comes"
-                + " by the standard input:",
+            "Runs a transaction atomically: the \"then\" list if all conditions hold,"
+                + " otherwise the \"else\" list. Pass the JSON document as an argument that begins"
+                + " with {, in a file, or on standard input:",
             "{\"compare\":[{\"key\":\"k\",\"exists\":false}],",
             " \"then\":[{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"v\"}],",
             " \"else\":[{\"command\":\"GET\",\"key\":\"k\"}]}",
-            "Prints which list was done, and a line for each of its steps. Exits with 0 where all"
-                + " conditions held, with 9 where they did not and \"else\" was done."),
+            "Prints which list ran, and one line for each of its steps. Exits with 0 if all"
+                + " conditions held, and with 9 if \"else\" ran."),
         new Syntax.Positions(
-            "DOCUMENT|FILE|-", "The transaction; docs/PROTOCOL.md has all that it may say."),
+            "DOCUMENT|FILE|-", "The transaction; docs/PROTOCOL.md describes the format."),
         List.of());
   }
 
   @Override
   public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
     if (arguments.positions().size() != 1) {
-      throw CommandValues.wrong(
-          "TXN", "1 DOCUMENT is expected, but there are " + arguments.positions().size());
+      throw CommandValues.wrong("TXN", "expected 1 DOCUMENT, got " + arguments.positions().size());
     }
     Request.Change request = TxnDocument.read(arguments.positions().get(0), context.input());
     ServerReply reply =

@@ -41,8 +41,8 @@ final class TxnDocument {
   /**
    * Reads and checks the document.
    *
-   * @param argument the document itself, which begins with a brace; {@code -} for the standard
-   *     input; otherwise the path of a file
+   * @param argument the document itself, which begins with a brace; {@code -} for standard input;
+   *     otherwise the path of a file
    */
   static Request.Change read(String argument, InputStream standardInput)
       throws Failure, IOException {
@@ -50,7 +50,7 @@ final class TxnDocument {
     if (document.length > Limits.MAX_LINE_BYTES) {
       throw Failure.usage(
           "TXN: the document has more than %d bytes".formatted(Limits.MAX_LINE_BYTES),
-          "Make several transactions of it.");
+          "Split it into several transactions.");
     }
     ParsedLine line = new CommandParser(Limits.MAX_VALUE_BYTES).parse(oneLine(document));
     if (line instanceof ParsedLine.Parsed parsed
@@ -60,7 +60,7 @@ final class TxnDocument {
     if (line instanceof ParsedLine.Rejected rejected) {
       throw refused(rejected.failure());
     }
-    throw new IllegalStateException("a TXN that is none: " + line);
+    throw new IllegalStateException("not a TXN: " + line);
   }
 
   private static byte[] bytes(String argument, InputStream standardInput)
@@ -78,10 +78,10 @@ final class TxnDocument {
       throw Failure.of(
           ExitCode.USAGE,
           ErrorCode.BAD_REQUEST,
-          "TXN: %s can't be read".formatted(file),
+          "TXN: could not read %s".formatted(file),
           List.of(String.valueOf(e)),
-          "Give the path of a file, - for the standard input, or the document itself, which begins"
-              + " with {.");
+          "Specify a file path, - for standard input, or the document itself, which begins with"
+              + " {.");
     }
   }
 
@@ -102,7 +102,7 @@ final class TxnDocument {
     try (JsonParser in = factory.createParser(document);
         JsonGenerator out = factory.createGenerator(line)) {
       if (in.nextToken() != JsonToken.START_OBJECT) {
-        throw malformed("it is no JSON object");
+        throw malformed("it is not a JSON object");
       }
       out.writeStartObject();
       out.writeStringField(COMMAND, "TXN");
@@ -111,7 +111,7 @@ final class TxnDocument {
       }
       out.writeEndObject();
       if (in.nextToken() != null) {
-        throw malformed("more follows the JSON object");
+        throw malformed("unexpected text after the JSON object");
       }
     } catch (JsonProcessingException e) {
       throw malformed(where(e.getLocation()) + inShort(e.getOriginalMessage()));
@@ -125,9 +125,7 @@ final class TxnDocument {
         : "line %d, column %d: ".formatted(location.getLineNr(), location.getColumnNr());
   }
 
-  /**
-   * Cuts off the place where the value began, which the parser describes in terms for programmers.
-   */
+  /** Removes the parser's description of where the value began, which is meant for programmers. */
   private static String inShort(String message) {
     int origin = message.indexOf(" [Source: ");
     int bracket = origin < 0 ? -1 : message.lastIndexOf(" (", origin);
@@ -137,14 +135,14 @@ final class TxnDocument {
   private static void member(JsonParser in, JsonGenerator out) throws Failure, IOException {
     String name = in.currentName();
     if (!MEMBERS.contains(name)) {
-      throw malformed("it has the member \"%s\"".formatted(name));
+      throw malformed("unknown member \"%s\"".formatted(name));
     }
     in.nextToken();
     if (!name.equals(COMMAND)) {
       out.writeFieldName(name);
       out.copyCurrentStructure(in);
     } else if (!"TXN".equalsIgnoreCase(in.getText())) {
-      throw malformed("its command is \"%s\"".formatted(in.getText()));
+      throw malformed("the command is \"%s\", not TXN".formatted(in.getText()));
     }
   }
 
@@ -152,8 +150,8 @@ final class TxnDocument {
     return Failure.of(
         ExitCode.USAGE,
         ErrorCode.BAD_REQUEST,
-        "TXN: the document is not one",
+        "TXN: invalid document",
         List.of(why),
-        "It is one JSON object with the members compare, then and else.");
+        "The document must be one JSON object with the members compare, then and else.");
   }
 }

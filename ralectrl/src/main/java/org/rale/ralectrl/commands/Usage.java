@@ -8,26 +8,26 @@ public final class Usage {
   private static final String EXIT_CODES =
       """
       Exit codes:
-         0  done
-         1  the cluster refused it, or it failed
-         2  wrong usage
-         3  no server reachable, no leader, or time ran out
+         0  success
+         1  the request was refused or failed
+         2  usage error
+         3  no server reachable, no leader, or timeout
          4  no such key
          5  revision mismatch; WATCH: the revision is too old
          6  outcome unknown: the change may have been made
          7  DB: the file is damaged
-         8  DB: the file can't be read, is no cluster.db, or one of a newer version
-         9  TXN: a condition did not hold, and "else" was done
-        10  LEADER: another node leads
-        11  LEADER: nobody leads
-      LOCK ends with the exit code of its command; those of its own are in "ralectrl HELP LOCK".
+         8  DB: the file is unreadable, is not a cluster.db, or has a newer format
+         9  TXN: a condition did not hold, and "else" ran
+        10  LEADER: another node is the leader
+        11  LEADER: there is no leader
+      LOCK exits with its command's exit code; "ralectrl HELP LOCK" lists its own codes.
       """;
 
   private static final String WHERE =
       """
-      Global options stand before or after the command. The server is the one that --socket,
-      --server, --host and --port, or --config name, else that of the variable RALE_SERVER or of
-      ralectrl.conf, else 127.0.0.1:7401 or, if nobody listens there, the node of
+      Global options may appear before or after the command. The server is taken from
+      --socket, --server, --host and --port, or --config; then from RALE_SERVER or
+      ralectrl.conf. The default is 127.0.0.1:7401 or, if nothing listens there, the node of
       ~/.config/rale/raled.conf or /etc/rale/raled.conf.
       """;
 
@@ -37,21 +37,21 @@ public final class Usage {
   public static String program() {
     StringBuilder text = new StringBuilder(4096);
     text.append(Picocli.globalHelp());
-    text.append("\n\n").append(WHERE).append("\nCommands, in any case:\n");
+    text.append("\n\n").append(WHERE).append("\nCommands (case-insensitive):\n");
     for (String name : Catalog.NAMES) {
       Command command = Objects.requireNonNull(Catalog.find(name));
       text.append("  %-12s  %s%n".formatted(name, command.syntax().summary()));
     }
-    text.append("\n\"ralectrl HELP COMMAND\" explains a command.\n\n").append(EXIT_CODES);
+    text.append("\n\"ralectrl HELP COMMAND\" shows help for a command.\n\n").append(EXIT_CODES);
     return text.toString().stripTrailing();
   }
 
-  /** Returns the whole command line as picocli describes one, for manual pages and completion. */
+  /** Returns picocli's model of the whole command line, for manual pages and completion. */
   public static CommandSpec definition() {
     CommandSpec program = Picocli.definition();
     program
         .usageMessage()
-        .header("read and write keys, and manage the nodes of RALE")
+        .header("read and write keys, and manage a RALE cluster")
         .description(WHERE.strip().split("\n"))
         .footer(EXIT_CODES.strip().split("\n"));
     return program;

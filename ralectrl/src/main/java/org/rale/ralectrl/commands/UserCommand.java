@@ -13,14 +13,14 @@ import org.rale.request.Secret;
 final class UserCommand implements Command {
   private static final Option PASSWORD_FILE =
       Option.text(
-          "FILE", "Where the password is, on one line; -: standard input.", "--password-file");
+          "FILE", "Read the password from this file; - for standard input.", "--password-file");
   private static final Option NO_PASSWORD =
-      Option.flag("add: none; the user logs in with a certificate.", "--no-password");
-  private static final Option ROLE = Option.text("ROLE", "add: a role to begin with.", "--role");
+      Option.flag("add: set no password; the user logs in with a certificate.", "--no-password");
+  private static final Option ROLE = Option.text("ROLE", "add: the user's first role.", "--role");
   private static final Option KEEP =
-      Option.flag("password: the former one is valid, too, until the next change.", "--keep");
+      Option.flag("password: keep the old password valid until the next change.", "--keep");
   private static final Option FORCE =
-      Option.flag("remove, revoke: even the last administrator; by control socket.", "--force");
+      Option.flag("remove, revoke: even the last administrator (control socket only).", "--force");
   private static final List<String> COLUMNS = List.of("user", "password", "roles");
 
   @Override
@@ -36,9 +36,10 @@ final class UserCommand implements Command {
             "       ralectrl [GLOBAL OPTIONS] USER grant NAME ROLE",
             "       ralectrl [GLOBAL OPTIONS] USER revoke NAME ROLE [--force]"),
         List.of(
-            "Users log in with a password or a certificate of their name. What they may do follows"
-                + " from their roles. The role admin allows everything.",
-            "A new password is asked for, or read from the standard input or --password-file."),
+            "Users log in with a password, or with a certificate issued to their name. Their"
+                + " roles determine their rights. The role admin allows everything.",
+            "ralectrl prompts for a new password, or reads it from standard input or"
+                + " --password-file."),
         new Syntax.Positions("NAME [ROLE]", "The user, and a role."),
         List.of(PASSWORD_FILE, NO_PASSWORD, ROLE, KEEP, FORCE));
   }
@@ -73,11 +74,13 @@ final class UserCommand implements Command {
       case "revoke" ->
           context.change(
               new AccessRequest.RevokeRole(expect(words, 2, "NAME ROLE"), words.get(2), force));
-      default -> throw CommandValues.wrong("USER", "list, add, password, remove, grant or revoke?");
+      default ->
+          throw CommandValues.wrong(
+              "USER", "expected a subcommand: list, add, password, remove, grant or revoke");
     }
   }
 
-  /** Returns the first word behind the verb, if there are so many. */
+  /** Checks the number of words after the subcommand, and returns the first. */
   private static String expect(List<String> words, int count, String what) throws Failure {
     return CommandValues.behindVerb("USER", words, count, count, what);
   }

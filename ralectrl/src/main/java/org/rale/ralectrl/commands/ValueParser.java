@@ -37,7 +37,7 @@ final class ValueParser {
     return number(name, text, 0, Long.MAX_VALUE);
   }
 
-  /** Parses the option {@code --revision}. Returns 0, the present, if it was not given. */
+  /** Parses the option {@code --revision}. Returns 0, the latest revision, if it was not given. */
   static long pastRevision(@Nullable String text) throws Failure {
     return text == null ? 0 : number("--revision", text, 1, Long.MAX_VALUE);
   }
@@ -55,20 +55,20 @@ final class ValueParser {
     return (int) number(name, text, 1, most);
   }
 
-  /** Parses a switch of a configuration file, in all the words that raled knows. */
+  /** Parses a Boolean setting, in any spelling that raled accepts. */
   static boolean isTrue(String name, String text) throws Failure {
     return switch (text.toLowerCase(Locale.ROOT)) {
       case "true", "on", "yes", "1" -> true;
       case "false", "off", "no", "0" -> false;
       default ->
           throw Failure.usage(
-              "invalid value for %s: \"%s\"".formatted(name, text), "Write true or false.");
+              "invalid value for %s: \"%s\"".formatted(name, text), "Use true or false.");
     };
   }
 
   static String notEmpty(String name, String text) throws Failure {
     if (text.isEmpty()) {
-      throw Failure.usage(name + " is empty", "Give the value of the node's configuration.");
+      throw Failure.usage(name + " is empty", "Use the value from the node's configuration.");
     }
     return text;
   }
@@ -92,8 +92,8 @@ final class ValueParser {
     return Failure.usage(
         "invalid value for %s: \"%s\"".formatted(name, text),
         most == Long.MAX_VALUE
-            ? "Give a whole number from %d up.".formatted(least)
-            : "Give a whole number from %d to %d.".formatted(least, most));
+            ? "Use an integer of at least %d.".formatted(least)
+            : "Use an integer from %d to %d.".formatted(least, most));
   }
 
   /** Parses seconds, with decimals, from a millisecond to an hour. */
@@ -124,7 +124,7 @@ final class ValueParser {
     }
     throw Failure.usage(
         "invalid value for %s: \"%s\"".formatted(name, text),
-        "Give seconds from %s to %s, for example 2 or %s."
+        "Use a number of seconds from %s to %s, for example 2 or %s."
             .formatted(
                 least.toPlainString(), most.toPlainString(), least.scale() > 0 ? "0.5" : "1.5"));
   }

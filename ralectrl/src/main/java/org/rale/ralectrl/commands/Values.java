@@ -5,16 +5,13 @@ import org.rale.bytes.Bytes;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Limits;
 
-/** Reads a value that the user gives on the command line or by standard input. */
+/** Reads a value from the command line or from standard input. */
 final class Values {
   private static final String STANDARD_INPUT = "-";
 
   private Values() {}
 
-  /**
-   * Returns the value. For {@code -} that is the standard input, of which it reads only as much as
-   * a value may have.
-   */
+  /** Returns the value. For {@code -}, reads standard input, but no further than the size limit. */
   static Bytes read(String text, CommandContext context) throws Failure, IOException {
     if (!text.equals(STANDARD_INPUT)) {
       return Keys.value(Bytes.utf8(text));

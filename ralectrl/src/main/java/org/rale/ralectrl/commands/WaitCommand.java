@@ -13,11 +13,11 @@ import org.rale.request.Response;
 
 final class WaitCommand implements Command {
   private static final Option NO_NEWLINE =
-      Option.flag("Print the value alone.", "-n", "--no-newline");
+      Option.flag("Do not print a trailing newline.", "-n", "--no-newline");
 
   /**
-   * How long one request waits. Servers wait for a minute at most. The shorter time makes sure that
-   * a server that is cut off is soon left for the next one.
+   * How long one request waits. Servers wait for up to a minute; a shorter time makes the client
+   * move on sooner from a partitioned server.
    */
   private static final long REQUEST_MS = 20_000;
 
@@ -27,13 +27,15 @@ final class WaitCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "WAIT",
-        "wait until a key is there, or newer",
+        "wait until a key exists or changes",
         List.of("ralectrl [GLOBAL OPTIONS] WAIT [--no-newline] KEY [REVISION]"),
         List.of(
-            "Waits until the key exists or, with a revision, until it has a higher one; then prints"
-                + " its value, as GET does. --timeout is how long to wait (60).",
-            "Exit code 4: the key is gone, where a revision was given. 3: time ran out."),
-        new Syntax.Positions("KEY [REVISION]", "The key, and the revision of it that is known."),
+            "Waits until the key exists or, if a revision is given, until the key has a"
+                + " higher one. Then prints its value, as GET does. --timeout is how long to wait"
+                + " (60).",
+            "Exits with 4 if a revision was given and the key no longer exists, and with 3 on"
+                + " timeout."),
+        new Syntax.Positions("KEY [REVISION]", "The key, and its last known revision."),
         List.of(NO_NEWLINE));
   }
 
@@ -42,9 +44,7 @@ final class WaitCommand implements Command {
     InstalledFiles.pin();
     if (arguments.positions().isEmpty() || arguments.positions().size() > 2) {
       throw CommandValues.wrong(
-          "WAIT",
-          "KEY [REVISION] is expected, but there are %d values"
-              .formatted(arguments.positions().size()));
+          "WAIT", "expected KEY [REVISION], got %d values".formatted(arguments.positions().size()));
     }
     long revision =
         arguments.positions().size() == 1

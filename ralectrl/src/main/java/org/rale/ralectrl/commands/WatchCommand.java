@@ -18,14 +18,9 @@ final class WatchCommand implements Command {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");
   private static final Option FROM =
       Option.text(
-          "REVISION",
-          "Tell what changed after this revision; without it, what changes from now on.",
-          "--from");
+          "REVISION", "Print the changes after this revision (default: from now on).", "--from");
   private static final Option COUNT =
-      Option.text(
-          "NUMBER",
-          "End after so many lines, and those of the same revision as the last of them.",
-          "--count");
+      Option.text("NUMBER", "Exit after this many lines, but finish the last revision.", "--count");
 
   private static final String BROKEN_PIPE = "Broken pipe";
 
@@ -33,16 +28,17 @@ final class WatchCommand implements Command {
   public Syntax syntax() {
     return new Syntax(
         "WATCH",
-        "print each change of keys",
+        "print changes to keys as they happen",
         List.of("ralectrl [GLOBAL OPTIONS] WATCH [--from REVISION] [--count NUMBER] [PREFIX]"),
         List.of(
-            "Prints a line for each change of the keys that begin with the prefix, until it is"
-                + " interrupted or nobody reads it any more: \"put REVISION KEY VALUE\" or \"delete"
-                + " REVISION KEY\", keys and values in quotes. Each change is told once, also when"
-                + " a server is gone and the next one is asked.",
-            "--timeout is how long no server may answer. Exit code 5: what changed after the"
-                + " revision is not remembered; read the keys anew."),
-        new Syntax.Positions("PREFIX", "All keys without one."),
+            "Prints a line for each change to the keys that begin with the prefix: \"put"
+                + " REVISION KEY VALUE\" or \"delete REVISION KEY\", with keys and values quoted."
+                + " Runs until it is interrupted or its output is closed. Each change is printed"
+                + " once, even after a failover to another server.",
+            "--timeout is how long to keep trying while no server answers. Exit code 5 means"
+                + " that the changes after the revision are no longer available; read the keys"
+                + " again."),
+        new Syntax.Positions("PREFIX", "The key prefix (all keys)."),
         List.of(PREFIX, FROM, COUNT));
   }
 
@@ -74,8 +70,8 @@ final class WatchCommand implements Command {
   }
 
   /**
-   * Prints the changes. It stops only between revisions, so that nothing is missed by whoever goes
-   * on from the revision of the last line.
+   * Prints the changes. Stops only between revisions, so that a caller that resumes from the last
+   * line's revision misses nothing.
    */
   private static void follow(KeyWatch watch, int most, CommandContext context)
       throws Failure, IOException {

@@ -12,7 +12,7 @@ import org.rale.request.Response;
 
 final class WatchLeaderCommand implements Command {
   private static final Option COUNT =
-      Option.text("NUMBER", "End after so many lines; 1: print who leads.", "--count");
+      Option.text("NUMBER", "Exit after this many lines; 1 prints the current leader.", "--count");
 
   private static final String BROKEN_PIPE = "Broken pipe";
 
@@ -23,11 +23,11 @@ final class WatchLeaderCommand implements Command {
         "print each change of leader",
         List.of("ralectrl [GLOBAL OPTIONS] WATCH-LEADER [--count NUMBER]"),
         List.of(
-            "Prints who leads, and then a line for each change, until it is interrupted or nobody"
-                + " reads it any more: \"leader ID NAME IP DSTORE_PORT term TERM\" or \"no leader"
-                + " term TERM\". It is what the server knows that is asked; when that is gone, the"
-                + " next one's.",
-            "--timeout is how long no server may answer."),
+            "Prints the current leader, then a line for each change: \"leader ID NAME IP"
+                + " DSTORE_PORT term TERM\" or \"no leader term TERM\". Runs until it is"
+                + " interrupted or its output is closed. The lines show the view of one server, or"
+                + " of the next server if that one fails.",
+            "--timeout is how long to keep trying while no server answers."),
         null,
         List.of(COUNT));
   }
@@ -52,7 +52,7 @@ final class WatchLeaderCommand implements Command {
     }
   }
 
-  /** Returns false if nobody reads the output any more. */
+  /** Returns false if the reader has closed the output. */
   private static boolean print(CommandContext context, ServerReply reply) throws IOException {
     String text =
         context.output().isJson()

@@ -1,11 +1,11 @@
 /**
- * The commands, one file each, and what they share.
+ * The commands, one file each, and their shared code.
  *
  * <p>A command describes its arguments and its help in a {@link org.rale.ralectrl.commands.Syntax},
  * turns the arguments into a {@link org.rale.request.Request}, and prints the reply as text. {@link
  * org.rale.ralectrl.commands.Catalog} lists all commands, {@link
  * org.rale.ralectrl.commands.ArgumentReader} splits the command line, and {@link
- * org.rale.ralectrl.commands.CommandContext} holds what every command needs.
+ * org.rale.ralectrl.commands.CommandContext} holds the state that all commands share.
  */
 @NullMarked
 package org.rale.ralectrl.commands;

@@ -13,12 +13,12 @@ import org.rale.raft.Member;
 import org.rale.ralectrl.output.Output;
 
 /**
- * Formats what is known about a file as a whole. If the file is damaged, the figures cover the
- * complete batches before the damage.
+ * Formats the summary of a file. If the file is damaged, the figures cover the complete batches
+ * before the damage.
  *
  * @param survey the contents of the file, with the log applied to the table
- * @param daemon the process id of the raled that has the file open, 0 if its id is unknown; empty
- *     if there is none
+ * @param daemon the process ID of the raled that has the file open, or 0 if the ID is unknown;
+ *     empty if no raled has it open
  */
 record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong daemon) {
 
@@ -31,7 +31,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
       field(text, "open in", "raled%s: all of this is as of now".formatted(process()));
     }
     if (Files.isSymbolicLink(path)) {
-      field(text, "link", "this is a symbolic link, and raled opens none");
+      field(text, "link", "this is a symbolic link, which raled refuses to open");
     }
     header(text);
     Survey.Reach reach = survey.reach();
@@ -55,14 +55,14 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
   private void header(StringBuilder text) {
     long cluster = file.identity().clusterId();
     field(text, "format version", "" + file.formatVersion());
-    field(text, "cluster id", cluster == 0 ? "none: in no cluster" : Members.hex(cluster));
+    field(text, "cluster id", cluster == 0 ? "none: not in a cluster" : Members.hex(cluster));
     if (file.isBackup()) {
       field(
           text,
           "backup",
           survey.damage() == null
-              ? "yes: raled --restore starts a new cluster with it"
-              : "yes, and not to be used");
+              ? "yes: raled --restore starts a new cluster from it"
+              : "yes, but unusable");
     } else {
       field(text, "node id", "" + file.identity().nodeId());
       field(text, "incarnation", Members.hex(file.identity().incarnation()));
@@ -111,7 +111,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
                 held.committed(),
                 held.committed() == held.lastIndex()
                     ? ""
-                    : "; which entries behind it, the file does not say"));
+                    : "; the file does not record whether later entries are"));
     if (held.table().appliedIndex() == held.lastIndex()) {
       field(
           text,
@@ -130,8 +130,8 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
       return "none";
     }
     return daemon.isPresent()
-        ? Count.of(bytes, "byte") + ": raled is writing there"
-        : Count.of(bytes, "byte") + ": a start cuts it off";
+        ? Count.of(bytes, "byte") + ": raled is writing them"
+        : Count.of(bytes, "byte") + ": truncated at the next start";
   }
 
   private String process() {

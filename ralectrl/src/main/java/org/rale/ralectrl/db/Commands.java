@@ -23,7 +23,7 @@ record Commands(boolean values) {
     try {
       command = StoreCodec.decode(encoded);
     } catch (MalformedException e) {
-      return "unreadable: it holds " + e.getMessage();
+      return "unreadable: it contains " + e.getMessage();
     }
     if (command instanceof StoreCommand.OfKey ofKey) {
       return text(ofKey);
@@ -75,7 +75,7 @@ record Commands(boolean values) {
     try {
       command = StoreCodec.decode(encoded);
     } catch (MalformedException e) {
-      line.field("command", "UNREADABLE").field("detail", "it holds " + e.getMessage());
+      line.field("command", "UNREADABLE").field("detail", "it contains " + e.getMessage());
       return;
     }
     line.field("command", name(command));

@@ -8,11 +8,11 @@ import java.util.OptionalLong;
 import org.rale.clusterdb.FileStorage;
 
 /**
- * Finds the raled that has a cluster.db open.
+ * Finds the raled process that has a cluster.db open.
  *
- * <p>It holds a lock on a file beside the cluster.db. Trying to get that lock, even for a moment,
- * could break the start of another raled. So this class searches the kernel's list of locks
- * instead, which only Linux has.
+ * <p>raled holds a lock on a file beside the cluster.db. Trying to take that lock, even briefly,
+ * could make another raled's start fail. So this class searches the kernel's list of locks instead,
+ * which only Linux provides.
  */
 final class Daemon {
   private static final Path LOCKS = Path.of("/proc/locks");
@@ -47,7 +47,7 @@ final class Daemon {
       }
       return OptionalLong.empty();
     } catch (IOException | UnsupportedOperationException | NumberFormatException e) {
-      // On another system than Linux, or without access to the directory, no daemon can be found.
+      // On systems other than Linux, or without access to the directory, no daemon can be found.
       return OptionalLong.empty();
     }
   }

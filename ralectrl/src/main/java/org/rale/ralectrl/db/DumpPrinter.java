@@ -114,9 +114,9 @@ final class DumpPrinter implements Consumer<FileRecord> {
       return describe(entry.entry().payload())
           + (replaced.isEmpty() ? "" : "; replaces " + replaced);
     }
-    return "batch "
+    return "rereading batch "
         + record.batch()
-        + " is read once more, as raled may be writing it: it does not count as it stands above";
+        + ", which raled may be writing; ignore its records above";
   }
 
   private String describe(Payload payload) {
@@ -182,13 +182,13 @@ final class DumpPrinter implements Consumer<FileRecord> {
       end(begin(reach.end(), "end").field("torn_bytes", reach.cutBytes()));
     } else {
       lines.add(
-          "The last whole batch, %d, ends at byte %d.%s"
+          "The last complete batch, %d, ends at byte %d.%s"
               .formatted(reach.batches(), reach.end(), tornTail(reach, daemon.isPresent())));
     }
     lines.flush();
   }
 
-  /** Prints what is still to be printed when the file is damaged. */
+  /** Prints the pending lines when the file is damaged. */
   void stop() throws IOException {
     endOfPieces();
     lines.flush();
@@ -198,11 +198,13 @@ final class DumpPrinter implements Consumer<FileRecord> {
     if (reach.cutBytes() == 0) {
       return "";
     }
-    return " Behind it %s of a torn tail%s.%s"
+    return " It is followed by %s of a torn tail%s.%s"
         .formatted(
-            reach.cutBytes() == 1 ? "stands 1 byte" : "stand " + reach.cutBytes() + " bytes",
-            inUse ? ", or of what raled is writing" : ", which a start cuts off",
-            lastBatch > reach.batches() ? " Records of batch " + lastBatch + " do not count." : "");
+            reach.cutBytes() == 1 ? "1 byte" : reach.cutBytes() + " bytes",
+            inUse ? ", or of a write in progress" : ", which the next start truncates",
+            lastBatch > reach.batches()
+                ? " The records of batch " + lastBatch + " are ignored."
+                : "");
   }
 
   private static JsonLine begin(long offset, String kind) {

@@ -10,7 +10,7 @@ import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 
-/** Converts errors in a file to failures of this program. */
+/** Converts file errors to ralectrl's failures. */
 final class Failures {
   private Failures() {}
 
@@ -43,7 +43,7 @@ final class Failures {
 
   private static @Nullable String hint(Path path, String message) {
     if (message.endsWith("Is a directory")) {
-      return "Name the file in it: " + path.resolve("cluster.db") + ".";
+      return "Specify the file in it: " + path.resolve("cluster.db") + ".";
     }
     return message.endsWith("Permission denied")
         ? "Run this as the user of raled: cluster.db is for that one alone."

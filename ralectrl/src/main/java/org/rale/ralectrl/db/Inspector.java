@@ -20,7 +20,7 @@ public final class Inspector {
   private final boolean values;
 
   /**
-   * @param values whether to print the values of keys, too
+   * @param values whether to print the values of keys too
    */
   public Inspector(Path path, Output output, boolean values) {
     this.path = path;
@@ -29,7 +29,7 @@ public final class Inspector {
   }
 
   /**
-   * Prints whether raled would start with the file, and what is in it, as far as it can be read.
+   * Prints whether raled can start with the file, and summarizes its readable part.
    *
    * @throws Failure if the file is damaged or can't be read
    */
@@ -42,8 +42,8 @@ public final class Inspector {
       throwIfDamaged(survey);
       if (survey.reach().cutBytes() > 0 && daemon.isEmpty()) {
         output.note(
-            "the file ends with a part of a batch: a loss of power leaves that, and a copy that was"
-                + " cut short may. If this is a copy, compare its size with the original's");
+            "the file ends with an incomplete batch, caused by a power loss or a truncated"
+                + " copy. If this is a copy, compare its size with the original's");
       }
     }
   }
@@ -87,7 +87,7 @@ public final class Inspector {
   private void noteIfBackup(ClusterDbFile file) throws IOException {
     if (file.isBackup()) {
       output.note(
-          "this is a backup of cluster %s, and no node's file"
+          "this is a backup of cluster %s, not a node's data file"
               .formatted(Members.hex(file.identity().clusterId())));
     }
   }
@@ -108,15 +108,15 @@ public final class Inspector {
     } catch (IOException e) {
       throw Failures.unreadable(path, e);
     } catch (OutOfMemoryError e) {
-      // It is safe to go on: only the table was too large, and nothing is left half done.
+      // It is safe to continue: only the table was too large, and nothing is left half done.
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
           "not enough memory for what file \"" + path + "\" holds",
           List.of(
-              "The file has %d bytes; Java may take %d MiB."
+              "The file has %d bytes; the Java heap is limited to %d MiB."
                   .formatted(file.size(), Runtime.getRuntime().maxMemory() >> 20)),
-          "Set RALE_JAVA_OPTS=-Xmx4g, or what the node has. DB dump takes little memory.");
+          "Set RALE_JAVA_OPTS=-Xmx4g, or the node's heap size. DB dump needs little memory.");
     }
   }
 

@@ -11,7 +11,7 @@ import org.rale.ralectrl.output.Quoted;
 /**
  * Prints a line for each key.
  *
- * @param values whether to print the values, too
+ * @param values whether to print the values too
  */
 record KeysPrinter(Output output, boolean values) {
   private static final String COLUMNS = "%12s %10s  %-8s  %s";
@@ -33,7 +33,7 @@ record KeysPrinter(Output output, boolean values) {
     for (Bytes key : held.table().keys(Bytes.EMPTY, Integer.MAX_VALUE)) {
       Item item = held.table().get(key);
       if (item == null) {
-        throw new IllegalStateException("a key in the order of keys that is not in the table");
+        throw new IllegalStateException("a listed key is not in the table");
       }
       String source = item.revision() > held.snapshot().index() ? "log" : "snapshot";
       lines.add(output.isJson() ? json(key, item, source) : text(key, item, source));
@@ -65,9 +65,9 @@ record KeysPrinter(Output output, boolean values) {
   }
 
   private static String uncommitted(Survey.Held held) {
-    return ("the file does not say which of the entries %d to %d are committed: what has a revision"
-            + " above %d is theirs, and they may have deleted keys. --snapshot shows the table as"
-            + " of index %d")
+    return ("the file does not record which of the entries %d to %d are committed. They wrote the"
+            + " revisions above %d, and may have deleted keys. --snapshot shows the table as of"
+            + " index %d")
         .formatted(
             held.committed() + 1, held.lastIndex(), held.committed(), held.snapshot().index());
   }

@@ -22,8 +22,8 @@ import org.rale.request.ErrorCode;
  *       key exists.
  * </ol>
  *
- * <p>If an attempt fails or has an unknown outcome, whatever it leaves behind vanishes with its
- * lease, which nobody renews.
+ * <p>If an attempt fails or has an unknown outcome, any key that it leaves behind is deleted when
+ * its lease expires.
  */
 final class Acquisition {
   /** How long to wait before the next attempt. */
@@ -36,7 +36,7 @@ final class Acquisition {
   private final Function<Long, Bytes> holder;
   private final Pause pause;
 
-  /** Waits, but not any longer once a signal asks the program to end. */
+  /** A wait that a termination signal cuts short. */
   interface Pause {
     /** Returns true after that time, or false as soon as a signal asks the program to end. */
     boolean noSignalWithin(Duration time);
@@ -45,8 +45,8 @@ final class Acquisition {
   /**
    * @param name the name of the lock, for messages
    * @param key the key of the lock
-   * @param holder makes the value of the key from the id of the lease. The value tells who holds
-   *     the lock, and must differ for each lease
+   * @param holder builds the key's value from the lease ID. The value identifies the holder, and
+   *     must differ for each lease
    */
   Acquisition(
       LockStore store,
@@ -74,11 +74,11 @@ final class Acquisition {
   record Held(long lease, long token, long sentNanos) {}
 
   /**
-   * Tries to get the lock, at least once and until the time is over. Returns empty if a signal
-   * asked the program to end.
+   * Tries to acquire the lock, at least once and until the timeout. Returns empty if a signal asked
+   * the program to exit.
    *
-   * @param maxWait how long to go on trying; 0: try once
-   * @throws Failure with {@link ExitCode#LOCK_IS_HELD} if somebody else holds the lock at the end
+   * @param maxWait how long to keep trying; 0 tries once
+   * @throws Failure with {@link ExitCode#LOCK_IS_HELD} if another client still holds the lock
    */
   Optional<Held> acquire(Duration maxWait) throws Failure {
     Deadline end = Deadline.in(maxWait);
@@ -118,7 +118,7 @@ final class Acquisition {
   }
 
   /**
-   * Tries to take a lock that was free a moment ago. Returns null if somebody else was faster, or
+   * Tries to take a lock that was free a moment ago. Returns null if another client was faster, or
    * if a signal asked the program to end.
    */
   private @Nullable Held attempt() throws Failure {
@@ -150,7 +150,7 @@ final class Acquisition {
     try {
       store.revoke(lease);
     } catch (Failure ignored) {
-      // The lease will expire, as nobody renews it.
+      // The lease is not renewed, so it will expire.
     }
   }
 
@@ -172,14 +172,14 @@ final class Acquisition {
     throw Failure.of(
         ExitCode.UNAVAILABLE,
         ErrorCode.TIMEOUT,
-        "the servers answer too slowly for a lock of %s".formatted(Client.seconds(ttl)),
+        "the servers respond too slowly for a lock TTL of %s".formatted(Client.seconds(ttl)),
         List.of(),
-        "Give it a longer --ttl.");
+        "Increase --ttl.");
   }
 
   /**
    * Tries to take the lock, and returns its state afterwards. If the outcome of the TXN is unknown,
-   * the key tells who holds the lock.
+   * the key identifies the holder.
    */
   private State take(Bytes own, long lease) throws Failure {
     try {

@@ -18,8 +18,8 @@ import java.nio.charset.StandardCharsets;
 final class Guardian implements AutoCloseable {
   /**
    * The first line of input is the process group, and each further line a signal to send. The line
-   * "end" means that there is nothing left to guard. If the input ends without it, this program is
-   * gone. The second kill is for a command that has not moved to its own group yet, and so is a
+   * "end" means that there is no process left to guard. If the input ends without it, this program
+   * is gone. The second kill is for a command that has not moved to its own group yet, and so is a
    * single process.
    */
   private static final String SCRIPT =
@@ -46,8 +46,8 @@ final class Guardian implements AutoCloseable {
    */
   static Guardian start() throws IOException {
     ProcessBuilder builder = new ProcessBuilder("setsid", "--", "sh", "-c", SCRIPT);
-    // The shell must not inherit the output streams: whoever reads the command's output to its end
-    // would wait for the shell, too.
+    // The shell must not inherit the output streams: a process that reads the command's output to
+    // its end would wait for the shell too.
     builder.redirectOutput(ProcessBuilder.Redirect.DISCARD);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);
     return new Guardian(builder.start());

@@ -85,7 +85,7 @@ final class Keeper {
     renewAt = nowNanos + Math.min(MAX_PAUSE_NANOS, percentOfTtl(PAUSE_PERCENT));
   }
 
-  /** Notes that the lease has ended or is about to, so that somebody else may get the lock. */
+  /** Notes that the lease has ended or is about to, so that another client may get the lock. */
   void leaseGone() {
     gone = true;
   }
@@ -122,7 +122,7 @@ final class Keeper {
     return terminating;
   }
 
-  /** Returns what to do now. */
+  /** Returns the next action. */
   Step next(long nowNanos) {
     long killAt = killAt();
     long termAt = validFrom + percentOfTtl(TERM_PERCENT);

@@ -39,11 +39,11 @@ public final class Lock {
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
 
   /**
-   * What to run, and under which lock.
+   * The command to run, and its lock.
    *
    * @param name the name of the lock
    * @param ttl how long the lock outlives its holder
-   * @param maxWait how long to wait for the lock; 0: try once
+   * @param maxWait how long to wait for the lock; 0 tries once
    * @param command the command with its arguments
    */
   public record Plan(String name, Duration ttl, Duration maxWait, List<String> command) {
@@ -104,7 +104,7 @@ public final class Lock {
       }
       return event == null;
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts the main thread", e);
+      throw new IllegalStateException("unexpected interrupt of the main thread", e);
     }
   }
 
@@ -137,18 +137,18 @@ public final class Lock {
         wasHeld = release(held.lease());
       } else {
         warn(
-            "the lock \"%s\" is not given back, as something of the command may be left; it ends by"
+            "the lock \"%s\" was not released because some of the command's processes may remain;"
                     .formatted(plan.name())
-                + " itself when its %s are over".formatted(Client.seconds(plan.ttl())));
+                + " it expires within %s".formatted(Client.seconds(plan.ttl())));
       }
     }
-    // If the lease may have expired while the REVOKE was under way, that is no loss: the command
-    // had already ended.
+    // If the lease may have expired while the REVOKE was under way, the lock was not lost: the
+    // command had already ended.
     if (!wasHeld
         && exitCode != ExitCode.LOCK_LOST
         && keeper != null
         && !keeper.mayHaveEnded(System.nanoTime())) {
-      warn("the lock was lost before the command ended: somebody ended its lease");
+      warn("the lock was lost before the command exited: another client revoked its lease");
       return ExitCode.LOCK_LOST;
     }
     return exitCode;
@@ -160,7 +160,7 @@ public final class Lock {
       start(command, held);
       return supervisor.hold(command);
     } catch (IOException e) {
-      warn("the command can't be watched, and is killed: " + e.getMessage());
+      warn("killing the command because it cannot be monitored: " + e.getMessage());
       return ExitCode.LOCK_LOST;
     }
   }
@@ -174,7 +174,7 @@ public final class Lock {
         return false;
       }
       warn(
-          "the lock \"%s\" was not given back, and stays until its %s are over: %s"
+          "the lock \"%s\" could not be released, and expires within %s: %s"
               .formatted(plan.name(), Client.seconds(plan.ttl()), e.text()));
     }
     return true;
@@ -214,14 +214,14 @@ public final class Lock {
     return Failure.of(
         ExitCode.LOCK_FAILED,
         ErrorCode.INTERNAL,
-        "the command can't be started",
+        "could not start the command",
         List.of(String.valueOf(e.getMessage())),
         "LOCK needs the commands setsid (util-linux, busybox) and sh.");
   }
 
   /**
-   * Returns the value of the lock's key. It tells people who holds the lock, and is unique because
-   * it contains the lease.
+   * Returns the value of the lock's key. It identifies the holder to operators, and is unique
+   * because it contains the lease ID.
    */
   private static Bytes holder(long lease) {
     return Bytes.utf8(

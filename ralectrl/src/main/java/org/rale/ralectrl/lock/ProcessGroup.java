@@ -84,8 +84,8 @@ final class ProcessGroup {
   }
 
   /**
-   * Waits until the process has moved to its own group. Before that, signals to the group reach
-   * nobody.
+   * Waits until the process has moved to its own group. Before that, signals to the group reach no
+   * process.
    */
   private static void awaitItsOwnGroup(Process process) throws IOException {
     Path stat = PROC.resolve(Long.toString(process.pid())).resolve("stat");
@@ -146,7 +146,7 @@ final class ProcessGroup {
       // The shell can't be started, so there may still be a process. The caller will ask again.
       return true;
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts the main thread", e);
+      throw new IllegalStateException("unexpected interrupt of the main thread", e);
     }
   }
 
@@ -169,7 +169,7 @@ final class ProcessGroup {
    */
   int exitCode() {
     if (first == null) {
-      throw new IllegalStateException("it was not started");
+      throw new IllegalStateException("the command was not started");
     }
     return first.exitValue();
   }
@@ -183,7 +183,7 @@ final class ProcessGroup {
     try {
       guardian.send(name);
     } catch (IOException e) {
-      // Somebody killed the guardian. Java itself can only send TERM.
+      // The guardian was killed. Java itself can only send TERM.
       for (long pid : members()) {
         ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
       }
@@ -199,7 +199,7 @@ final class ProcessGroup {
     try {
       guardian.send("KILL");
     } catch (IOException e) {
-      // Somebody killed the guardian. The loop below kills the processes one by one.
+      // The guardian was killed. The loop below kills the processes one by one.
       if (first != null) {
         first.destroyForcibly();
       }
@@ -238,7 +238,7 @@ final class ProcessGroup {
   }
 
   /**
-   * Returns whether the process belongs to the group and is no zombie.
+   * Returns whether the process belongs to the group and is not a zombie.
    *
    * @param stat its file in /proc: {@code pid (name) state ppid pgrp ...}, where the name may
    *     contain anything
@@ -253,8 +253,8 @@ final class ProcessGroup {
       // The process has ended meanwhile, or belongs to another user and is hidden.
       return false;
     } catch (IOException e) {
-      // If the process ended while its file was read, that is no error. Too many open files would
-      // be one.
+      // A process may exit while its file is being read. Other causes, such as too many open files,
+      // are errors.
       if (Files.exists(stat)) {
         throw e;
       }
@@ -263,8 +263,8 @@ final class ProcessGroup {
   }
 
   /**
-   * Kills what is left of the group, and returns whether nothing is. If that is unknown, the
-   * guardian stays, and kills the group again when this program ends.
+   * Kills the group's remaining processes, and returns whether all are gone. If that is unknown,
+   * the guardian stays, and kills the group again when this program exits.
    */
   boolean end() {
     boolean gone = !mayExist;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The only API for this is {@code sun.misc.Signal}. The code calls it by reflection, because
  * javac warns at every direct use. A signal that was ignored when this program started, such as HUP
- * under nohup, stays ignored, and the command ignores it, too.
+ * under nohup, stays ignored, and the command ignores it too.
  */
 final class Signals implements AutoCloseable {
   private final Class<?> handlerType;
@@ -58,7 +58,8 @@ final class Signals implements AutoCloseable {
   }
 
   private static IllegalStateException noSignals(ReflectiveOperationException e) {
-    return new IllegalStateException("this Java has no signals: " + e.getMessage(), e);
+    return new IllegalStateException(
+        "this Java runtime does not support signal handlers: " + e.getMessage(), e);
   }
 
   @Override

@@ -71,7 +71,7 @@ final class Supervisor implements AutoCloseable {
         case TERM -> command.send("TERM");
         case KILL -> {
           boolean killed = command.kill();
-          return lost(killed ? "killed" : "sent KILL, which has not ended all of it");
+          return lost(killed ? "killed" : "sent KILL, but some of its processes remain");
         }
         case WAIT -> await(step.atNanos(), command);
       }
@@ -83,21 +83,17 @@ final class Supervisor implements AutoCloseable {
     if (!keeper.isLost(System.nanoTime())) {
       return command.exitCode();
     }
-    return lost(termSent ? "ended by TERM" : "not ended in time, and has ended by itself");
+    return lost(termSent ? "ended by TERM" : "not stopped in time, but exited by itself");
   }
 
   /**
-   * Warns that the lock was lost. This must come after the command has ended: if nobody reads the
-   * output any more, the write blocks.
+   * Warns that the lock was lost. Call it only after the command has exited: the write blocks if
+   * the output is not being read.
    */
   private int lost(String what) {
     warnings.accept(
         "the lock was lost, and the command was %s: %s"
-            .formatted(
-                what,
-                lastFailure == null
-                    ? "no answer to a KEEPALIVE came in time"
-                    : lastFailure.text()));
+            .formatted(what, lastFailure == null ? "KEEPALIVE timed out" : lastFailure.text()));
     return ExitCode.LOCK_LOST;
   }
 
@@ -116,7 +112,7 @@ final class Supervisor implements AutoCloseable {
               Failure.of(
                   ExitCode.LOCK_FAILED,
                   ErrorCode.INTERNAL,
-                  "a KEEPALIVE could not be sent: " + e,
+                  "could not send KEEPALIVE: " + e,
                   List.of(),
                   null)));
     }
@@ -150,7 +146,7 @@ final class Supervisor implements AutoCloseable {
     try {
       return events.poll(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts the main thread", e);
+      throw new IllegalStateException("unexpected interrupt of the main thread", e);
     }
   }
 }

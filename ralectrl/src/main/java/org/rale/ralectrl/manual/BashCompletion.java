@@ -10,15 +10,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Writes completion for bash: a function that reads the words on the line, and two tables, of what
- * is offered behind a command and of what is offered for the value of an option.
+ * Generates bash completion: a function that reads the words on the line, and two tables of
+ * candidates, one for the arguments after a command and one for option values.
  */
 final class BashCompletion {
   private static final String SCRIPT =
       """
       # Completion of NAME for bash, written by scripts/manual.
 
-      # Sets what can be offered for the value of an option. Fails if the option takes none.
+      # Sets the candidates for an option's value. Fails if the option takes none.
       _ID_value() {
         case "$1 $2" in
       VALUES    *) return 1 ;;
@@ -28,7 +28,7 @@ final class BashCompletion {
       _ID() {
         local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
         local command='' place=0 words='' files='' options index word
-        # Readline takes = and : for words of their own, as in --port=1 and a:1.
+        # Readline treats = and : as separate words, as in --port=1 and a:1.
         if [[ $current == = ]]; then
           current=''
         elif [[ $previous == = ]]; then
@@ -70,7 +70,7 @@ final class BashCompletion {
             words=''
           fi
         fi
-        # Commands are understood in any case, and stay as they are typed.
+        # Commands are case-insensitive, so keep the case that was typed.
         [[ $current == [a-z]* ]] && words=${words,,}
         mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
         if [[ -n $files && ${#COMPREPLY[@]} == 0 ]]; then
@@ -88,7 +88,7 @@ final class BashCompletion {
         program.subcommands().values().stream().map(CommandLine::getCommandSpec).toList();
     StringBuilder behind = new StringBuilder();
     List<String> others = new ArrayList<>();
-    // Those of a command come first: they win if all commands have an option with the same name.
+    // A command's own options come first: they win over a global option with the same name.
     Map<Candidates, List<String>> ofCommands = new LinkedHashMap<>();
     behind.append(
         row("''", "", new Candidates(List.copyOf(program.subcommands().keySet()), false)));

@@ -10,16 +10,16 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * What a shell can offer for an argument, as the definitions tell it: a label such as FILE stands
- * for a file, and words in lower case are typed as they are written.
+ * The completion candidates for an argument, derived from its definition: a label such as FILE
+ * means a file, and lower-case words are literals.
  *
  * @param words the words to offer
- * @param files whether to offer files, too
+ * @param files whether to offer files too
  */
 record Candidates(List<String> words, boolean files) {
   private static final Pattern WORDS = Pattern.compile("[a-z]+(\\|[a-z]+)*");
 
-  /** Returns what can be offered for the value of an option. */
+  /** Returns the candidates for an option's value. */
   static Candidates ofValue(OptionSpec option) {
     String label = option.paramLabel();
     return WORDS.matcher(label).matches()
@@ -27,7 +27,7 @@ record Candidates(List<String> words, boolean files) {
         : new Candidates(List.of(), isFile(option));
   }
 
-  /** Returns what can be offered behind a command. */
+  /** Returns the candidates for the arguments after a command. */
   static Candidates behind(CommandSpec program, CommandSpec command) {
     List<String> words = new ArrayList<>();
     Pattern first =

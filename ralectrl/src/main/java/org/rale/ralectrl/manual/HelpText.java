@@ -8,8 +8,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Reads what a shell script prints for {@code --help}: a line {@code Usage: ...}, then the commands
- * and options, two blanks from the left and with what they do behind them, then paragraphs.
+ * Parses a shell script's {@code --help} output: a line {@code Usage: ...}, then the commands and
+ * options, indented by two spaces and followed by their descriptions, then paragraphs.
  */
 final class HelpText {
   private static final Pattern ENTRY = Pattern.compile(" {2}(\\S+)(.*?)(?: {2,}(.*))?");
@@ -19,7 +19,7 @@ final class HelpText {
 
   static CommandSpec parse(String name, String text) {
     CommandSpec program = CommandSpec.create().name(name);
-    // A shell script reads the value of an option from the next word alone.
+    // A shell script takes an option's value only from the next word.
     program.parser().separator(" ");
     List<String> paragraphs = new ArrayList<>();
     List<String> lines = text.lines().toList();

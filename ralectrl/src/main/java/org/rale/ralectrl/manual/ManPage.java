@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** Writes a manual page with the macros of man(7). */
 final class ManPage {
-  /** A word and, behind it, what it means. */
+  /** A term followed by its definition. */
   private static final Pattern ITEM = Pattern.compile("(\\d+) {2,}(\\S.*)|([a-z]+:) +(\\S.*)");
 
   private static final String EXIT_CODES = "Exit codes:";
@@ -24,7 +24,7 @@ final class ManPage {
   /**
    * Returns the page.
    *
-   * @param section 1 for commands of users, 8 for those of administrators
+   * @param section 1 for user commands, 8 for administration commands
    */
   static String of(CommandSpec program, int section, String version) {
     ManPage page = new ManPage();

@@ -8,17 +8,16 @@ import org.rale.ralectrl.commands.Usage;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The main class behind scripts/manual. */
+/** The main class that scripts/manual runs. */
 public final class Manual {
   private static final String RALED_OPTIONS = "org.rale.raled.Options";
 
   private Manual() {}
 
   /**
-   * Writes the files. The help of rale-pg comes from the standard input, because that is a shell
-   * script.
+   * Writes the files. The help text of rale-pg, a shell script, comes from standard input.
    *
-   * @param arguments the directory that gets a directory {@code share}, and the version
+   * @param arguments the directory in which to create {@code share}, and the version
    */
   public static void main(String[] arguments) throws IOException, ClassNotFoundException {
     Path share = Path.of(arguments[0], "share");
@@ -26,7 +25,7 @@ public final class Manual {
     CommandSpec ralectrl = Usage.definition();
     // Only the jar of raled has this class, so it can't be named in the source.
     CommandSpec raled = new CommandLine(Class.forName(RALED_OPTIONS)).getCommandSpec();
-    raled.usageMessage().header("run a node of RALE");
+    raled.usageMessage().header("run a RALE node");
     String help = new String(System.in.readAllBytes(), StandardCharsets.UTF_8);
     CommandSpec ralePg = HelpText.parse("rale-pg", help);
     ralePg.usageMessage().header("decide which PostgreSQL server is the primary");

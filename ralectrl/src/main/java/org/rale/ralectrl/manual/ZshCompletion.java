@@ -36,7 +36,7 @@ final class ZshCompletion {
       esac
       """;
 
-  /** Completes what follows {@code --} as if it stood alone. */
+  /** Completes the words after {@code --} as a separate command line. */
   private static final String ANOTHER_COMMAND =
       """
               if (( words[(i)--] < CURRENT )); then
@@ -93,7 +93,10 @@ final class ZshCompletion {
     return String.join(" ", header.length > 0 ? header : command.usageMessage().description());
   }
 
-  /** Returns what _arguments is to know of a command: its options, the program's, and the rest. */
+  /**
+   * Returns the _arguments specifications for a command: its options, the global options, and its
+   * positional arguments.
+   */
   private List<String> arguments(CommandSpec command) {
     List<String> arguments = new ArrayList<>();
     command.options().forEach(option -> arguments.add(option(option, List.of(option.names()))));

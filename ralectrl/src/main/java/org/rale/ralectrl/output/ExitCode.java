@@ -11,7 +11,7 @@ public final class ExitCode {
   /** The cluster refused the request, or the command failed. */
   public static final int FAILED = 1;
 
-  /** The command line is wrong, or a file that it names. */
+  /** The command line, or a file that it names, is invalid. */
   public static final int USAGE = 2;
 
   /** No server could be reached, there is no leader, or time ran out. */
@@ -26,19 +26,19 @@ public final class ExitCode {
   /** DB: the file is damaged, and raled would refuse it (S-05). */
   public static final int DAMAGED = 7;
 
-  /** DB: the file can't be read, is no cluster.db, or has a newer version. */
+  /** DB: the file can't be read, is not a cluster.db, or has a newer format. */
   public static final int UNREADABLE = 8;
 
-  /** TXN: a condition did not hold, and the list "else" was done. */
+  /** TXN: a condition did not hold, and the "else" list ran. */
   public static final int CONDITIONS_FAILED = 9;
 
-  /** LEADER: another node leads than the one that was asked. */
+  /** LEADER: the leader is not the server that was asked. */
   public static final int ANOTHER_LEADS = 10;
 
-  /** LEADER: the node that was asked knows no leader. */
+  /** LEADER: the server knows of no leader. */
   public static final int NOBODY_LEADS = 11;
 
-  /** LOCK: somebody else holds the lock, and the command was not started. */
+  /** LOCK: another client holds the lock, and the command was not started. */
   public static final int LOCK_IS_HELD = 121;
 
   /** LOCK: the lock was lost before the command had ended. */
@@ -61,7 +61,7 @@ public final class ExitCode {
 
   private ExitCode() {}
 
-  /** Returns the exit code for an error that a server replied. */
+  /** Returns the exit code for a server's error reply. */
   public static int of(ErrorCode code) {
     return switch (code) {
       case KEY_NOT_FOUND -> NO_SUCH_KEY;

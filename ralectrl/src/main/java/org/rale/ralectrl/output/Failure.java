@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.request.ErrorCode;
 
-/** Tells that a command failed, why, and what the user can do about it. */
+/** A failed command: what failed, why, and what the user can do about it. */
 public final class Failure extends Exception {
   private final int exitCode;
   private final ErrorCode code;
@@ -69,7 +69,7 @@ public final class Failure extends Exception {
     return new Failure(exitCode, ErrorCode.INTERNAL, message, details, hint, json);
   }
 
-  /** Returns the same failure with further details, each of which it tells once. */
+  /** Returns the same failure with additional details, without duplicates. */
   public Failure with(List<String> more) {
     Set<String> all = new LinkedHashSet<>(details);
     all.addAll(more);

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.rale.bytes.Bytes;
 
 /**
- * Writes to the standard output and the standard error.
+ * Writes to standard output and standard error.
  *
  * <p>Text is always UTF-8, whatever the locale says, and values are written byte for byte. So this
  * class does not use PrintStream, which would also hide errors such as a full disk.
@@ -67,8 +67,8 @@ public final class Output {
   }
 
   /**
-   * Shows text in the last line of a terminal, in place of the last such text. An empty text
-   * removes it.
+   * Shows text on the terminal's last line, replacing the previous progress text. An empty text
+   * clears the line.
    */
   public void progress(String text) throws IOException {
     writeError("\r\033[K" + text);
@@ -122,7 +122,7 @@ public final class Output {
 
   /**
    * Replaces control characters by \xNN. A message may quote a key, and the key may contain escape
-   * sequences that a terminal would follow.
+   * sequences that a terminal would interpret.
    */
   public static String printable(String text) {
     StringBuilder printable = new StringBuilder(text.length());

@@ -1,8 +1,8 @@
 package org.rale.ralectrl.output;
 
 /**
- * Runs an action if INT, TERM or HUP ends the process. The main thread goes on meanwhile, until the
- * process ends.
+ * Runs an action if INT, TERM or HUP terminates the process. The main thread keeps running until
+ * the process exits.
  */
 public final class ShutdownAction {
   private final Thread hook;

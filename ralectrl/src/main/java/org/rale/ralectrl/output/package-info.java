@@ -1,6 +1,6 @@
 /**
- * Prints what a user or a script sees: results on the standard output and failures on the standard
- * error. Nothing else in the program writes to these streams. The exit codes are here, too.
+ * Prints results to standard output and failures to standard error, and defines the exit codes.
+ * Nothing else in the program writes to these streams.
  */
 @NullMarked
 package org.rale.ralectrl.output;

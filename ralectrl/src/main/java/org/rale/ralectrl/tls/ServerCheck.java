@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.rale.tls.Authorities;
 import org.rale.tls.ChainCheck;
 
-/** Checks a server's certificate, and says in a sentence what is wrong with it. */
+/** Verifies a server's certificate, and explains any failure in one sentence. */
 final class ServerCheck extends ChainCheck {
-  /** A subject alternative name is a number, which says of what kind it is, and the name. */
+  /** The type codes of the subject alternative names that name a host: DNS name and IP address. */
   private static final List<Integer> NAME_OR_ADDRESS = List.of(2, 7);
 
   private final String authorities;
@@ -47,13 +47,14 @@ final class ServerCheck extends ChainCheck {
       X509Certificate[] chain, CertificateException failure, @Nullable String host)
       throws CertificateParsingException {
     if (failure instanceof OtherHostException) {
-      return "the server's certificate is not for %s, but for %s".formatted(host, names(chain[0]));
+      return "the server's certificate does not match %s: it is valid for %s"
+          .formatted(host, names(chain[0]));
     }
     if (failure instanceof OtherPurposeException) {
-      return "the certificate %s is not one of a server".formatted(name(chain[0]));
+      return "the certificate %s is not a server certificate".formatted(name(chain[0]));
     }
     if (failure instanceof Authorities.UnknownIssuerException) {
-      return "the certificate %s is of \"%s\", which is not in %s"
+      return "the certificate %s was issued by \"%s\", which is not in %s"
           .formatted(name(chain[0]), issuer(chain), authorities);
     }
     Instant now = Instant.now();
@@ -63,7 +64,7 @@ final class ServerCheck extends ChainCheck {
             .formatted(name(each), each.getNotAfter().toInstant());
       }
       if (now.isBefore(each.getNotBefore().toInstant())) {
-        return "the certificate %s is valid from %s, and this machine's clock shows %s"
+        return "the certificate %s is not valid until %s, but this machine's clock shows %s"
             .formatted(name(each), each.getNotBefore().toInstant(), now);
       }
     }
@@ -82,7 +83,7 @@ final class ServerCheck extends ChainCheck {
   private static String names(X509Certificate certificate) throws CertificateParsingException {
     Collection<List<?>> names = certificate.getSubjectAlternativeNames();
     return names == null
-        ? "no host at all"
+        ? "no host"
         : names.stream()
             .filter(name -> NAME_OR_ADDRESS.contains(name.get(0)))
             .map(name -> String.valueOf(name.get(1)))

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.rale.tls.SecretProof;
 
 /**
- * Encrypts what passes through a non-blocking channel, and never blocks either.
+ * A non-blocking TLS channel over a non-blocking socket.
  *
- * <p>A selector sees only the channel below. So a caller reads again whenever a read has filled its
- * buffer: more may have arrived than it has taken.
+ * <p>A selector sees only the socket. So the caller must read again whenever a read fills its
+ * buffer: more data may already be buffered here.
  */
 public final class TlsChannel implements ByteChannel {
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -29,13 +29,13 @@ public final class TlsChannel implements ByteChannel {
   private final SocketChannel channel;
   private final SSLEngine engine;
 
-  /** What has arrived and is not decrypted yet; ready to be added to. */
+  /** Received bytes that are not yet decrypted; in write mode. */
   private final ByteBuffer received;
 
-  /** What is decrypted and not read yet; ready to be taken from. */
+  /** Decrypted bytes that are not yet read; in read mode. */
   private final ByteBuffer decrypted;
 
-  /** What is encrypted and not sent yet; ready to be taken from. */
+  /** Encrypted bytes that are not yet sent; in read mode. */
   private final ByteBuffer toSend;
 
   /** How many bytes of the caller are in {@code toSend}. */
@@ -56,10 +56,10 @@ public final class TlsChannel implements ByteChannel {
   }
 
   /**
-   * Takes the handshake as far as it gets without waiting.
+   * Advances the handshake as far as possible without blocking.
    *
-   * @return what it waits for: {@link SelectionKey#OP_READ}, {@link SelectionKey#OP_WRITE}, or 0 if
-   *     it is done
+   * @return the event to wait for: {@link SelectionKey#OP_READ}, {@link SelectionKey#OP_WRITE}, or
+   *     0 if the handshake is complete
    * @throws IOException if it failed, with a message for the user
    */
   public int shakeHands() throws IOException {
@@ -116,8 +116,8 @@ public final class TlsChannel implements ByteChannel {
   }
 
   /**
-   * Writes as much as the channel takes. Bytes count as written once all of the record that they
-   * are in was sent. Until then the caller must begin the next write with the same bytes.
+   * Writes as much as the channel accepts. Bytes count as written once their whole record has been
+   * sent. Until then, the caller must begin the next write with the same bytes.
    */
   @Override
   public int write(ByteBuffer source) throws IOException {
@@ -148,7 +148,7 @@ public final class TlsChannel implements ByteChannel {
     channel.close();
   }
 
-  /** Sends what is encrypted. Returns whether nothing is left of it. */
+  /** Sends the encrypted bytes. Returns whether all were sent. */
   private boolean flush() throws IOException {
     if (toSend.hasRemaining()) {
       channel.write(toSend);
@@ -205,7 +205,7 @@ public final class TlsChannel implements ByteChannel {
     }
   }
 
-  /** Tells the server that, or why, the connection ends, if it can be told without waiting. */
+  /** Sends close_notify or an alert to the server, if that is possible without blocking. */
   private void sayGoodbye() {
     try {
       engine.closeOutbound();
@@ -219,7 +219,7 @@ public final class TlsChannel implements ByteChannel {
   }
 
   /**
-   * Returns the {@link SecretProof} for this connection; empty if the client has shown no
+   * Returns the {@link SecretProof} for this connection; empty if the client presented no
    * certificate.
    */
   public Optional<String> prove(List<String> secrets) throws IOException {

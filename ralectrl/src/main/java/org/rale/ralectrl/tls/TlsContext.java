@@ -29,7 +29,7 @@ import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
 import org.rale.tls.OwnCertificate;
 
-/** What all TLS connections of this program have in common: whom they trust, and who it is. */
+/** The trusted CAs and the client certificate, which all TLS connections of this program share. */
 public final class TlsContext {
   static {
     Authorities.allowLongChains();
@@ -54,19 +54,18 @@ public final class TlsContext {
           new Authorities(trusted == null ? trustedByJava() : certificates(trusted));
       SSLContext context = SSLContext.getInstance("TLS");
       KeyManager[] own = certificate == null ? null : own(certificate, files.key(), authorities);
-      String source = trusted == null ? "the certificates that Java trusts" : trusted.toString();
+      String source = trusted == null ? "Java's default trust store" : trusted.toString();
       context.init(own, new TrustManager[] {new ServerCheck(authorities, source)}, null);
       return new TlsContext(context);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java can't do TLS", e);
+      throw new IllegalStateException("this Java runtime does not support TLS", e);
     }
   }
 
   /**
-   * Returns a channel that encrypts what passes through the connected one. Its handshake has not
-   * begun.
+   * Wraps a connected socket in TLS, without starting the handshake.
    *
-   * @param host the name or address that the server's certificate must be for
+   * @param host the name or address that the server's certificate must match
    */
   public TlsChannel wrap(SocketChannel channel, String host, int port) {
     SSLEngine engine = context.createSSLEngine(host, port);
@@ -91,7 +90,8 @@ public final class TlsContext {
             .orElseThrow(
                 () ->
                     unusable(
-                        keyPath, "This is not the key of the certificate in " + certificate + "."));
+                        keyPath,
+                        "The private key does not match the certificate in " + certificate + "."));
     // The cluster may trust other authorities than this client does, so a chain is sent whole.
     return new KeyManager[] {
       new OwnCertificate(
@@ -113,7 +113,7 @@ public final class TlsContext {
       String remedy = PrivateFile.remedy(file).orElse(null);
       if (remedy != null) {
         throw Failure.usage(
-            "other users can read or write %s, which holds a private key".formatted(file),
+            "other users can read or write %s, which contains a private key".formatted(file),
             "Run: " + remedy);
       }
       return key;
@@ -126,14 +126,13 @@ public final class TlsContext {
 
   private static PemFile pem(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
-    Optional<PemFile> pem =
-        PemFile.read(file, "Correct the path, or put the file there.", problems);
+    Optional<PemFile> pem = PemFile.read(file, "Correct the path, or create the file.", problems);
     if (pem.isEmpty()) {
       Problem problem = problems.get(0);
       throw Failure.of(
           ExitCode.USAGE,
           ErrorCode.BAD_REQUEST,
-          "TLS can't use " + file,
+          "cannot use " + file + " for TLS",
           List.of(problem.message()),
           problem.hint());
     }
@@ -144,7 +143,7 @@ public final class TlsContext {
     return Failure.of(
         ExitCode.USAGE,
         ErrorCode.BAD_REQUEST,
-        "TLS can't use " + file,
+        "cannot use " + file + " for TLS",
         reason == null ? List.of() : List.of(reason),
         null);
   }

@@ -3,7 +3,7 @@ package org.rale.ralectrl.tls;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Says in a sentence why TLS has failed: Java's messages are those of the protocol. */
+/** Explains a TLS failure in one sentence, because Java's messages only quote the protocol. */
 final class TlsFailure {
   private static final String ALERT = "Received fatal alert: ";
 
@@ -17,7 +17,7 @@ final class TlsFailure {
     }
     String message = String.valueOf(e.getMessage());
     if (message.contains("nrecognized SSL message")) {
-      return "the server does not speak TLS on this port";
+      return "the server does not use TLS on this port";
     }
     if (!message.startsWith(ALERT)) {
       return "TLS failed: " + message;
@@ -28,15 +28,17 @@ final class TlsFailure {
           "the server refuses the client certificate ("
               + alert
               + "): is it valid today, and its CA in the server's tls_ca_file?";
-      case "certificate_required" -> "the server demands a client certificate";
+      case "certificate_required" -> "the server requires a client certificate";
       case "certificate_expired" ->
           "the client certificate has expired, or the server's clock is wrong";
-      case "unknown_ca" -> "the server does not know the CA of the client certificate";
+      case "unknown_ca" -> "the server does not trust the CA of the client certificate";
       case "handshake_failure" ->
-          "the server has TLS off (enable_tls), or no cipher in common with this Java";
+          "the server has TLS disabled (enable_tls), or shares no cipher with this Java runtime";
       case "protocol_version", "insufficient_security" ->
-          "the server and this Java have no version or cipher of TLS in common (" + alert + ")";
-      default -> "the server ended the TLS handshake: " + alert;
+          "the server and this Java runtime have no TLS version or cipher in common ("
+              + alert
+              + ")";
+      default -> "the server aborted the TLS handshake: " + alert;
     };
   }
 }

@@ -7,12 +7,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The PEM files of a client.
+ * A client's PEM files.
  *
- * @param authorities the certificates that a server's is checked against; null: those that Java
- *     trusts
- * @param certificate the client's own, with its chain; null if it has none
- * @param key the key of the certificate; null if it stands in the same file
+ * @param authorities the CAs that verify servers; null for Java's default trust store
+ * @param certificate the client certificate with its chain; null if there is none
+ * @param key the certificate's private key; null if it is in the same file
  */
 public record TlsFiles(@Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) {
   public List<Path> paths() {

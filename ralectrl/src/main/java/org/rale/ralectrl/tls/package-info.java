@@ -1,5 +1,5 @@
 /**
- * TLS for a client: certificates from PEM files, and a channel that encrypts.
+ * TLS for a client: certificates from PEM files, and an encrypting channel.
  *
  * <p>Start with {@link org.rale.ralectrl.tls.TlsContext}. The JDK's classes for TLS take longer to
  * load than a whole command without them, so nothing outside of this package may name them.

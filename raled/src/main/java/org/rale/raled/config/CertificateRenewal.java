@@ -13,13 +13,13 @@ import org.rale.settings.Place;
 import org.rale.settings.Problem;
 
 /**
- * Notices that the files of TLS were replaced. Tools renew them one after the other, in place, by a
- * rename or by turning a symbolic link. So the files are read only when they have not changed since
- * the previous look, and used only when they fit each other. Not safe for several threads.
+ * Detects replaced TLS files. Tools renew them one at a time: in place, by a rename, or by
+ * retargeting a symbolic link. So the files are read only when they have not changed since the
+ * previous check, and used only when they match each other. Not thread-safe.
  */
 public final class CertificateRenewal {
   /**
-   * What a look has found.
+   * The result of a check.
    *
    * @param config the configuration with the new certificates; empty if it stays as it is
    * @param problems why new files are not used, or warnings about them. Each is reported once
@@ -33,7 +33,7 @@ public final class CertificateRenewal {
   private boolean pending;
 
   /**
-   * Compares the files with the configuration in force. Neither raled.conf nor the secret is read.
+   * Compares the files with the active configuration. Neither raled.conf nor the secret is read.
    */
   public Result look(NodeConfig config, Instant now) {
     List<Path> files = Reload.TLS_FILES.stream().map(config.settings()::get).toList();

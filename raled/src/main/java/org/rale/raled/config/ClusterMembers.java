@@ -24,7 +24,7 @@ record ClusterMembers(List<Founder> founders) {
   static final Kind<ClusterMembers> KIND =
       new Kind<>(
           ClusterMembers.class,
-          FORM + " for each member, with commas between them and IPv6 addresses in brackets",
+          FORM + " for each member, separated by commas, with IPv6 addresses in brackets",
           FORM + ", ...",
           ClusterMembers::parse);
 

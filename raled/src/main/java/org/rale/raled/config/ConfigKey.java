@@ -5,16 +5,16 @@ import java.util.Locale;
 import org.rale.settings.BadValueException;
 
 /**
- * The definition of one setting of raled.
+ * The definition of one raled setting.
  *
  * @param name in lower case, with underscores
  * @param aliases other names of the same setting
- * @param kind which values it has
- * @param defaultText the default, as one would write it; for a derived default, a text that says
- *     how it is derived
+ * @param kind the type and range of its values
+ * @param defaultText the default as it would be written in the file; for a derived default, a
+ *     description of it
  * @param isDerived whether the default depends on other keys
  * @param isReloadable whether a running daemon accepts a new value on SIGHUP
- * @param effect what setting it does
+ * @param effect whether setting the key has an effect
  * @param help one or two sentences for the operator
  */
 record ConfigKey<T>(
@@ -63,7 +63,7 @@ record ConfigKey<T>(
   /** The value if the key is not set. Not for a key with a derived default. */
   T defaultValue() {
     if (isDerived) {
-      throw new IllegalStateException("the default of " + name + " follows from other keys");
+      throw new IllegalStateException("the default of " + name + " depends on other keys");
     }
     try {
       return kind.parse(defaultText);

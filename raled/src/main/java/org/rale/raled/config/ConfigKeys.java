@@ -23,8 +23,8 @@ final class ConfigKeys {
           "node_id",
           Kinds.number(1, Limits.MAX_NODE_ID, ""),
           "1",
-          "The number of this node, which no other node of the cluster has. It never changes:"
-              + " cluster.db belongs to it.");
+          "This node's ID, unique in the cluster. It cannot be changed, because cluster.db"
+              + " records it.");
   static final ConfigKey<String> NODE_NAME =
       ConfigKey.of(
           "node_name", Kinds.NODE_NAME, "default", "The name of this node, as LIST shows it.");
@@ -39,14 +39,15 @@ final class ConfigKeys {
           "node_priority",
           Kinds.number(1, 100, ""),
           "1",
-          "The node with the highest priority tends to lead: it stands for election first, and a"
-              + " leader of lower priority hands over to it once it has kept up for 10 s.");
+          "The node with the highest priority tends to become leader: it starts elections"
+              + " first, and a leader with a lower priority transfers leadership once the node has"
+              + " kept up for 10 s.");
   static final ConfigKey<String> BIND_IP =
       ConfigKey.of(
               "bind_ip",
               HostKinds.LISTEN,
               "node_ip",
-              "The address that the ports listen on; 0.0.0.0 or :: means all.")
+              "The address to listen on; 0.0.0.0 or :: means all.")
           .derived();
   static final ConfigKey<Integer> RALE_PORT =
       ConfigKey.of(
@@ -65,8 +66,8 @@ final class ConfigKeys {
           "http_port",
           Kinds.number(0, 65535, ""),
           "0",
-          "The TCP port for clients of etcd, such as Patroni, and for monitoring; 2379 is usual. 0:"
-              + " none.");
+          "The TCP port for etcd clients, such as Patroni, and for monitoring; usually 2379."
+              + " 0 disables it.");
 
   static final ConfigKey<String> HTTP_IP =
       ConfigKey.of(
@@ -82,44 +83,42 @@ final class ConfigKeys {
               "http_host_names",
               HostKinds.NAMES,
               "",
-              "Further names under which browsers may reach http_port, such as that of a proxy."
-                  + " Other programs may use any name.")
+              "Additional host names that browsers may use for http_port, such as a proxy's."
+                  + " Other clients may use any name.")
           .reloadable();
 
   static final ConfigKey<String> CLUSTER_NAME =
       ConfigKey.of(
-          "cluster_name",
-          Kinds.text(64),
-          "rale",
-          "The name of the cluster in each line of the log.");
+          "cluster_name", Kinds.text(64), "rale", "The cluster name shown in each log line.");
   static final ConfigKey<ClusterMembers> CLUSTER_MEMBERS =
       ConfigKey.of(
           "cluster_members",
           ClusterMembers.KIND,
           "",
-          "The members that found the cluster at their first start, the same list on every node."
-              + " Afterwards cluster.db counts. Empty: ralectrl ADD founds the cluster.");
+          "The founding members, identical on every node. Used only at the first start;"
+              + " afterwards cluster.db holds the membership. If empty, ralectrl ADD founds the"
+              + " cluster.");
   static final ConfigKey<Integer> ELECTION_TIMEOUT_MIN =
       ConfigKey.of(
           "election_timeout_min",
           Kinds.number(10, 60_000, "ms"),
           "150",
-          "The shortest time without a sign of the leader after which a node stands for election."
-              + " Each node draws its own timeout between min and max.");
+          "The minimum time without contact with the leader before a node starts an election."
+              + " Each node picks a random timeout between min and max.");
   static final ConfigKey<Integer> ELECTION_TIMEOUT_MAX =
       ConfigKey.of(
           "election_timeout_max",
           Kinds.number(20, 120_000, "ms"),
           "300",
-          "The longest such time, more than election_timeout_min. Each linked voter of higher"
-              + " node_priority adds half of it, up to four times. Pauses and slow disks raise it"
-              + " for a while.");
+          "The maximum such time; must exceed election_timeout_min. Each connected voter with"
+              + " a higher node_priority adds half of it, up to four times. Pauses and slow disks"
+              + " raise it temporarily.");
   static final ConfigKey<Integer> HEARTBEAT_INTERVAL =
       ConfigKey.of(
           "heartbeat_interval",
           Kinds.number(1, 30_000, "ms"),
           "50",
-          "The longest time between two heartbeats of the leader; a node that loses some gets up"
+          "The maximum time between the leader's heartbeats; a node that loses some gets up"
               + " to five times as many. At most half of election_timeout_min.");
 
   static final ConfigKey<Path> PATH =
@@ -134,43 +133,43 @@ final class ConfigKeys {
           "max_size",
           Kinds.size(0, 1L << 40),
           "0",
-          "The most live data that the store accepts, writes under way included; 0 means"
-              + " unlimited. DELETE always works.");
+          "The maximum size of the live data, including pending writes; 0 means unlimited."
+              + " DELETE always works.");
   static final ConfigKey<Long> MAX_VALUE_SIZE =
       ConfigKey.of(
           "max_value_size",
           Kinds.size(1, Limits.MAX_VALUE_BYTES),
           "1MB",
-          "The largest value that a key may have.");
+          "The maximum size of a value.");
   static final ConfigKey<Long> REWRITE_MIN_SIZE =
       ConfigKey.of(
           "rewrite_min_size",
           Kinds.size(1L << 20, 1L << 40),
           "32MB",
-          "When the log in cluster.db reaches this size plus rewrite_share, or rewrite_max_size,"
-              + " the file is rewritten. A start reads that log: half a second for the default.");
+          "The data file is rewritten when its log reaches this size plus rewrite_share, or"
+              + " rewrite_max_size. Startup replays the log, in half a second at the default.");
   static final ConfigKey<Integer> REWRITE_SHARE =
       ConfigKey.of(
           "rewrite_share",
           Kinds.number(0, 100, "% of the live data"),
           "15",
-          "See rewrite_min_size. A larger share writes less, needs more disk, and starts more"
-              + " slowly.");
+          "See rewrite_min_size. A larger share means fewer writes, more disk space and a"
+              + " slower start.");
   static final ConfigKey<Long> REWRITE_MAX_SIZE =
       ConfigKey.of(
           "rewrite_max_size",
           Kinds.size(1L << 20, 1L << 40),
           "256MB",
-          "See rewrite_min_size; not less than it. A rewrite needs disk space for twice the live"
-              + " data, this size, and 128 MB.");
+          "See rewrite_min_size, which must not exceed it. A rewrite needs disk space for"
+              + " twice the live data, this size, and 128 MB.");
 
   static final ConfigKey<Integer> MAX_CONNECTIONS =
       ConfigKey.of(
           "max_connections",
           Kinds.number(0, 100_000, ""),
           "0",
-          "The most client connections to dstore_port, as many again to the control socket, and as"
-              + " many again to http_port; 0 means "
+          "The maximum number of client connections, counted separately for dstore_port, the"
+              + " control socket and http_port; 0 means "
               + NodeConfig.DEFAULT_MAX_CONNECTIONS
               + ".");
   static final ConfigKey<Integer> KEEP_ALIVE_INTERVAL =
@@ -178,21 +177,21 @@ final class ConfigKeys {
               "dstore_keep_alive_interval",
               Kinds.number(1, 3600, "s"),
               "5",
-              "A link to another node that was silent for so long is probed.")
+              "A link to another node is probed after being silent this long.")
           .reloadable();
   static final ConfigKey<Integer> KEEP_ALIVE_TIMEOUT =
       ConfigKey.of(
               "dstore_keep_alive_timeout",
               Kinds.number(1, 3600, "s"),
               "10",
-              "A link to another node that was silent for so long is closed and opened anew.")
+              "A link to another node is closed and reopened after being silent this long.")
           .reloadable();
   static final ConfigKey<String> COMMUNICATION_PROTOCOL =
       ConfigKey.of(
           "communication_protocol",
           Kinds.word("unix"),
           "unix",
-          "The kind of the control socket: a Unix stream socket.");
+          "The type of the control socket: a Unix stream socket.");
   static final ConfigKey<Path> COMMUNICATION_SOCKET =
       ConfigKey.of(
               "communication_socket",
@@ -206,19 +205,19 @@ final class ConfigKeys {
           "communication_socket_mode",
           Kinds.word("0600", "0660"),
           "0600",
-          "Who may use the control socket: raled's own user (0600), or its group, too (0660).");
+          "The control socket's permissions: raled's user only (0600), or also its group (0660).");
   static final ConfigKey<Integer> COMMUNICATION_TIMEOUT =
       ConfigKey.of(
           "communication_timeout",
           Kinds.number(1, 3600, "s"),
           "5",
-          "The time limit of a request whose client set none.");
+          "The timeout of a request whose client set none.");
   static final ConfigKey<Integer> COMMUNICATION_MAX_RETRIES =
       ConfigKey.of(
               "communication_max_retries",
               Kinds.number(0, 100, ""),
               "3",
-              "A Unix socket accepts or refuses a connection at once: there is nothing to"
+              "A Unix socket accepts or refuses a connection at once, so there is nothing to"
                   + " retry.")
           .effect(Effect.NONE);
 
@@ -228,21 +227,21 @@ final class ConfigKeys {
               Kinds.text(MAX_TEXT_CHARS),
               "",
               "A command for /bin/sh -c, run when the node's role, its leader or the leader's"
-                  + " term changes. Empty: none.")
+                  + " term changes.")
           .reloadable();
   static final ConfigKey<String> ON_MEMBERSHIP_CHANGE =
       ConfigKey.of(
               "on_membership_change",
               Kinds.text(MAX_TEXT_CHARS),
               "",
-              "The same, run when the members, their addresses or votes change.")
+              "Likewise, run when the members, their addresses or their voting rights change.")
           .reloadable();
   static final ConfigKey<Integer> HOOK_TIMEOUT =
       ConfigKey.of(
               "hook_timeout",
               Kinds.number(1, 3600, "s"),
               "30",
-              "After this time a hook is sent TERM, and five seconds later KILL.")
+              "A hook receives TERM after this time, and KILL five seconds later.")
           .reloadable();
 
   static final ConfigKey<Path> LOG_DIRECTORY =
@@ -250,7 +249,7 @@ final class ConfigKeys {
               "log_directory",
               Kinds.PATH,
               "./log",
-              "The directory of log files with a relative name; created if missing.")
+              "The directory for log files with a relative name; created if missing.")
           .reloadable();
   static final LogKeys RALED_LOG = LogKeys.of("raled").aliases("log_file", "log_level");
   static final LogKeys DSTORE_LOG = LogKeys.of("dstore");
@@ -268,8 +267,8 @@ final class ConfigKeys {
               "tls_cert_file",
               Kinds.FILE,
               "",
-              "This node's certificate and its chain, in PEM and in any order. This file and the"
-                  + " next two are read again when they change.")
+              "This node's certificate and chain, in PEM and in any order. This file and the"
+                  + " next two are reloaded when they change.")
           .reloadable();
   static final ConfigKey<Path> TLS_KEY_FILE =
       ConfigKey.of("tls_key_file", Kinds.FILE, "", "The private key of the certificate, in PEM.")
@@ -279,30 +278,30 @@ final class ConfigKeys {
               "tls_ca_file",
               Kinds.FILE,
               "",
-              "The authorities, in PEM, that the certificates of other nodes and of clients must"
-                  + " come from: roots or intermediates.")
+              "The root or intermediate CAs, in PEM, that verify the certificates of other"
+                  + " nodes and clients.")
           .reloadable();
   static final ConfigKey<SharedSecretKind> SHARED_SECRET =
       ConfigKey.of(
               "shared_secret",
               SharedSecretKind.KIND,
               "",
-              "The secret by which the nodes of the cluster know each other.")
+              "The secret with which the nodes authenticate each other.")
           .reloadable();
   static final ConfigKey<Path> SHARED_SECRET_FILE =
       ConfigKey.of(
               "shared_secret_file",
               Kinds.FILE,
               "",
-              "A file with that secret instead. It may have several, one a line: the first is used,"
-                  + " all are accepted.")
+              "A file containing the secret instead. It may list several, one per line: the"
+                  + " first is used, and all are accepted.")
           .reloadable();
   static final ConfigKey<Boolean> REQUIRE_AUTH =
       ConfigKey.of(
               "require_auth",
               Kinds.BOOL,
               "false",
-              "Clients over TCP must log in, and may do what their roles allow.")
+              "TCP clients must log in, and have only the rights of their roles.")
           .reloadable();
   static final ConfigKey<Boolean> ALLOW_PLAIN =
       ConfigKey.of(
@@ -310,7 +309,7 @@ final class ConfigKeys {
               Kinds.BOOL,
               "false",
               "Also accept nodes and clients without TLS or the secret, while these are being"
-                  + " turned on.")
+                  + " rolled out.")
           .reloadable();
 
   /** All keys by topic, in the order of the documentation. */
@@ -361,7 +360,7 @@ final class ConfigKeys {
           new Section(
               "Logs: raled (the daemon), dstore (the store), comm (the network)", logKeys()),
           new Section(
-              "SecuritySettings",
+              "Security",
               List.of(
                   ENABLE_TLS,
                   TLS_CERT_FILE,
@@ -372,7 +371,7 @@ final class ConfigKeys {
                   REQUIRE_AUTH,
                   ALLOW_PLAIN)),
           new Section(
-              "Without effect",
+              "No effect",
               List.of(
                   noEffect("external_ip", Kinds.text(MAX_TEXT_CHARS), "", "Use node_ip."),
                   noEffect(
@@ -398,7 +397,7 @@ final class ConfigKeys {
                       "max_log_entries_per_request",
                       Kinds.number(1, 1_000_000, ""),
                       "100",
-                      "Batches are bounded by bytes."),
+                      "Batches are limited by size in bytes."),
                   noEffect(
                       "leadership_priority", Kinds.number(1, 10, ""), "1", "Use node_priority."),
                   noEffect(
@@ -410,14 +409,17 @@ final class ConfigKeys {
                       "max_message_size",
                       Kinds.text(MAX_TEXT_CHARS),
                       "",
-                      "Messages have fixed bounds."),
+                      "Messages have fixed size limits."),
                   noEffect(
                       "log_format",
                       Kinds.word("structured", "plain", "compact"),
                       "plain",
                       "All logs are plain."),
                   noEffect(
-                      "enable_metrics", Kinds.BOOL, "false", "Metrics come with http_port."))));
+                      "enable_metrics",
+                      Kinds.BOOL,
+                      "false",
+                      "Use http_port, which serves the metrics."))));
 
   static final List<ConfigKey<?>> ALL =
       SECTIONS.stream().<ConfigKey<?>>flatMap(section -> section.keys().stream()).toList();
@@ -469,7 +471,7 @@ final class ConfigKeys {
       names.add(key.name());
       for (String name : names) {
         if (byName.put(name, key) != null) {
-          throw new IllegalStateException("two keys are called " + name);
+          throw new IllegalStateException("two keys are named " + name);
         }
       }
     }

@@ -60,18 +60,17 @@ public final class ConfigReader {
     readEnvironment();
     Settings settings = new Settings(given);
     if (given.isEmpty() && !Problem.anyError(problems)) {
-      // The file may be meant for another node, or all of it may be a comment.
+      // The file may be meant for another node, or be entirely commented out.
       problems.add(
           Problem.warning(
               new Place(source, 0),
-              "the configuration sets nothing: this is node "
+              "the configuration is empty: this is node "
                   + settings.text(ConfigKeys.NODE_ID)
                   + ", with its data in "
                   + settings.text(ConfigKeys.PATH),
-              "Every key has its default; conf/raled.conf.sample has them all."));
+              "All keys have their defaults; conf/raled.conf.sample lists them."));
     }
-    // Without errors so far, all values are there. Otherwise missing ones would only cause further
-    // errors here.
+    // Cross-check only if all values are valid: a missing value would cause spurious errors.
     if (!Problem.anyError(problems)) {
       CrossChecks.check(settings, problems);
     }
@@ -103,7 +102,7 @@ public final class ConfigReader {
       fail(
           line.place(),
           key.name() + " is set twice" + alias(key, line.key()),
-          "It was set before at " + earlier.place() + ".",
+          "It was already set at " + earlier.place() + ".",
           "Remove one of the two.");
       return;
     }
@@ -112,8 +111,8 @@ public final class ConfigReader {
     } catch (BadValueException e) {
       fail(
           line.place(),
-          "the value of " + key.name() + " can't be expanded",
-          key.isSecret() ? "Write $${ for ${ in it." : e.reason(),
+          "could not expand the value of " + key.name(),
+          key.isSecret() ? "Write $${ for a literal ${." : e.reason(),
           null);
     }
   }
@@ -144,7 +143,7 @@ public final class ConfigReader {
         }
         Place place = Place.variable(variable);
         if (earlier != null) {
-          fail(place, key.name() + " is set twice", "It is set by " + earlier + " too.", null);
+          fail(place, key.name() + " is set twice", "It is also set by " + earlier + ".", null);
         }
         earlier = place;
         set(key, value, place);
@@ -173,14 +172,14 @@ public final class ConfigReader {
                   problems.add(
                       Problem.warning(
                           Place.variable(variable),
-                          "this variable sets nothing",
+                          "this variable has no effect",
                           "Did you mean " + ConfigKey.variable(close) + "?")));
     }
   }
 
   private void set(ConfigKey<?> key, String text, Place place) {
     if (text.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
-      fail(place, "the value of " + key.name() + " has a control character in it", null, null);
+      fail(place, "the value of " + key.name() + " contains a control character", null, null);
       return;
     }
     try {

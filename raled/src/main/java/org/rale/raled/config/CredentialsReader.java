@@ -16,7 +16,7 @@ import org.rale.settings.Problem;
 import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
 
-/** Reads the files of TLS, and checks that they fit each other. */
+/** Reads the TLS files and checks that they match each other. */
 final class CredentialsReader {
   private final List<Problem> problems;
 
@@ -24,7 +24,7 @@ final class CredentialsReader {
     this.problems = problems;
   }
 
-  /** Returns nothing, and adds the reasons to {@code problems}, if the files are of no use. */
+  /** Returns empty, and adds the reasons to {@code problems}, if the files are unusable. */
   static Optional<TlsCredentials> read(
       Path certificate, Path key, Path authorities, List<Problem> problems) {
     return new CredentialsReader(problems).read(certificate, key, authorities);
@@ -43,7 +43,7 @@ final class CredentialsReader {
       List<X509Certificate> trusted = authoritiesText.get().certificates();
       Optional<List<X509Certificate>> own = Certificates.ownFirst(found, privateKey);
       if (own.isEmpty()) {
-        fail(key, "this is not the key of the certificate in " + certificate, null);
+        fail(key, "this private key does not match the certificate in " + certificate, null);
         return Optional.empty();
       }
       TlsCredentials credentials =
@@ -52,7 +52,7 @@ final class CredentialsReader {
       check(credentials, certificate, authorities);
       return Optional.of(credentials);
     } catch (BadValueException e) {
-      fail(certificate, "TLS can't use its files", e.reason());
+      fail(certificate, "could not load the TLS files", e.reason());
       return Optional.empty();
     }
   }
@@ -64,7 +64,7 @@ final class CredentialsReader {
   static String missingFileHint(ConfigKey<?> key) {
     return "Correct "
         + key.name()
-        + ", or put the file there. A relative path begins in the working directory.";
+        + ", or create the file. A relative path is resolved against the working directory.";
   }
 
   private void check(TlsCredentials credentials, Path certificate, Path authorities) {
@@ -72,28 +72,28 @@ final class CredentialsReader {
     if (!Certificates.isForServers(own)) {
       fail(
           certificate,
-          "this is no certificate of a node",
+          "this certificate is not valid for a node",
           "Its extended key usage lacks serverAuth.");
     }
     String reason = pathProblem(credentials);
     if (reason != null) {
-      fail(certificate, "no authority in " + authorities + " has issued this certificate", reason);
+      fail(certificate, "this certificate was not issued by any CA in " + authorities, reason);
     }
     Instant now = Instant.now();
     credentials
         .expiry(now)
-        .ifPresent(message -> warn(certificate, message, "Others refuse an expired one."));
+        .ifPresent(
+            message ->
+                warn(certificate, message, "Nodes and clients reject an expired certificate."));
     if (now.isBefore(own.getNotBefore().toInstant())) {
       warn(
           certificate,
-          "the certificate is valid only from " + own.getNotBefore().toInstant(),
-          "Until then others refuse it. Is the clock right?");
+          "the certificate is not valid until " + own.getNotBefore().toInstant(),
+          "Nodes and clients reject it until then. Check the clock.");
     }
   }
 
-  /**
-   * Time does not count here: an expired certificate is worth a warning, and not a failed start.
-   */
+  /** Ignores the current time: an expired certificate deserves a warning, not a failed start. */
   private static @Nullable String pathProblem(TlsCredentials credentials) {
     Authorities authorities = new Authorities(credentials.authorities());
     List<X509Certificate> path =

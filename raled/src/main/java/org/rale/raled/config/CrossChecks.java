@@ -66,9 +66,9 @@ final class CrossChecks {
               + min
               + " ms and "
               + max
-              + " ms. Nodes with equal timeouts stand for"
-              + " election at the same time, and split the votes.",
-          "The default is 150 and 300; twice the minimum is a good maximum.",
+              + " ms. Nodes with equal timeouts start elections at the same time and split the"
+              + " vote.",
+          "The defaults are 150 and 300; twice the minimum is a good maximum.",
           ELECTION_TIMEOUT_MIN,
           ELECTION_TIMEOUT_MAX);
     }
@@ -79,9 +79,8 @@ final class CrossChecks {
               + heartbeat
               + " ms and "
               + min
-              + " ms: one lost heartbeat would be an"
-              + " election.",
-          "A third is the default.",
+              + " ms, so one lost heartbeat would trigger an election.",
+          "The default is one third.",
           HEARTBEAT_INTERVAL,
           ELECTION_TIMEOUT_MIN);
     }
@@ -94,7 +93,7 @@ final class CrossChecks {
       fail(
           "rewrite_max_size must not be less than rewrite_min_size",
           "They are " + max + " and " + min + " bytes.",
-          "The default is 256MB and 32MB.",
+          "The defaults are 256MB and 32MB.",
           REWRITE_MAX_SIZE,
           REWRITE_MIN_SIZE);
     }
@@ -112,7 +111,7 @@ final class CrossChecks {
                   + timeout
                   + " s and "
                   + interval
-                  + " s: a quiet link is closed before it is probed."));
+                  + " s, so an idle link is closed before it is probed."));
     }
   }
 
@@ -128,9 +127,9 @@ final class CrossChecks {
     Optional<Founder> own = founders.stream().filter(founder -> founder.id() == id).findFirst();
     if (own.isEmpty()) {
       fail(
-          "cluster_members does not name this node, whose node_id is " + id,
-          "It names " + founders.stream().map(founder -> "" + founder.id()).toList() + ".",
-          "Every node needs the same list, itself in it.",
+          "cluster_members does not include this node, whose node_id is " + id,
+          "It includes " + founders.stream().map(founder -> "" + founder.id()).toList() + ".",
+          "Use the same list on every node, and include every node in it.",
           CLUSTER_MEMBERS);
       return;
     }
@@ -141,9 +140,9 @@ final class CrossChecks {
     differ(differences, DSTORE_PORT, own.get().dstorePort());
     if (!differences.isEmpty()) {
       fail(
-          "cluster_members and this node's own keys differ",
+          "cluster_members does not match this node's own settings",
           String.join("; ", differences) + ".",
-          "Make them equal.",
+          "Use the same values in both.",
           CLUSTER_MEMBERS);
     }
   }
@@ -151,7 +150,7 @@ final class CrossChecks {
   private <T> void differ(List<String> differences, ConfigKey<T> key, T inMembers) {
     T own = settings.get(key);
     if (!own.equals(inMembers)) {
-      differences.add(key.name() + " is " + own + ", in cluster_members it is " + inMembers);
+      differences.add(key.name() + " is " + own + ", but cluster_members has " + inMembers);
     }
   }
 
@@ -172,8 +171,8 @@ final class CrossChecks {
     if (port != 0 && port == settings.get(DSTORE_PORT)) {
       fail(
           "http_port and dstore_port are the same",
-          "Both are TCP port " + port + ", and speak different protocols.",
-          "Clients of etcd expect 2379.",
+          "Both are TCP port " + port + ", but they serve different protocols.",
+          "etcd clients expect 2379.",
           HTTP_PORT,
           DSTORE_PORT);
     }
@@ -185,7 +184,7 @@ final class CrossChecks {
                   problems.add(
                       Problem.warning(
                           place,
-                          "http_ip sets nothing without http_port",
+                          "http_ip has no effect without http_port",
                           "Set http_port too, or remove http_ip.")));
     }
   }
@@ -199,8 +198,8 @@ final class CrossChecks {
             length ->
                 fail(
                     "the path of communication_socket is too long",
-                    "It has " + length + " bytes: expected at most " + MAX_SOCKET_PATH_BYTES + ".",
-                    "Choose a shorter one; a relative one is allowed.",
+                    "It is " + length + " bytes long; the limit is " + MAX_SOCKET_PATH_BYTES + ".",
+                    "Choose a shorter path; it may be relative.",
                     COMMUNICATION_SOCKET));
   }
 

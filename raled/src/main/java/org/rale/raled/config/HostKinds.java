@@ -16,8 +16,8 @@ final class HostKinds {
   private static final int MAX_HOST_CHARS = 253;
 
   /**
-   * A host name by RFC 1123, maybe with a final dot. Underscores are also allowed, since container
-   * tools use them in names.
+   * An RFC 1123 host name, optionally with a trailing dot. Underscores are also allowed, since
+   * container tools use them in names.
    */
   private static final Pattern HOST_NAME =
       Pattern.compile(
@@ -40,9 +40,9 @@ final class HostKinds {
             String host = parse(text);
             if (isWildcard(host)) {
               throw new BadValueException(
-                  "Peers can't connect to "
+                  "Peers cannot connect to "
                       + host
-                      + ": expected the address under which they reach this node. To listen on all"
+                      + ": expected the address at which they reach this node. To listen on all"
                       + " addresses, set bind_ip.");
             }
             return host;
@@ -57,8 +57,8 @@ final class HostKinds {
   static final Kind<Names> NAMES =
       new Kind<>(
           Names.class,
-          "host names without ports, with commas between them",
-          "host names, with commas",
+          "a comma-separated list of host names without ports",
+          "comma-separated host names",
           HostKinds::parseNames);
 
   private HostKinds() {}

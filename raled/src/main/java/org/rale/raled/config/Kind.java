@@ -3,12 +3,12 @@ package org.rale.raled.config;
 import org.rale.settings.BadValueException;
 
 /**
- * A kind of values: how to parse them, and how to tell people what is allowed.
+ * A type of value: its parser, and descriptions of the allowed values.
  *
  * @param type the Java type of the values
- * @param expected what is allowed, as a text after "expected": "a whole number from 1 to 100"
+ * @param expected the allowed values, to follow "expected": "a whole number from 1 to 100"
  * @param range a shorter form for tables: "1 to 100"
- * @param parser gets the text without quotes and surrounding blanks
+ * @param parser receives the text without quotes and surrounding spaces
  */
 record Kind<T>(Class<T> type, String expected, String range, Parser<T> parser) {
 

@@ -22,7 +22,7 @@ final class Kinds {
   static final Kind<String> NODE_NAME =
       new Kind<>(
           String.class,
-          "1 to 64 letters, digits, '_' or '-', the first a letter or a digit",
+          "1 to 64 letters, digits, '_' or '-', starting with a letter or a digit",
           "1 to 64 of A-Z a-z 0-9 _ -, first alphanumeric",
           text -> {
             if (!NAME.matcher(text).matches()) {
@@ -43,11 +43,11 @@ final class Kinds {
             try {
               return Path.of(text);
             } catch (InvalidPathException e) {
-              throw new BadValueException("This is no path: " + e.getReason() + ".");
+              throw new BadValueException("This is not a valid path: " + e.getReason() + ".");
             }
           });
 
-  /** A file that need not be named: the value is the empty path then. */
+  /** An optional file. Its value is the empty path if no file is named. */
   static final Kind<Path> FILE =
       new Kind<>(
           Path.class, "a path", "a path", text -> text.isEmpty() ? Path.of("") : PATH.parse(text));
@@ -55,7 +55,7 @@ final class Kinds {
   static final Kind<Boolean> BOOL =
       new Kind<>(
           Boolean.class,
-          "true or false (on, off, yes, no, 1 and 0 are understood too)",
+          "true or false (or on, off, yes, no, 1, 0)",
           "true, false",
           text ->
               switch (text.toLowerCase(Locale.ROOT)) {
@@ -96,7 +96,7 @@ final class Kinds {
     String most = format(max);
     return new Kind<>(
         Long.class,
-        "a number of bytes from " + least + " to " + most + "; kB, MB, GB and TB are understood",
+        "a number of bytes from " + least + " to " + most + ", optionally in kB, MB, GB or TB",
         least + " to " + most + " (bytes, kB, MB, GB, TB)",
         text -> {
           var matcher = SIZE.matcher(text);
@@ -149,7 +149,7 @@ final class Kinds {
         });
   }
 
-  /** One of a few words. The value stays a text. */
+  /** One of a few words, kept as a string. */
   static Kind<String> word(String... words) {
     String names = String.join(", ", words);
     return new Kind<>(
@@ -169,7 +169,7 @@ final class Kinds {
   static Kind<String> text(int maxChars) {
     return new Kind<>(
         String.class,
-        "a text of at most " + maxChars + " characters",
+        "a string of at most " + maxChars + " characters",
         "text",
         text -> {
           if (text.length() > maxChars) {

@@ -35,19 +35,20 @@ record LogKeys(
                 log + "_log_level",
                 Kinds.choice(LogLevel.class),
                 "info",
-                "How much is logged; each level includes those before it.")
+                "The log level; each level includes those before it.")
             .reloadable(),
         ConfigKey.of(
                 log + "_log_rotation_size",
                 Kinds.number(1, 1000, "MB"),
                 "10",
-                "The log file is closed and renamed at this size.")
+                "The log file is rotated at this size.")
             .reloadable(),
         ConfigKey.of(
                 log + "_log_rotation_age",
                 Kinds.number(1, 365, "days"),
                 "7",
-                "A log file is also renamed at midnight, and removed after this time.")
+                "The log file is also rotated at midnight; rotated files are deleted after"
+                    + " this time.")
             .reloadable());
   }
 

@@ -16,7 +16,7 @@ import org.rale.raled.security.SecuritySettings;
  * @param nodeIp the address that other nodes use: IPv4, IPv6 without brackets, or a host name
  * @param nodePriority 1 to 100
  * @param bindIp the address that the ports listen on, in the same forms; may be a wildcard
- * @param httpPort the port for clients of etcd, or 0 for none
+ * @param httpPort the port for etcd clients, or 0 for none
  * @param httpIp the address that it listens on, in the same forms
  * @param founders empty if the cluster is founded by ADD
  * @param dataDirectory like all paths, relative to the working directory
@@ -26,8 +26,8 @@ import org.rale.raled.security.SecuritySettings;
  * @param maxConnections how many clients may be connected at a time, at least 1
  * @param keepAlive reloadable
  * @param controlSocket the path of the Unix stream socket
- * @param controlSocketForGroup whether the group of this process may use the socket, too
- * @param requestTimeout the timeout of requests that name none themselves
+ * @param controlSocketForGroup whether the group of this process may use the socket too
+ * @param requestTimeout the timeout of requests that specify none
  * @param hooks reloadable
  * @param logging reloadable
  * @param security reloadable
@@ -179,7 +179,7 @@ public record NodeConfig(
         : Optional.of(httpIp);
   }
 
-  /** The further names under which browsers may reach {@code http_port}; reloadable. */
+  /** The additional host names that browsers may use for {@code http_port}; reloadable. */
   public List<String> httpHostNames() {
     return settings.get(ConfigKeys.HTTP_HOST_NAMES).names();
   }

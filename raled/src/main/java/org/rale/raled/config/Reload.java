@@ -26,8 +26,8 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
   }
 
   /**
-   * Why the next configuration must not replace the old one: it has a certificate that others would
-   * refuse, in place of one that they take. Standing links would hide that until the next restart.
+   * Returns why the next configuration must not replace the old one: peers would reject its
+   * certificate, but accept the current one. Open links would hide that until the next restart.
    */
   public static Optional<String> objection(NodeConfig old, NodeConfig next, Instant now) {
     boolean works =

@@ -33,7 +33,7 @@ import org.rale.settings.Problem;
 import org.rale.settings.SecretLine;
 import org.rale.tls.Certificates;
 
-/** Checks the keys of security against each other, and reads the files that they name. */
+/** Cross-checks the security keys, and reads the files that they name. */
 final class SecurityReader {
   private final Settings settings;
   private final List<Problem> problems;
@@ -51,14 +51,14 @@ final class SecurityReader {
             reader.secrets(),
             settings.get(REQUIRE_AUTH),
             settings.get(ALLOW_PLAIN));
-    // What could not be read would look as if it were off.
+    // A setting that could not be read would appear to be off.
     if (!Problem.anyError(problems)) {
       reader.warnOfOpenDoors(security);
     }
     return security;
   }
 
-  /** Reads only the files of TLS, with the same checks. */
+  /** Reads only the TLS files, with the same checks. */
   static Optional<TlsCredentials> readTls(Settings settings, List<Problem> problems) {
     return new SecurityReader(settings, problems).tls().filter(tls -> !Problem.anyError(problems));
   }
@@ -72,7 +72,7 @@ final class SecurityReader {
           place(ENABLE_TLS),
           "enable_tls needs tls_cert_file, tls_key_file and tls_ca_file",
           null,
-          "scripts/certificates makes all three; packages have it as rale-certificates.");
+          "scripts/certificates creates all three; packages install it as rale-certificates.");
       return Optional.empty();
     }
     if (!checkPrivate(TLS_KEY_FILE, key.get())) {
@@ -82,14 +82,16 @@ final class SecurityReader {
         .map(this::checked);
   }
 
-  /** Other nodes check the name, so this one can tell before they refuse it. */
+  /** Peers verify the host name, so warn before they reject the certificate. */
   private TlsCredentials checked(TlsCredentials credentials) {
     String host = settings.get(NODE_IP);
     if (!Certificates.names(credentials.certificate(), host)) {
       warn(
           place(TLS_CERT_FILE),
-          "the certificate does not name " + host + ", at which other nodes reach this one",
-          "They refuse it. Make one that has this name.");
+          "the certificate does not name "
+              + host
+              + ", the address at which other nodes reach this node",
+          "They will reject it. Issue a certificate that includes this name.");
     }
     return credentials;
   }
@@ -107,7 +109,7 @@ final class SecurityReader {
         fail(
             place,
             "shared_secret and shared_secret_file are both set",
-            "A secret comes from one place.",
+            "The secret must have a single source.",
             "Remove one of the two.");
       }
       Path source = Path.of(place.source());
@@ -122,7 +124,7 @@ final class SecurityReader {
     return file.map(this::secretsOf).orElse(List.of());
   }
 
-  /** One secret a line. Blank lines don't count, and quotes as in raled.conf are no part of it. */
+  /** One secret per line. Blank lines are skipped, and quotes are removed as in raled.conf. */
   private List<SharedSecret> secretsOf(Path file) {
     checkPrivate(SHARED_SECRET_FILE, file);
     if (Problem.anyError(problems)) {
@@ -136,7 +138,7 @@ final class SecurityReader {
       try {
         secretOf(text).ifPresent(secrets::add);
       } catch (BadValueException e) {
-        fail(new Place(file.toString(), number), "this is no secret", e.reason(), null);
+        fail(new Place(file.toString(), number), "this is not a valid secret", e.reason(), null);
       }
     }
     if (secrets.size() > Secrets.MAX) {
@@ -144,14 +146,14 @@ final class SecurityReader {
           place(SHARED_SECRET_FILE),
           "there are " + secrets.size() + " secrets in " + file + ", more than " + Secrets.MAX,
           "The first is used, and the others are accepted while it replaces them.",
-          "Remove the ones that no node uses.");
+          "Remove the secrets that no node uses.");
       return List.of();
     }
     if (secrets.isEmpty() && !Problem.anyError(problems)) {
       fail(
           place(SHARED_SECRET_FILE),
           "there is no secret in " + file,
-          "Expected one on each line.",
+          "Expected one secret per line.",
           SharedSecretKind.HINT);
     }
     return secrets;
@@ -160,7 +162,8 @@ final class SecurityReader {
   private static Optional<SharedSecret> secretOf(String line) throws BadValueException {
     if (line.startsWith("#")) {
       throw new BadValueException(
-          "The file has no comments. Remove the line, or quote a secret that begins with #.");
+          "Comments are not allowed in this file. Remove the line, or quote a secret that"
+              + " begins with #.");
     }
     Optional<SharedSecret> secret = SharedSecretKind.KIND.parse(SecretLine.secret(line)).secret();
     if (secret.filter(SharedSecret::canBeGuessed).isPresent()) {
@@ -170,7 +173,9 @@ final class SecurityReader {
     return secret;
   }
 
-  /** A file that has more than the secret in it is often open, and worked so far. */
+  /**
+   * Only a warning: existing installations often keep the secret in a world-readable raled.conf.
+   */
   private void warnIfOpen(Place place, Path file) {
     try {
       PrivateFile.remedy(file)
@@ -181,11 +186,14 @@ final class SecurityReader {
                       "other users can read or write shared_secret in " + file,
                       "Run: " + command + ", or move the secret to a shared_secret_file."));
     } catch (IOException e) {
-      warn(place, file + " can't be checked: " + e.getMessage(), "Keep others from reading it.");
+      warn(
+          place,
+          "could not check the permissions of " + file + ": " + e.getMessage(),
+          "Make sure that other users cannot read it.");
     }
   }
 
-  /** Returns false if the file is missing or out of reach. */
+  /** Returns false if the file is missing or inaccessible. */
   private boolean checkPrivate(ConfigKey<?> key, Path file) {
     try {
       PrivateFile.remedy(file)
@@ -194,14 +202,18 @@ final class SecurityReader {
                   fail(
                       place(key),
                       "other users can read or write " + file,
-                      "It holds "
+                      "It contains "
                           + (key.equals(SHARED_SECRET_FILE) ? "the secret." : "a private key."),
                       "Run: " + command));
       return true;
     } catch (NoSuchFileException e) {
-      fail(place(key), "there is no file " + file, null, CredentialsReader.missingFileHint(key));
+      fail(
+          place(key),
+          "file " + file + " does not exist",
+          null,
+          CredentialsReader.missingFileHint(key));
     } catch (IOException e) {
-      fail(place(key), file + " can't be read: " + e.getMessage(), null, null);
+      fail(place(key), "could not read " + file + ": " + e.getMessage(), null, null);
     }
     return false;
   }
@@ -212,13 +224,13 @@ final class SecurityReader {
       warn(
           place(ALLOW_PLAIN),
           "allow_plain = true lets in nodes and clients without protection",
-          "It is meant for the time in which TLS or a secret is turned on.");
+          "Use it only while rolling out TLS or a shared secret.");
     }
     if (security.tls().isPresent() && security.secrets().isEmpty() && !security.allowPlain()) {
       warn(
           place(ENABLE_TLS),
           "nodes send no datagrams, since TLS does not protect them",
-          "With a shared_secret they do, and a new leader is found faster.");
+          "Set a shared_secret to enable datagrams, which make elections faster.");
     }
     if (listensLocally()) {
       return;
@@ -233,14 +245,16 @@ final class SecurityReader {
     if (!missing.isEmpty()) {
       warn(
           place,
-          "whoever reaches the ports of this node controls the cluster",
-          "This ends it, on all nodes: " + String.join(" and ", missing) + " (docs/SECURITY.md).");
+          "anyone who can reach this node's ports can control the cluster",
+          "To prevent this, set "
+              + String.join(" and ", missing)
+              + " on all nodes (docs/SECURITY.md).");
     }
     if (security.requireAuth() && security.tls().isEmpty()) {
       warn(
           place(REQUIRE_AUTH),
           "clients send their passwords in plain text",
-          "enable_tls = true encrypts them.");
+          "Set enable_tls = true to encrypt them.");
     }
   }
 

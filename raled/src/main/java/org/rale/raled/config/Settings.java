@@ -44,7 +44,7 @@ record Settings(Map<String, Given> given) {
     return Optional.ofNullable(given.get(key.name())).map(Given::place);
   }
 
-  /** The current value as one would write it. */
+  /** The current value as it would be written in the file. */
   String text(ConfigKey<?> key) {
     Given found = given.get(key.name());
     return found == null ? key.defaultText() : found.text();

@@ -10,13 +10,13 @@ import org.rale.settings.BadValueException;
  * @param secret empty if the key is set to nothing
  */
 record SharedSecretKind(Optional<SharedSecret> secret) {
-  static final String HINT = "openssl rand -hex 32 makes a good one.";
+  static final String HINT = "Generate a secret with: openssl rand -hex 32";
 
   /** Its errors never quote the text. */
   static final Kind<SharedSecretKind> KIND =
       new Kind<>(
           SharedSecretKind.class,
-          "a text of at most " + SharedSecret.MAX_CHARS + " characters",
+          "a string of at most " + SharedSecret.MAX_CHARS + " characters",
           "at most " + SharedSecret.MAX_CHARS + " characters",
           SharedSecretKind::parse);
 
@@ -33,7 +33,7 @@ record SharedSecretKind(Optional<SharedSecret> secret) {
               + ".");
     }
     if (text.chars().anyMatch(Character::isISOControl)) {
-      throw new BadValueException("It has a control character in it. " + HINT);
+      throw new BadValueException("It contains a control character. " + HINT);
     }
     return new SharedSecretKind(Optional.of(new SharedSecret(text)));
   }

@@ -13,7 +13,7 @@
  * <p>The result is a {@link org.rale.raled.config.NodeConfig}, or a list of all errors, each one a
  * {@link org.rale.settings.Problem}.
  *
- * <p>To add a key, add it to {@code Keys}, {@code NodeConfig}, conf/raled.conf.sample and
+ * <p>To add a key, add it to {@code ConfigKeys}, {@code NodeConfig}, conf/raled.conf.sample and
  * docs/CONFIGURATION.md. A test fails until the last two are done, and says how.
  */
 @NullMarked

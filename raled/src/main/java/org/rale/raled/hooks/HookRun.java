@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of a hook: starts the process, logs its output, and ends it when its time is over. */
+/** One run of a hook: starts the process, logs its output, and terminates it on timeout. */
 final class HookRun {
   private static final Logger log = LoggerFactory.getLogger(HookRun.class);
 
@@ -49,7 +49,7 @@ final class HookRun {
       throws IOException {
     ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", command);
     builder.environment().putAll(variables);
-    // What a hook prints is logged.
+    // A hook's output is logged, so it must not see the secret.
     builder.environment().remove("RALE_SHARED_SECRET");
     builder.redirectInput(new File("/dev/null")).redirectErrorStream(true);
     long startNanos = System.nanoTime();
@@ -57,8 +57,7 @@ final class HookRun {
   }
 
   /**
-   * Waits until the command has ended, or ends it when its time is over. A failed command is only
-   * logged.
+   * Waits until the command exits, or terminates it on timeout. A failed command is only logged.
    *
    * @throws InterruptedException if the caller was interrupted; the command is then killed
    */
@@ -83,15 +82,15 @@ final class HookRun {
 
   private void logResult(long ms) {
     if (process.isAlive()) {
-      log.warn("{} can't be killed", name);
+      log.warn("could not kill {}", name);
     } else if (process.exitValue() == 0) {
-      log.info("{} ended with 0 after {} ms", name, ms);
+      log.info("{} exited with 0 after {} ms", name, ms);
     } else {
-      log.warn("{} failed with {} after {} ms", name, process.exitValue(), ms);
+      log.warn("{} failed with exit code {} after {} ms", name, process.exitValue(), ms);
     }
   }
 
-  /** Logs the output as long as the condition holds and the time is not over. */
+  /** Logs the output while the condition holds, until the timeout. */
   private void readWhile(long since, Duration time, BooleanSupplier condition)
       throws InterruptedException {
     while (condition.getAsBoolean() && System.nanoTime() - since < time.toNanos()) {
@@ -115,7 +114,7 @@ final class HookRun {
       }
       return count == buffer.length;
     } catch (IOException e) {
-      log.debug("{} was cut short: {}", name, e.toString());
+      log.debug("could not read the output of {}: {}", name, e.toString());
       return false;
     }
   }
@@ -124,7 +123,7 @@ final class HookRun {
     try {
       stream.close();
     } catch (IOException e) {
-      log.debug("the output of {} can't be closed: {}", name, e.toString());
+      log.debug("could not close the output of {}: {}", name, e.toString());
     }
   }
 

@@ -10,7 +10,8 @@ import org.rale.raft.Membership;
 import org.rale.replica.ClusterView;
 
 /**
- * What a hook is told: the role of this node, the leader and the members, as this node knows them.
+ * The state passed to a hook: the role of this node, the leader and the members, as this node knows
+ * them.
  *
  * @param leaderId the leader's node id, or -1 if none is known
  */
@@ -26,9 +27,9 @@ record HookState(Role role, long term, int nodeId, int leaderId, Membership memb
     FOLLOWER,
     /** The node copies the data and has no vote yet. */
     LEARNER,
-    /** The node is in no cluster, or no longer. */
+    /** The node is not, or is no longer, in a cluster. */
     NONE,
-    /** raled is about to end. */
+    /** raled is shutting down. */
     STOPPED
   }
 
@@ -45,7 +46,7 @@ record HookState(Role role, long term, int nodeId, int leaderId, Membership memb
     return new HookState(role, view.term(), self, view.leaderId(), view.membership());
   }
 
-  /** The state to report when this node is about to end: it has no leader. */
+  /** The state to report at shutdown, without a leader. */
   HookState stopped() {
     return new HookState(Role.STOPPED, term, nodeId, -1, membership);
   }

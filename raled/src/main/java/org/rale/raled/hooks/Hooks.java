@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the hooks of a node, one at a time and in the order of the changes. Each one gets the state
- * that is known when it begins. A change that was undone while another hook ran is skipped.
+ * Runs the hooks of a node, one at a time and in the order of the changes. Each hook receives the
+ * state at the time it starts. A change that was undone while another hook ran is skipped.
  */
 public final class Hooks {
   private static final Logger log = LoggerFactory.getLogger(Hooks.class);
@@ -47,7 +47,7 @@ public final class Hooks {
     thread.setDaemon(true);
   }
 
-  /** Starts the hook thread. Changes that were seen before count. */
+  /** Starts the hook thread. Earlier changes are reported too. */
   public void start() {
     thread.start();
   }
@@ -67,8 +67,8 @@ public final class Hooks {
   }
 
   /**
-   * Runs the role hook a last time, to report that the node has stopped, and ends the thread. What
-   * still runs after {@code timeout} is killed.
+   * Runs the role hook one last time, to report that the node has stopped, and ends the thread. A
+   * hook that is still running after {@code timeout} is killed.
    */
   public void stop(Duration timeout) throws InterruptedException {
     ending = true;
@@ -80,7 +80,7 @@ public final class Hooks {
     thread.join(KILL_WAIT.toMillis());
   }
 
-  /** Makes a present or later {@link #stop} return without waiting. */
+  /** Makes a {@link #stop} that is in progress return without waiting. */
   public void hurry() {
     if (ending) {
       thread.interrupt();
@@ -176,14 +176,14 @@ public final class Hooks {
     try {
       run = HookRun.start(name, command, variables);
     } catch (IOException | RuntimeException | Error e) {
-      // No process, thread or memory was available. That is no reason to end the node.
-      log.warn("{} can't be run, and is tried again: {}", name, e.toString());
+      // No process, thread or memory was available. That must not stop the node.
+      log.warn("could not run {}, will retry: {}", name, e.toString());
       return false;
     }
     try {
       run.await(limit);
     } catch (RuntimeException | Error e) {
-      log.warn("{} was not run to its end: {}", name, e.toString());
+      log.warn("{} did not run to completion: {}", name, e.toString());
     }
     return true;
   }

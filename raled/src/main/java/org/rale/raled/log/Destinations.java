@@ -88,15 +88,14 @@ final class Destinations {
       try {
         file.openFile(file.getFile());
       } catch (IOException e) {
-        problems.add("the log file " + file.getFile() + " can't be opened again: " + e);
+        problems.add("could not reopen log file " + file.getFile() + ": " + e);
       }
     }
     return problems;
   }
 
   /**
-   * Writes the lines that wait and closes all destinations. Waits at most {@link #FLUSH_MS} for
-   * each.
+   * Writes the queued lines and closes all destinations. Waits at most {@link #FLUSH_MS} for each.
    */
   void close() {
     opened.values().forEach(AsyncAppender::stop);

@@ -17,7 +17,7 @@ final class LogFile extends RollingFileAppender<ILoggingEvent> {
       super.rollover();
     } catch (OutOfMemoryError e) {
       // Thrown as "unable to create native thread". A later rotation removes the old files.
-      addWarn("the rotation was cut short", e);
+      addWarn("log rotation was interrupted", e);
     }
   }
 

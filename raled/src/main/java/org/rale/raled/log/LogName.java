@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
 
-/** Tells which of the three logs a line belongs to, by the package of its logger. */
+/** Maps a logger to one of the three logs, by its package. */
 final class LogName {
   /** The log "raled" gets everything that is not listed for one of the others. */
   private static final Map<String, List<String>> LOGGERS =

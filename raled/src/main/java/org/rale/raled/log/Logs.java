@@ -40,7 +40,7 @@ public final class Logs {
   private @Nullable Destinations destinations;
 
   /**
-   * What the command line says about the logs.
+   * The logging options from the command line.
    *
    * @param verbose log at level debug, whatever the configuration says
    * @param detached there is no terminal, so logs to standard output or standard error go to their
@@ -104,8 +104,8 @@ public final class Logs {
   }
 
   /**
-   * Writes the lines that wait, for a limited time, and closes the logs. Lines that are logged
-   * later are lost.
+   * Writes the queued lines, for a limited time, and closes the logs. Lines that are logged later
+   * are lost.
    */
   public synchronized void close() {
     if (destinations != null) {
@@ -161,7 +161,7 @@ public final class Logs {
 
   private void setLevel(LogConfig log) {
     Level level = level(log.level());
-    // At level debug, libraries log what clients send, with their passwords and tokens.
+    // At level debug, libraries log client requests, including passwords and tokens.
     Level ofLibraries = log.level() == LogLevel.DEBUG ? Level.INFO : level;
     for (String name : LogName.loggers(log.name())) {
       context.getLogger(name).setLevel(name.startsWith(OWN_CODE) ? level : ofLibraries);

@@ -50,7 +50,7 @@ final class SyslogAppender extends AppenderBase<ILoggingEvent> {
   static void probe(Path path) throws IOException {
     if (!Epoll.isAvailable()) {
       throw new IOException(
-          "syslog can't be used: "
+          "cannot use syslog: "
               + NativeCode.problem().orElse("Netty has no native library for this system"),
           Epoll.unavailabilityCause());
     }
@@ -84,7 +84,7 @@ final class SyslogAppender extends AppenderBase<ILoggingEvent> {
       close();
       send();
     } catch (IOException e) {
-      addWarn("syslog at " + path + " takes no line", e);
+      addWarn("could not write to syslog at " + path, e);
     }
   }
 
@@ -95,7 +95,7 @@ final class SyslogAppender extends AppenderBase<ILoggingEvent> {
       return created;
     } catch (IOException e) {
       created.close();
-      throw new IOException("no syslog listens on " + path + ": " + e.getMessage(), e);
+      throw new IOException("could not connect to syslog at " + path + ": " + e.getMessage(), e);
     }
   }
 
@@ -113,7 +113,7 @@ final class SyslogAppender extends AppenderBase<ILoggingEvent> {
     try {
       close();
     } catch (IOException e) {
-      addWarn("the socket to " + path + " was not closed", e);
+      addWarn("could not close the syslog socket " + path, e);
     }
   }
 

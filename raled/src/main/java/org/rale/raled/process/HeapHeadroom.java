@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a busy node keep free heap.
+ * Gives a busy node free heap.
  *
- * <p>The launcher has Java give nearly all of it back, which suits an idle node. But G1 marks a
- * heap that is so full after every collection, and shrinks it again after each marking. A busy node
- * would spend a third of a processor on that.
+ * <p>The launcher makes Java return nearly all free heap to the system, which suits an idle node.
+ * But with so full a heap, G1 starts marking after every collection, and shrinks the heap again
+ * after each marking. A busy node would spend a third of a processor on that.
  */
 final class HeapHeadroom {
   private static final Logger log = LoggerFactory.getLogger(HeapHeadroom.class);
@@ -23,12 +23,12 @@ final class HeapHeadroom {
   /** G1 begins to mark when about half of the heap is in use. */
   private static final int BUSY_FREE_PERCENT = 60;
 
-  /** A node is busy after so many collections in a row, each within {@link #BUSY_MS}. */
+  /** A node is busy after this many collections in a row, each within {@link #BUSY_MS}. */
   private static final int BUSY_COLLECTIONS = 5;
 
   private static final long BUSY_MS = 2_000;
 
-  /** A node is idle again after so long without a collection. */
+  /** A node is idle again after this long without a collection. */
   private static final long IDLE_MS = 10_000;
 
   /** Waits for the collector. */
@@ -44,7 +44,7 @@ final class HeapHeadroom {
     try {
       follow(HeapHeadroom::awaitCollection);
     } catch (RuntimeException | LinkageError e) {
-      log.debug("this Java does not let {} be changed", OPTION, e);
+      log.debug("this Java runtime does not allow changing {}", OPTION, e);
     }
   }
 
@@ -53,7 +53,7 @@ final class HeapHeadroom {
       for (int inARow = 0; inARow < BUSY_COLLECTIONS; ) {
         inARow = collector.awaitCollection(inARow == 0 ? IDLE_MS : BUSY_MS) ? inARow + 1 : 0;
       }
-      // Not earlier: an idle node does without the memory of these classes.
+      // Loaded only now, so that an idle node saves the memory of these classes.
       HotSpotDiagnosticMXBean java =
           ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
       String idle = java.getVMOption(OPTION).getValue();

@@ -24,12 +24,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The file that tells others the process id of this daemon.
+ * The daemon's PID file.
  *
- * <p>It is often in /tmp, where anybody may have created a file of the same name. So symbolic links
- * are never followed, and only the file of a dead raled is replaced or removed.
+ * <p>It is often in /tmp, where any user may have created a file of the same name. So symbolic
+ * links are never followed, and only the file of a dead raled is replaced or removed.
  *
- * <p>The file is only for the convenience of scripts. The lock in the data directory prevents two
+ * <p>The file is only a convenience for scripts. The lock in the data directory prevents two
  * daemons from using the same {@code cluster.db}.
  */
 public final class PidFile {
@@ -39,7 +39,7 @@ public final class PidFile {
   private static final int MAX_BYTES = 64;
   private static final Pattern PID = Pattern.compile("[1-9][0-9]{0,9}\\s*");
 
-  /** What a full disk or a power loss leaves of the file: nothing, or zero bytes. */
+  /** After a full disk or a power loss, the file may be empty or contain only zero bytes. */
   private static final Pattern UNWRITTEN = Pattern.compile("\\x00*");
 
   private static final Set<OpenOption> READ = Set.of(StandardOpenOption.READ, NOFOLLOW_LINKS);
@@ -82,7 +82,7 @@ public final class PidFile {
     try {
       return write(path, pid);
     } catch (FileAlreadyExistsException e) {
-      throw new RefusedException("PID file " + path + " was made by another process just now");
+      throw new RefusedException("PID file " + path + " was just created by another process");
     }
   }
 
@@ -102,7 +102,9 @@ public final class PidFile {
             "PID file "
                 + path
                 + " is "
-                + (found.isSymbolicLink() ? "a symbolic link, which is not followed" : "no file")
+                + (found.isSymbolicLink()
+                    ? "a symbolic link, which is not followed"
+                    : "not a regular file")
                 + ": remove it, or choose another with --pid-file");
       }
       content = read(path);
@@ -122,7 +124,10 @@ public final class PidFile {
     }
     if (other.get() != ownPid && isRaled(other.get())) {
       throw new RefusedException(
-          "raled is already running with process id " + other.get() + ", says PID file " + path);
+          "raled is already running with process id "
+              + other.get()
+              + ", according to PID file "
+              + path);
     }
   }
 

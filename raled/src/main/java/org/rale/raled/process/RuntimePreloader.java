@@ -27,7 +27,7 @@ public final class RuntimePreloader {
       // The policy files, for a reload that turns on TLS or a secret.
       var unusedLength = Cipher.getMaxAllowedKeyLength("AES");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has AES", e);
+      throw new IllegalStateException("every JDK provides AES", e);
     }
   }
 }

@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd how this process is: that it serves, that it makes progress, and that it ends. Each
- * report is a datagram to the socket that {@code NOTIFY_SOCKET} names, as sd_notify(3) describes.
- * Where nobody has set that variable, nothing is sent.
+ * Notifies systemd that this process is ready, is making progress, or is stopping. Each
+ * notification is a datagram to the socket in {@code NOTIFY_SOCKET}, as sd_notify(3) describes. If
+ * that variable is not set, nothing is sent.
  *
- * <p>Java has no Unix datagram sockets, so the C library is called.
+ * <p>Java has no Unix datagram sockets, so this class calls the C library.
  */
 public final class ServiceManager {
   private static final Logger log = LoggerFactory.getLogger(ServiceManager.class);
@@ -30,7 +30,7 @@ public final class ServiceManager {
   private static final int MSG_DONTWAIT = 0x40;
   private static final int MSG_NOSIGNAL = 0x4000;
 
-  /** How often a first report that failed is tried again, if systemd wants no signs of life. */
+  /** The interval for retrying a failed READY notification when the watchdog is off. */
   private static final long RETRY_NANOS = 1_000_000_000;
 
   private static final long NONE = -1;
@@ -47,7 +47,7 @@ public final class ServiceManager {
   private final byte @Nullable [] address;
   private final long watchdogNanos;
 
-  /** Stays open: a system that is out of descriptors must not take the node for dead. */
+  /** Stays open, so that running out of file descriptors does not make the node look dead. */
   private int socket = -1;
 
   private boolean readyTold;
@@ -92,10 +92,10 @@ public final class ServiceManager {
   }
 
   /**
-   * Reports that the node serves, and tries again until that succeeds. From then on, it reports
-   * regularly that the node makes progress, if systemd wants to know.
+   * Reports that the node is ready, retrying until that succeeds. If systemd's watchdog is on, then
+   * reports progress regularly.
    *
-   * @param turns grows as long as the node makes progress
+   * @param turns increases as long as the node makes progress
    */
   public void ready(LongSupplier turns) {
     tellReady();
@@ -110,13 +110,13 @@ public final class ServiceManager {
     readyTold = readyTold || send("READY=1");
   }
 
-  /** Reports that the process ends. It gives no sign of life from now on. */
+  /** Reports that the process is stopping. No watchdog notifications follow. */
   public synchronized void stopping() {
     stopping = true;
     send("STOPPING=1");
   }
 
-  /** Asks four times in the time that systemd allows, and so tolerates a pause of half of it. */
+  /** Checks four times per watchdog period, and so tolerates a pause of half a period. */
   private void watch(LongSupplier turns) {
     long last = NONE;
     while (last != STOPPED && (watchdogNanos > 0 || !readyTold)) {
@@ -126,10 +126,10 @@ public final class ServiceManager {
   }
 
   /**
-   * Gives a sign of life if there were turns since the last one.
+   * Notifies the watchdog if the node has made progress since the last call.
    *
-   * @param turns how many there are
-   * @param last how many there were, or {@link #NONE}
+   * @param turns the current count of loop turns
+   * @param last the previous count, or {@link #NONE}
    * @return {@code turns}, or {@link #STOPPED}
    */
   synchronized long report(long turns, long last) {
@@ -143,7 +143,7 @@ public final class ServiceManager {
     return turns;
   }
 
-  /** Returns whether there is nothing more to do for this report. */
+  /** Returns false if the notification could not be sent. */
   private synchronized boolean send(String state) {
     if (address == null) {
       return true;
@@ -154,13 +154,13 @@ public final class ServiceManager {
       if (socket < 0) {
         socket = c.socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
       }
-      // Only the first report is worth waiting for.
+      // Only the READY notification is worth blocking for.
       int flags = MSG_NOSIGNAL | (state.startsWith("READY") ? 0 : MSG_DONTWAIT);
       c.sendto(socket, data, new NativeLong(data.length), flags, address, address.length);
       return true;
     } catch (LastErrorException | LinkageError e) {
-      // A node that can't tell how it is still serves its clients.
-      log.warn("systemd was not told {}: {}", state, e.toString());
+      // A node that can't notify systemd still serves its clients.
+      log.warn("could not send {} to systemd: {}", state, e.toString());
       return false;
     }
   }

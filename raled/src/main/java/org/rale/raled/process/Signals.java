@@ -40,7 +40,7 @@ public final class Signals {
     try {
       Native.load("c", CLibrary.class).signal(SIGQUIT, null);
     } catch (UnsatisfiedLinkError e) {
-      log.warn("SIGQUIT prints the stacks of all threads and stops nothing: {}", e.getMessage());
+      log.warn("SIGQUIT prints thread stacks instead of stopping raled: {}", e.getMessage());
     }
   }
 
@@ -59,7 +59,8 @@ public final class Signals {
         handle.invoke(null, named, handler(handler, entry.getValue()));
       }
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this Java has no signals: " + e.getMessage(), e);
+      throw new IllegalStateException(
+          "this Java runtime does not support signal handlers: " + e.getMessage(), e);
     }
   }
 

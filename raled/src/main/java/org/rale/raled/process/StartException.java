@@ -21,7 +21,7 @@ public final class StartException extends Exception {
     return exitCode;
   }
 
-  /** Says what is wrong with {@code cluster.db}, how that was noticed, and what to do. */
+  /** Describes the problem with {@code cluster.db}, how it was detected, and what to do. */
   public static String describe(ClusterDbException e) {
     String words = e.getMessage() + ". " + e.detail() + " " + e.hint();
     return e.kind() == ClusterDbException.Kind.DAMAGED

@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does some work in the first seconds after the node is ready, on a thread of its own. The work is
+ * Warms up the node in the first seconds after it is ready, on a separate thread. The work is
  * delayed because the first election, and other nodes that start on the same machine, need the
- * processors first. Then the thread goes on with {@link HeapHeadroom}.
+ * processors first. The thread then runs {@link HeapHeadroom}.
  */
 public final class Warmup {
   private static final Logger log = LoggerFactory.getLogger(Warmup.class);
@@ -56,7 +56,7 @@ public final class Warmup {
       Rehearsal.run(Rehearsal.ROUNDS);
     } catch (RuntimeException e) {
       // The failure does not affect this node. Only its first election may be slower.
-      log.warn("the rehearsal of elections failed; please report it", e);
+      log.warn("election warm-up failed; please report this", e);
       return;
     }
     log.debug("rehearsed elections for {} ms", (System.nanoTime() - begin) / 1_000_000);

@@ -49,7 +49,7 @@ class CertificateRenewalTest {
     Files.move(files.file("next.crt"), files.file("n1.crt"), REPLACE_EXISTING);
     CertificateRenewal.Result half = settled(Instant.now());
     assertThat(half.config()).isEmpty();
-    assertThat(half.problems()).singleElement().asString().contains("this is not the key");
+    assertThat(half.problems()).singleElement().asString().contains("private key does not match");
     assertThat(look(Instant.now()).problems()).isEmpty();
 
     Files.move(files.file("next.key"), files.file("n1.key"), REPLACE_EXISTING);

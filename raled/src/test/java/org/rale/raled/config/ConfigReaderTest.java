@@ -49,7 +49,7 @@ class ConfigReaderTest {
     assertThat(problems("no\rsett\u001bing"))
         .isEqualTo(
             """
-            n.conf:1: error: this line is no setting: "no\\x0dsett\\x1bing"
+            n.conf:1: error: this line is not a setting: "no\\x0dsett\\x1bing"
               detail: Expected: key = value, or a comment after '#'.\
             """);
   }
@@ -81,8 +81,8 @@ class ConfigReaderTest {
     assertThat(problems("# node_id = 3"))
         .isEqualTo(
             """
-            n.conf: warning: the configuration sets nothing: this is node 1, with its data in ./db1
-              detail: Every key has its default; conf/raled.conf.sample has them all.\
+            n.conf: warning: the configuration is empty: this is node 1, with its data in ./db1
+              detail: All keys have their defaults; conf/raled.conf.sample lists them.\
             """);
     assertThat(problems("", Map.of("RALE_NODE_ID", "3"))).isEmpty();
   }
@@ -220,10 +220,10 @@ class ConfigReaderTest {
               hint: Did you mean node_name?
             n.conf:3: error: invalid value for rale_port: "70000"
               detail: Expected a whole number from 1 to 65535.
-            n.conf:4: error: this line is no setting: "just words"
+            n.conf:4: error: this line is not a setting: "just words"
               detail: Expected: key = value, or a comment after '#'.
             n.conf:5: error: invalid value for node_ip: "0.0.0.0"
-              detail: Peers can't connect to 0.0.0.0: expected the address under which they reach\
+              detail: Peers cannot connect to 0.0.0.0: expected the address at which they reach\
              this node. To listen on all addresses, set bind_ip.
             n.conf:6: error: invalid value for raled_log_level: "loud"
               detail: Expected one of error, warning, info, debug.
@@ -232,7 +232,7 @@ class ConfigReaderTest {
             n.conf:8: error: path has no value
               detail: Expected a path.
             n.conf:9: error: invalid value for max_size: "1 parsec"
-              detail: Expected a number of bytes from 0 to 1 TB; kB, MB, GB and TB are understood.\
+              detail: Expected a number of bytes from 0 to 1 TB, optionally in kB, MB, GB or TB.\
             """);
   }
 
@@ -242,7 +242,7 @@ class ConfigReaderTest {
         .isEqualTo(
             """
             n.conf:3: error: path is set twice (data_dir is an alias of it)
-              detail: It was set before at n.conf:1.
+              detail: It was already set at n.conf:1.
               hint: Remove one of the two.\
             """);
   }
@@ -282,8 +282,8 @@ class ConfigReaderTest {
             $RALE_NODE_ID: error: invalid value for node_id: "x"
               detail: Expected a whole number from 1 to 10000.
             $RALE_DATA_DIR: error: path is set twice
-              detail: It is set by $RALE_PATH too.
-            $RALE_RALE_PROT: warning: this variable sets nothing
+              detail: It is also set by $RALE_PATH.
+            $RALE_RALE_PROT: warning: this variable has no effect
               detail: Did you mean RALE_RALE_PORT?\
             """);
   }
@@ -308,12 +308,12 @@ class ConfigReaderTest {
     assertThat(problems("node_id = ${NO}\npath = ${NO\nnode_name = ${a b:c}\n"))
         .isEqualTo(
             """
-            n.conf:1: error: the value of node_id can't be expanded
+            n.conf:1: error: could not expand the value of node_id
               detail: The environment variable NO is not set: set it, or write ${NO:default}.
-            n.conf:2: error: the value of path can't be expanded
+            n.conf:2: error: could not expand the value of path
               detail: "${NO" has no '}': expected ${NAME} or ${NAME:default}.
-            n.conf:3: error: the value of node_name can't be expanded
-              detail: "a b" is no name of a variable: expected ${NAME} or ${NAME:default}.\
+            n.conf:3: error: could not expand the value of node_name
+              detail: "a b" is not a valid variable name: expected ${NAME} or ${NAME:default}.\
             """);
   }
 
@@ -339,16 +339,16 @@ class ConfigReaderTest {
         .isEqualTo(
             """
             n.conf:1: error: election_timeout_min must be less than election_timeout_max
-              detail: They are 300 ms and 300 ms. Nodes with equal timeouts stand for election at\
-             the same time, and split the votes.
-              hint: The default is 150 and 300; twice the minimum is a good maximum.\
+              detail: They are 300 ms and 300 ms. Nodes with equal timeouts start elections at\
+             the same time and split the vote.
+              hint: The defaults are 150 and 300; twice the minimum is a good maximum.\
             """);
     assertThat(problems("\nheartbeat_interval = 76\n"))
         .isEqualTo(
             """
             n.conf:2: error: heartbeat_interval must be at most half of election_timeout_min
-              detail: They are 76 ms and 150 ms: one lost heartbeat would be an election.
-              hint: A third is the default.\
+              detail: They are 76 ms and 150 ms, so one lost heartbeat would trigger an election.
+              hint: The default is one third.\
             """);
     assertThat(problems("heartbeat_interval = 75")).isEmpty();
   }
@@ -360,7 +360,7 @@ class ConfigReaderTest {
             """
             n.conf:2: error: rewrite_max_size must not be less than rewrite_min_size
               detail: They are 16777216 and 33554432 bytes.
-              hint: The default is 256MB and 32MB.\
+              hint: The defaults are 256MB and 32MB.\
             """);
     assertThat(problems("rewrite_max_size = 32MB")).isEmpty();
   }
@@ -372,7 +372,7 @@ class ConfigReaderTest {
             """
             n.conf:1: warning: dstore_keep_alive_timeout is not greater than\
              dstore_keep_alive_interval
-              detail: They are 5 s and 5 s: a quiet link is closed before it is probed.\
+              detail: They are 5 s and 5 s, so an idle link is closed before it is probed.\
             """);
   }
 
@@ -399,7 +399,7 @@ class ConfigReaderTest {
     assertThat(problems("http_ip = 127.0.0.1"))
         .isEqualTo(
             """
-            n.conf:1: warning: http_ip sets nothing without http_port
+            n.conf:1: warning: http_ip has no effect without http_port
               detail: Set http_port too, or remove http_ip.\
             """);
   }
@@ -409,17 +409,17 @@ class ConfigReaderTest {
     assertThat(problems("cluster_members = 2:b:10.0.0.2:1:2, 3:c:10.0.0.3:1:2\n"))
         .isEqualTo(
             """
-            n.conf:1: error: cluster_members does not name this node, whose node_id is 1
-              detail: It names [2, 3].
-              hint: Every node needs the same list, itself in it.\
+            n.conf:1: error: cluster_members does not include this node, whose node_id is 1
+              detail: It includes [2, 3].
+              hint: Use the same list on every node, and include every node in it.\
             """);
     assertThat(problems("node_name = n\nrale_port = 2\ncluster_members = 1:a:127.0.0.1:1:6001\n"))
         .isEqualTo(
             """
-            n.conf:3: error: cluster_members and this node's own keys differ
-              detail: node_name is n, in cluster_members it is a; rale_port is 2, in\
-             cluster_members it is 1.
-              hint: Make them equal.\
+            n.conf:3: error: cluster_members does not match this node's own settings
+              detail: node_name is n, but cluster_members has a; rale_port is 2, but\
+             cluster_members has 1.
+              hint: Use the same values in both.\
             """);
   }
 
@@ -460,7 +460,7 @@ class ConfigReaderTest {
     assertThat(problems("socket_path = /" + "s".repeat(106))).isEmpty();
     assertThat(problems("socket_path = /" + "s".repeat(107)))
         .contains("the path of communication_socket is too long")
-        .contains("It has 108 bytes: expected at most 107.");
+        .contains("It is 108 bytes long; the limit is 107.");
   }
 
   @Test
@@ -484,15 +484,15 @@ class ConfigReaderTest {
   @Test
   void controlCharactersAreRefused() {
     assertThat(problems("path = \"a\tb\""))
-        .isEqualTo("n.conf:1: error: the value of path has a control character in it");
+        .isEqualTo("n.conf:1: error: the value of path contains a control character");
     assertThat(problems("path = a\0b")).contains("control character");
   }
 
   @Test
   void filesThatCannotBeReadAreNamed(@TempDir Path dir) throws IOException {
     Path missing = dir.resolve("missing.conf");
-    assertThat(only(missing)).contains("missing.conf: error: there is no such file");
-    assertThat(only(dir)).contains("can't be read");
+    assertThat(only(missing)).contains("missing.conf: error: no such file");
+    assertThat(only(dir)).contains("could not read the file");
     Path latin = Files.write(dir.resolve("latin.conf"), new byte[] {'#', (byte) 0xe9});
     assertThat(only(latin)).contains("latin.conf: error: the file is not UTF-8 text");
     Path large = Files.write(dir.resolve("large.conf"), new byte[(1 << 20) + 1]);

@@ -70,13 +70,13 @@ class CredentialsReaderTest {
     certificates.openssl("pkey -in n1.key -aes128 -passout pass:secret -out new");
     replace("n1.key", "new");
     assertThat(problems(certificates.config("n1")))
-        .contains("has a passphrase, and nobody can be asked for it. Remove it: openssl pkey -in ");
+        .contains("has a passphrase, which is not supported. Remove it: openssl pkey -in ");
   }
 
   @Test
   void theKeyMustBeThatOfTheCertificate() throws IOException {
     replace("n1.key", "n2.key");
-    assertThat(problems(certificates.config("n1"))).contains("this is not the key of ");
+    assertThat(problems(certificates.config("n1"))).contains("this private key does not match ");
   }
 
   @Test
@@ -86,13 +86,15 @@ class CredentialsReaderTest {
         directory.resolve("other/ca.crt"),
         certificates.file("ca.crt"),
         StandardCopyOption.REPLACE_EXISTING);
-    assertThat(problems(certificates.config("n1"))).contains("error: no authority in ");
+    assertThat(problems(certificates.config("n1")))
+        .contains("error: this certificate was not issued by any CA in ");
   }
 
   @Test
   void aClientsCertificateIsNoNodes() {
     certificates.user("anna");
-    assertThat(problems(certificates.config("anna"))).contains("this is no certificate of a node");
+    assertThat(problems(certificates.config("anna")))
+        .contains("this certificate is not valid for a node");
   }
 
   @Test
@@ -100,13 +102,13 @@ class CredentialsReaderTest {
     assertThat(problems(certificates.config("n2") + "node_ip = 10.0.0.2\nrequire_auth = on\n"))
         .doesNotContain("does not name");
     assertThat(problems(certificates.config("n2") + "node_ip = 10.0.0.3\nrequire_auth = on\n"))
-        .contains("warning: the certificate does not name 10.0.0.3, at which other nodes reach");
+        .contains("warning: the certificate does not name 10.0.0.3, the address at which");
   }
 
   @ParameterizedTest
   @CsvSource({
     "20200101, 20200301, the certificate of this node has expired on 2020-03-01T00:00:00Z",
-    "20990101, 20990301, the certificate is valid only from 2099-01-01T00:00:00Z",
+    "20990101, 20990301, the certificate is not valid until 2099-01-01T00:00:00Z",
   })
   void aCertificateOutOfItsTimeIsUsedWithAWarning(String from, String to, String warning)
       throws IOException {
@@ -119,7 +121,7 @@ class CredentialsReaderTest {
   void filesThatAreNotThereAreNamed() {
     assertThat(
             problems("enable_tls = on\ntls_cert_file = /a\ntls_key_file = /b\ntls_ca_file = /c\n"))
-        .contains("there is no file /b");
+        .contains("file /b does not exist");
   }
 
   @Test

@@ -95,8 +95,8 @@ class SecurityReaderTest {
         .isEqualTo(
             directory.resolve("secret")
                 + """
-                :2: error: this is no secret
-                  detail: It has fewer than 16 characters. openssl rand -hex 32 makes a good one.\
+                :2: error: this is not a valid secret
+                  detail: It has fewer than 16 characters. Generate a secret with: openssl rand -hex 32\
                 """);
   }
 
@@ -110,14 +110,15 @@ class SecurityReaderTest {
         .isEqualTo(
             """
             n.conf:1: warning: shared_secret is short enough to be guessed
-              detail: openssl rand -hex 32 makes a good one.\
+              detail: Generate a secret with: openssl rand -hex 32\
             """);
   }
 
   @Test
   void aCommentIsNoSecret() throws IOException {
     assertThat(problems(readSecrets("# the secret of the cluster\n" + SECRET)))
-        .contains("secret:1: error: this is no secret", "The file has no comments.")
+        .contains(
+            "secret:1: error: this is not a valid secret", "Comments are not allowed in this file.")
         .doesNotContain("of the cluster");
     String begins = "#" + SECRET;
     assertThat(readSecrets("'" + begins + "'").config().orElseThrow().security().secrets())
@@ -137,7 +138,7 @@ class SecurityReaderTest {
         .isEqualTo(
             """
             n.conf:1: error: other users can read or write FILE
-              detail: It holds the secret.
+              detail: It contains the secret.
               hint: Run: chmod 600 FILE\
             """
                 .replace("FILE", secret.toString()));
@@ -178,7 +179,7 @@ class SecurityReaderTest {
         .isEqualTo(
             """
             n.conf:1: error: enable_tls needs tls_cert_file, tls_key_file and tls_ca_file
-              hint: scripts/certificates makes all three; packages have it as rale-certificates.\
+              hint: scripts/certificates creates all three; packages install it as rale-certificates.\
             """);
     assertThat(problems(parse("tls_cert_file = /not/there\ntls_key_file = ''"))).isEmpty();
   }
@@ -188,17 +189,17 @@ class SecurityReaderTest {
     assertThat(problems(parse("node_ip = 10.0.0.1")))
         .isEqualTo(
             """
-            n.conf:1: warning: whoever reaches the ports of this node controls the cluster
-              detail: This ends it, on all nodes: require_auth = true and shared_secret_file = FILE\
-             (docs/SECURITY.md).\
+            n.conf:1: warning: anyone who can reach this node's ports can control the cluster
+              detail: To prevent this, set require_auth = true and shared_secret_file = FILE\
+             on all nodes (docs/SECURITY.md).\
             """);
     assertThat(problems(parse("node_ip = 10.0.0.1\nshared_secret = " + SECRET)))
-        .contains("This ends it, on all nodes: require_auth = true (");
+        .contains("To prevent this, set require_auth = true on all nodes (");
     assertThat(problems(parse("node_ip = 10.0.0.1\nrequire_auth = yes\nshared_secret = " + SECRET)))
         .isEqualTo(
             """
             n.conf:2: warning: clients send their passwords in plain text
-              detail: enable_tls = true encrypts them.\
+              detail: Set enable_tls = true to encrypt them.\
             """);
   }
 }

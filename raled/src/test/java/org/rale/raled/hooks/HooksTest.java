@@ -140,7 +140,7 @@ class HooksTest {
     begin("sleep 1000 & echo $! >child; wait", "echo >members", Duration.ofMillis(300));
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("members").isEmpty());
-    assertThat(logged("WARN on_role_change failed with 143 after ")).isTrue();
+    assertThat(logged("WARN on_role_change failed with exit code 143 after ")).isTrue();
     long child = Long.parseLong(read("child").strip());
     await(() -> ProcessHandle.of(child).isEmpty());
   }
@@ -150,7 +150,7 @@ class HooksTest {
     begin("trap '' TERM; echo >up; sleep 1000", "echo >members", Duration.ofMillis(300));
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("members").isEmpty());
-    assertThat(logged("WARN on_role_change failed with 137 after ")).isTrue();
+    assertThat(logged("WARN on_role_change failed with exit code 137 after ")).isTrue();
   }
 
   @Test
@@ -160,7 +160,7 @@ class HooksTest {
     await(() -> !read("members").isEmpty());
     assertThat(said)
         .contains("INFO on_role_change says: out", "INFO on_role_change says: err")
-        .anyMatch(line -> line.startsWith("WARN on_role_change failed with 3 after "));
+        .anyMatch(line -> line.startsWith("WARN on_role_change failed with exit code 3 after "));
   }
 
   @Test
@@ -172,7 +172,7 @@ class HooksTest {
       hooks.viewChanged(view(1, 5, 3));
       await(() -> !read("members").isEmpty());
       assertThat(logged("on_role_change says: before")).isTrue();
-      assertThat(logged("INFO on_role_change ended with 0 after ")).isTrue();
+      assertThat(logged("INFO on_role_change exited with 0 after ")).isTrue();
     } finally {
       assertThat(home.resolve("go").toFile().mkdir()).isTrue();
     }
@@ -195,7 +195,7 @@ class HooksTest {
   void oneThatSaysMoreThanAPipeHoldsIsHeardToItsEnd() {
     begin("seq 1 100000; exit 3", "", LONG);
     hooks.viewChanged(view(1, 5, 3));
-    await(() -> logged("on_role_change failed with 3 after "));
+    await(() -> logged("on_role_change failed with exit code 3 after "));
     assertThat(said)
         .contains("INFO on_role_change says: 100", "INFO on_role_change says: (99900 more lines)");
   }
@@ -215,7 +215,7 @@ class HooksTest {
   void oneThatCouldNotBeStartedWasNotTold() {
     begin("true " + "x".repeat(200_000), "", LONG);
     hooks.viewChanged(view(1, 5, 3));
-    await(() -> logged("WARN on_role_change can't be run, and is tried again: "));
+    await(() -> logged("WARN could not run on_role_change, will retry: "));
     hooks.configure(commands("echo $RALE_ROLE >>role", "", LONG));
     await(() -> read("role").equals("leader\n"));
   }

@@ -206,7 +206,7 @@ class LogsTest {
     context.getLogger("a").info("1");
     logs.close();
     assertThat(read("old"))
-        .contains("WARNING raled: the log file " + dir + "/raled1.log can't be opened again")
+        .contains("WARNING raled: could not reopen log file " + dir + "/raled1.log: ")
         .endsWith("raled: 1\n");
   }
 
@@ -273,7 +273,7 @@ class LogsTest {
     Logs logs = logs(false, false);
     assertThatThrownBy(() -> logs.apply(config))
         .isInstanceOf(IOException.class)
-        .hasMessageStartingWith("no syslog listens on " + path);
+        .hasMessageStartingWith("could not connect to syslog at " + path);
     Socket daemon = Socket.newSocketDomainDgram();
     try {
       daemon.bind(new DomainSocketAddress(path.toString()));

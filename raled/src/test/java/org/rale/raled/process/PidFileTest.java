@@ -138,7 +138,7 @@ class PidFileTest {
     }
     Files.delete(path);
     Files.createDirectory(path);
-    refused("is no file");
+    refused("is not a regular file");
   }
 
   @Test
