@@ -2,6 +2,8 @@ package org.rale.raled.config;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.rale.settings.BadValueException;
 
 /**
@@ -12,9 +14,6 @@ import org.rale.settings.BadValueException;
  * @param kind the type and range of its values
  * @param defaultText the default as it would be written in the file; for a derived default, a
  *     description of it
- * @param isDerived whether the default depends on other keys
- * @param isReloadable whether a running daemon accepts a new value on SIGHUP
- * @param effect whether setting the key has an effect
  * @param help one or two sentences for the operator
  */
 record ConfigKey<T>(
@@ -22,47 +21,30 @@ record ConfigKey<T>(
     List<String> aliases,
     Kind<T> kind,
     String defaultText,
-    boolean isDerived,
-    boolean isReloadable,
-    Effect effect,
-    String help) {
+    String help,
+    Set<Trait> traits) {
 
-  /** What happens if the key is set. */
-  enum Effect {
-    /** The key does what its help says. */
-    FULL,
+  enum Trait {
+    /** The default depends on other keys. */
+    DERIVED,
+    /** A running daemon accepts a new value on SIGHUP. */
+    RELOADABLE,
     /** The key has no effect yet, and setting it causes a warning. */
-    NONE
+    IGNORED
   }
 
-  ConfigKey {
-    aliases = List.copyOf(aliases);
+  boolean is(Trait trait) {
+    return traits.contains(trait);
   }
 
-  static <T> ConfigKey<T> of(String name, Kind<T> kind, String defaultText, String help) {
-    return new ConfigKey<>(name, List.of(), kind, defaultText, false, false, Effect.FULL, help);
-  }
-
-  ConfigKey<T> alias(String... names) {
-    return new ConfigKey<>(
-        name, List.of(names), kind, defaultText, isDerived, isReloadable, effect, help);
-  }
-
-  ConfigKey<T> derived() {
-    return new ConfigKey<>(name, aliases, kind, defaultText, true, isReloadable, effect, help);
-  }
-
-  ConfigKey<T> reloadable() {
-    return new ConfigKey<>(name, aliases, kind, defaultText, isDerived, true, effect, help);
-  }
-
-  ConfigKey<T> effect(Effect other) {
-    return new ConfigKey<>(name, aliases, kind, defaultText, isDerived, isReloadable, other, help);
+  /** The name, then the aliases. */
+  List<String> names() {
+    return Stream.concat(Stream.of(name), aliases.stream()).toList();
   }
 
   /** The value if the key is not set. Not for a key with a derived default. */
   T defaultValue() {
-    if (isDerived) {
+    if (is(Trait.DERIVED)) {
       throw new IllegalStateException("the default of " + name + " depends on other keys");
     }
     try {

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.config.ConfigKey.Effect;
+import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.raled.config.Settings.Given;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.settings.BadValueException;
@@ -133,9 +133,7 @@ public final class ConfigReader {
   private void readEnvironment() {
     for (ConfigKey<?> key : ConfigKeys.ALL) {
       Place earlier = null;
-      List<String> names = new ArrayList<>(List.of(key.name()));
-      names.addAll(key.aliases());
-      for (String name : names) {
+      for (String name : key.names()) {
         String variable = ConfigKey.variable(name);
         String value = environment.getOrDefault(variable, "");
         if (value.isEmpty()) {
@@ -185,7 +183,9 @@ public final class ConfigReader {
     try {
       Object value = key.kind().parse(text);
       given.put(key.name(), new Given(value, key.isSecret() ? value.toString() : text, place));
-      checkEffect(key, place);
+      if (key.is(Trait.IGNORED)) {
+        problems.add(Problem.warning(place, key.name() + " has no effect yet", key.help()));
+      }
     } catch (BadValueException e) {
       String detail = e.reason() != null ? e.reason() : "Expected " + key.kind().expected() + ".";
       String message =
@@ -193,12 +193,6 @@ public final class ConfigReader {
               ? key.name() + " has no value"
               : "invalid value for " + key.name() + (key.isSecret() ? "" : ": " + quote(text));
       fail(place, message, detail, null);
-    }
-  }
-
-  private void checkEffect(ConfigKey<?> key, Place place) {
-    if (key.effect() == Effect.NONE) {
-      problems.add(Problem.warning(place, key.name() + " has no effect yet", key.help()));
     }
   }
 

@@ -20,17 +20,12 @@ import org.rale.tls.Certificates;
 final class CredentialsReader {
   private final List<Problem> problems;
 
-  private CredentialsReader(List<Problem> problems) {
+  CredentialsReader(List<Problem> problems) {
     this.problems = problems;
   }
 
   /** Returns empty, and adds the reasons to {@code problems}, if the files are unusable. */
-  static Optional<TlsCredentials> read(
-      Path certificate, Path key, Path authorities, List<Problem> problems) {
-    return new CredentialsReader(problems).read(certificate, key, authorities);
-  }
-
-  private Optional<TlsCredentials> read(Path certificate, Path key, Path authorities) {
+  Optional<TlsCredentials> read(Path certificate, Path key, Path authorities) {
     Optional<PemFile> certificateText = text(certificate, ConfigKeys.TLS_CERT_FILE);
     Optional<PemFile> keyText = text(key, ConfigKeys.TLS_KEY_FILE);
     Optional<PemFile> authoritiesText = text(authorities, ConfigKeys.TLS_CA_FILE);

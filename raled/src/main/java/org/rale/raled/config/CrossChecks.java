@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.RaleConfig.Founder;
-import org.rale.settings.Place;
 import org.rale.settings.Problem;
 
 /** Checks the rules between keys. Each single value is already known to be in its range. */
@@ -103,22 +102,20 @@ final class CrossChecks {
     int interval = settings.get(KEEP_ALIVE_INTERVAL);
     int timeout = settings.get(KEEP_ALIVE_TIMEOUT);
     if (timeout <= interval) {
-      problems.add(
-          Problem.warning(
-              placeOf(KEEP_ALIVE_TIMEOUT, KEEP_ALIVE_INTERVAL),
-              "dstore_keep_alive_timeout is not greater than dstore_keep_alive_interval",
-              "They are "
-                  + timeout
-                  + " s and "
-                  + interval
-                  + " s, so an idle link is closed before it is probed."));
+      warn(
+          "dstore_keep_alive_timeout is not greater than dstore_keep_alive_interval",
+          "They are "
+              + timeout
+              + " s and "
+              + interval
+              + " s, so an idle link is closed before it is probed.",
+          KEEP_ALIVE_TIMEOUT,
+          KEEP_ALIVE_INTERVAL);
     }
   }
 
   private void members() {
-    if (!settings.isSet(CLUSTER_MEMBERS)) {
-      return;
-    }
+
     List<Founder> founders = settings.get(CLUSTER_MEMBERS).founders();
     if (founders.isEmpty()) {
       return;
@@ -155,14 +152,14 @@ final class CrossChecks {
   }
 
   private void addresses() {
-    String bind = settings.find(BIND_IP).orElse(settings.get(NODE_IP));
+    String bind = settings.bindIp();
     String node = settings.get(NODE_IP);
     if (HostKinds.isLoopback(bind) && !HostKinds.isLoopback(node)) {
-      problems.add(
-          Problem.warning(
-              placeOf(BIND_IP, NODE_IP),
-              "no other host can reach this node",
-              "It listens on " + bind + ", but tells its peers to use " + node + "."));
+      warn(
+          "no other host can reach this node",
+          "It listens on " + bind + ", but tells its peers to use " + node + ".",
+          BIND_IP,
+          NODE_IP);
     }
   }
 
@@ -176,16 +173,11 @@ final class CrossChecks {
           HTTP_PORT,
           DSTORE_PORT);
     }
-    if (port == 0) {
-      settings
-          .place(HTTP_IP)
-          .ifPresent(
-              place ->
-                  problems.add(
-                      Problem.warning(
-                          place,
-                          "http_ip has no effect without http_port",
-                          "Set http_port too, or remove http_ip.")));
+    if (port == 0 && settings.find(HTTP_IP).isPresent()) {
+      warn(
+          "http_ip has no effect without http_port",
+          "Set http_port too, or remove http_ip.",
+          HTTP_IP);
     }
   }
 
@@ -232,21 +224,11 @@ final class CrossChecks {
     }
   }
 
-  private void fail(String message, String detail, @Nullable String hint, ConfigKey<?>... causes) {
-    problems.add(Problem.error(placeOf(causes), message, detail, hint));
+  private void warn(String message, String detail, ConfigKey<?>... causes) {
+    problems.add(Problem.warning(settings.firstPlace(causes), message, detail));
   }
 
-  /**
-   * The place where the first of these keys was set that was set at all. At least one was, since
-   * the defaults don't contradict each other.
-   */
-  private Place placeOf(ConfigKey<?>... causes) {
-    for (ConfigKey<?> cause : causes) {
-      Optional<Place> place = settings.place(cause);
-      if (place.isPresent()) {
-        return place.get();
-      }
-    }
-    throw new IllegalStateException("the defaults of " + causes[0].name() + " contradict");
+  private void fail(String message, String detail, @Nullable String hint, ConfigKey<?>... causes) {
+    problems.add(Problem.error(settings.firstPlace(causes), message, detail, hint));
   }
 }

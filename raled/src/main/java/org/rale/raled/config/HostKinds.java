@@ -94,19 +94,16 @@ final class HostKinds {
   private static String parseForm(String text) throws BadValueException {
     if (text.startsWith("[") && text.endsWith("]")) {
       String inner = text.substring(1, text.length() - 1);
-      if (NetUtil.isValidIpV6Address(inner)) {
-        return inner;
-      }
-      throw new BadValueException();
+      Kinds.require(NetUtil.isValidIpV6Address(inner));
+      return inner;
     }
     if (NetUtil.isValidIpV6Address(text) || NetUtil.isValidIpV4Address(text)) {
       return text;
     }
-    if (text.length() > MAX_HOST_CHARS
-        || ENDS_IN_NUMBER.matcher(text).matches()
-        || !HOST_NAME.matcher(text).matches()) {
-      throw new BadValueException();
-    }
+    Kinds.require(
+        text.length() <= MAX_HOST_CHARS
+            && !ENDS_IN_NUMBER.matcher(text).matches()
+            && HOST_NAME.matcher(text).matches());
     return text;
   }
 }

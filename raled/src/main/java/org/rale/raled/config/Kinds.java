@@ -2,11 +2,10 @@ package org.rale.raled.config;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.rale.settings.BadValueException;
 
 /** The kinds of values that keys may have. {@link HostKinds} has those for addresses. */
@@ -25,9 +24,7 @@ final class Kinds {
           "1 to 64 letters, digits, '_' or '-', starting with a letter or a digit",
           "1 to 64 of A-Z a-z 0-9 _ -, first alphanumeric",
           text -> {
-            if (!NAME.matcher(text).matches()) {
-              throw new BadValueException();
-            }
+            require(NAME.matcher(text).matches());
             return text;
           });
 
@@ -37,9 +34,7 @@ final class Kinds {
           "a path",
           "a path",
           text -> {
-            if (text.isEmpty()) {
-              throw new BadValueException();
-            }
+            require(!text.isEmpty());
             try {
               return Path.of(text);
             } catch (InvalidPathException e) {
@@ -79,13 +74,9 @@ final class Kinds {
         "a whole number" + ofUnit + " from " + min + " to " + max,
         min + " to " + max + inUnit,
         text -> {
-          if (!DIGITS.matcher(text).matches()) {
-            throw new BadValueException();
-          }
+          require(DIGITS.matcher(text).matches());
           long value = Long.parseLong(text);
-          if (value < min || value > max) {
-            throw new BadValueException();
-          }
+          require(value >= min && value <= max);
           return (int) value;
         });
   }
@@ -100,17 +91,13 @@ final class Kinds {
         least + " to " + most + " (bytes, kB, MB, GB, TB)",
         text -> {
           var matcher = SIZE.matcher(text);
-          if (!matcher.matches()) {
-            throw new BadValueException();
-          }
+          require(matcher.matches());
           Long unit = UNITS.get(matcher.group(2).toLowerCase(Locale.ROOT));
           if (unit == null) {
             throw new BadValueException();
           }
           long value = multiplyOrMax(Long.parseLong(matcher.group(1)), unit);
-          if (value < min || value > max) {
-            throw new BadValueException();
-          }
+          require(value >= min && value <= max);
           return value;
         });
   }
@@ -132,37 +119,33 @@ final class Kinds {
 
   /** One constant of an enum, written in lower case. */
   static <E extends Enum<E>> Kind<E> choice(Class<E> type) {
-    String names =
-        Arrays.stream(type.getEnumConstants())
-            .map(constant -> constant.name().toLowerCase(Locale.ROOT))
-            .collect(Collectors.joining(", "));
-    return new Kind<>(
-        type,
-        "one of " + names,
-        names,
-        text -> {
-          try {
-            return Enum.valueOf(type, text.toUpperCase(Locale.ROOT));
-          } catch (IllegalArgumentException e) {
-            throw new BadValueException();
-          }
-        });
+    return oneOf(type, List.of(type.getEnumConstants()));
   }
 
   /** One of a few words, kept as a string. */
   static Kind<String> word(String... words) {
-    String names = String.join(", ", words);
+    return oneOf(String.class, List.of(words));
+  }
+
+  private static <T> Kind<T> oneOf(Class<T> type, List<T> values) {
+    List<String> words =
+        values.stream().map(each -> each.toString().toLowerCase(Locale.ROOT)).toList();
+    String range = String.join(", ", words);
     return new Kind<>(
-        String.class,
-        "one of " + names,
-        names,
+        type,
+        "one of " + range,
+        range,
         text -> {
-          String lower = text.toLowerCase(Locale.ROOT);
-          if (!Arrays.asList(words).contains(lower)) {
-            throw new BadValueException();
-          }
-          return lower;
+          int index = words.indexOf(text.toLowerCase(Locale.ROOT));
+          require(index >= 0);
+          return values.get(index);
         });
+  }
+
+  static void require(boolean valid) throws BadValueException {
+    if (!valid) {
+      throw new BadValueException();
+    }
   }
 
   /** Any text in a single line. */
@@ -172,9 +155,7 @@ final class Kinds {
         "a string of at most " + maxChars + " characters",
         "text",
         text -> {
-          if (text.length() > maxChars) {
-            throw new BadValueException();
-          }
+          require(text.length() <= maxChars);
           return text;
         });
   }

@@ -19,8 +19,4 @@ public record Loaded(Optional<NodeConfig> config, List<Problem> problems) {
   public List<Problem> errors() {
     return problems.stream().filter(Problem::isError).toList();
   }
-
-  public List<Problem> warnings() {
-    return problems.stream().filter(problem -> !problem.isError()).toList();
-  }
 }

@@ -16,4 +16,9 @@ public record LogConfig(
     Path file,
     LogLevel level,
     int rotationSizeMb,
-    int rotationAgeDays) {}
+    int rotationAgeDays) {
+
+  public LogConfig with(LogDestination destination, LogLevel level) {
+    return new LogConfig(name, destination, file, level, rotationSizeMb, rotationAgeDays);
+  }
+}

@@ -3,6 +3,7 @@ package org.rale.raled.config;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
@@ -93,17 +94,17 @@ public record NodeConfig(
   static NodeConfig of(Settings settings, SecuritySettings security) {
     int ralePort = settings.get(ConfigKeys.RALE_PORT);
     int maxConnections = settings.get(ConfigKeys.MAX_CONNECTIONS);
-    String bindIp = settings.find(ConfigKeys.BIND_IP).orElse(settings.get(ConfigKeys.NODE_IP));
+
     return new NodeConfig(
         settings.get(ConfigKeys.NODE_ID),
         settings.get(ConfigKeys.NODE_NAME),
         settings.get(ConfigKeys.NODE_IP),
         settings.get(ConfigKeys.NODE_PRIORITY),
-        bindIp,
+        settings.bindIp(),
         ralePort,
         settings.get(ConfigKeys.DSTORE_PORT),
         settings.get(ConfigKeys.HTTP_PORT),
-        settings.find(ConfigKeys.HTTP_IP).orElse(bindIp),
+        settings.httpIp(),
         settings.get(ConfigKeys.CLUSTER_NAME),
         settings.get(ConfigKeys.CLUSTER_MEMBERS).founders(),
         new Election(
@@ -141,32 +142,7 @@ public record NodeConfig(
 
   /** The same configuration without founders, for a node that returns to an existing cluster. */
   public NodeConfig withoutFounders() {
-    return new NodeConfig(
-        nodeId,
-        nodeName,
-        nodeIp,
-        nodePriority,
-        bindIp,
-        ralePort,
-        dstorePort,
-        httpPort,
-        httpIp,
-        clusterName,
-        List.of(),
-        election,
-        dataDirectory,
-        maxSizeBytes,
-        maxValueBytes,
-        rewrite,
-        maxConnections,
-        keepAlive,
-        controlSocket,
-        controlSocketForGroup,
-        requestTimeout,
-        hooks,
-        logging,
-        security,
-        settings);
+    return of(settings.with(ConfigKeys.CLUSTER_MEMBERS, new Settings(Map.of())), security);
   }
 
   /**

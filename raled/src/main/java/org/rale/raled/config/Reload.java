@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.settings.Place;
 import org.rale.settings.Problem;
 
@@ -43,12 +44,12 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
     List<Problem> needRestart = new ArrayList<>();
     for (ConfigKey<?> key : ConfigKeys.ALL) {
       String change = change(key, old.settings(), next.settings());
-      if (key.isReloadable()) {
+      if (key.is(Trait.RELOADABLE)) {
         merged = merged.with(key, next.settings());
         if (!change.isEmpty()) {
           changed.add(key.name() + ": " + change);
         }
-      } else if (!change.isEmpty() && key.effect() == ConfigKey.Effect.FULL) {
+      } else if (!change.isEmpty() && !key.is(Trait.IGNORED)) {
         needRestart.add(warning(key, change, old.settings(), next.settings()));
       }
     }
@@ -75,7 +76,9 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
    */
   private static String change(ConfigKey<?> key, Settings old, Settings next) {
     boolean same =
-        key.isDerived() ? old.find(key).equals(next.find(key)) : old.get(key).equals(next.get(key));
+        key.is(Trait.DERIVED)
+            ? old.find(key).equals(next.find(key))
+            : old.get(key).equals(next.get(key));
     return same ? "" : key.isSecret() ? "changed" : old.text(key) + " to " + next.text(key);
   }
 

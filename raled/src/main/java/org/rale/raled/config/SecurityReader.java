@@ -69,7 +69,7 @@ final class SecurityReader {
     Optional<Path> authorities = file(TLS_CA_FILE);
     if (certificate.isEmpty() || key.isEmpty() || authorities.isEmpty()) {
       fail(
-          place(ENABLE_TLS),
+          settings.firstPlace(ENABLE_TLS),
           "enable_tls needs tls_cert_file, tls_key_file and tls_ca_file",
           null,
           "scripts/certificates creates all three; packages install it as rale-certificates.");
@@ -78,22 +78,19 @@ final class SecurityReader {
     if (!checkPrivate(TLS_KEY_FILE, key.get())) {
       return Optional.empty();
     }
-    return CredentialsReader.read(certificate.get(), key.get(), authorities.get(), problems)
-        .map(this::checked);
-  }
-
-  /** Peers verify the host name, so warn before they reject the certificate. */
-  private TlsCredentials checked(TlsCredentials credentials) {
+    Optional<TlsCredentials> tls =
+        new CredentialsReader(problems).read(certificate.get(), key.get(), authorities.get());
+    // Peers verify the host name, so warn before they reject the certificate.
     String host = settings.get(NODE_IP);
-    if (!Certificates.names(credentials.certificate(), host)) {
+    if (tls.isPresent() && !Certificates.names(tls.get().certificate(), host)) {
       warn(
-          place(TLS_CERT_FILE),
+          settings.firstPlace(TLS_CERT_FILE),
           "the certificate does not name "
               + host
               + ", the address at which other nodes reach this node",
           "They will reject it. Issue a certificate that includes this name.");
     }
-    return credentials;
+    return tls;
   }
 
   private Optional<Path> file(ConfigKey<Path> key) {
@@ -104,7 +101,7 @@ final class SecurityReader {
     Optional<SharedSecret> secret = settings.get(SHARED_SECRET).secret();
     Optional<Path> file = file(SHARED_SECRET_FILE);
     if (secret.isPresent()) {
-      Place place = place(SHARED_SECRET);
+      Place place = settings.firstPlace(SHARED_SECRET);
       if (file.isPresent()) {
         fail(
             place,
@@ -143,7 +140,7 @@ final class SecurityReader {
     }
     if (secrets.size() > Secrets.MAX) {
       fail(
-          place(SHARED_SECRET_FILE),
+          settings.firstPlace(SHARED_SECRET_FILE),
           "there are " + secrets.size() + " secrets in " + file + ", more than " + Secrets.MAX,
           "The first is used, and the others are accepted while it replaces them.",
           "Remove the secrets that no node uses.");
@@ -151,7 +148,7 @@ final class SecurityReader {
     }
     if (secrets.isEmpty() && !Problem.anyError(problems)) {
       fail(
-          place(SHARED_SECRET_FILE),
+          settings.firstPlace(SHARED_SECRET_FILE),
           "there is no secret in " + file,
           "Expected one secret per line.",
           SharedSecretKind.HINT);
@@ -200,7 +197,7 @@ final class SecurityReader {
           .ifPresent(
               command ->
                   fail(
-                      place(key),
+                      settings.firstPlace(key),
                       "other users can read or write " + file,
                       "It contains "
                           + (key.equals(SHARED_SECRET_FILE) ? "the secret." : "a private key."),
@@ -208,27 +205,27 @@ final class SecurityReader {
       return true;
     } catch (NoSuchFileException e) {
       fail(
-          place(key),
+          settings.firstPlace(key),
           "file " + file + " does not exist",
           null,
           CredentialsReader.missingFileHint(key));
     } catch (IOException e) {
-      fail(place(key), "could not read " + file + ": " + e.getMessage(), null, null);
+      fail(settings.firstPlace(key), "could not read " + file + ": " + e.getMessage(), null, null);
     }
     return false;
   }
 
   private void warnOfOpenDoors(SecuritySettings security) {
-    Place place = place(BIND_IP, NODE_IP, HTTP_IP);
+    Place place = settings.firstPlace(BIND_IP, NODE_IP, HTTP_IP);
     if (!security.isOpen() && security.allowPlain()) {
       warn(
-          place(ALLOW_PLAIN),
+          settings.firstPlace(ALLOW_PLAIN),
           "allow_plain = true lets in nodes and clients without protection",
           "Use it only while rolling out TLS or a shared secret.");
     }
     if (security.tls().isPresent() && security.secrets().isEmpty() && !security.allowPlain()) {
       warn(
-          place(ENABLE_TLS),
+          settings.firstPlace(ENABLE_TLS),
           "nodes send no datagrams, since TLS does not protect them",
           "Set a shared_secret to enable datagrams, which make elections faster.");
     }
@@ -252,17 +249,15 @@ final class SecurityReader {
     }
     if (security.requireAuth() && security.tls().isEmpty()) {
       warn(
-          place(REQUIRE_AUTH),
+          settings.firstPlace(REQUIRE_AUTH),
           "clients send their passwords in plain text",
           "Set enable_tls = true to encrypt them.");
     }
   }
 
   private boolean listensLocally() {
-    String bind = settings.find(BIND_IP).orElse(settings.get(NODE_IP));
-    return HostKinds.isLoopback(bind)
-        && (settings.get(HTTP_PORT) == 0
-            || HostKinds.isLoopback(settings.find(HTTP_IP).orElse(bind)));
+    return HostKinds.isLoopback(settings.bindIp())
+        && (settings.get(HTTP_PORT) == 0 || HostKinds.isLoopback(settings.httpIp()));
   }
 
   private void warn(Place place, String message, String detail) {
@@ -271,16 +266,5 @@ final class SecurityReader {
 
   private void fail(Place place, String message, @Nullable String detail, @Nullable String hint) {
     problems.add(Problem.error(place, message, detail, hint));
-  }
-
-  /** Where the first of these keys was set that was set at all. */
-  private Place place(ConfigKey<?>... keys) {
-    for (ConfigKey<?> key : keys) {
-      Optional<Place> place = settings.place(key);
-      if (place.isPresent()) {
-        return place.get();
-      }
-    }
-    return new Place("the defaults", 0);
   }
 }

@@ -3,6 +3,7 @@ package org.rale.raled.config;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.rale.settings.Place;
 
 /**
@@ -24,10 +25,6 @@ record Settings(Map<String, Given> given) {
     given = Map.copyOf(given);
   }
 
-  boolean isSet(ConfigKey<?> key) {
-    return given.containsKey(key.name());
-  }
-
   /** The value that was set, or empty. */
   <T> Optional<T> find(ConfigKey<T> key) {
     return Optional.ofNullable(given.get(key.name()))
@@ -44,6 +41,22 @@ record Settings(Map<String, Given> given) {
     return Optional.ofNullable(given.get(key.name())).map(Given::place);
   }
 
+  /** Where the first of these keys that is set was set, for messages about several keys. */
+  Place firstPlace(ConfigKey<?>... keys) {
+    return Stream.of(keys)
+        .flatMap(key -> place(key).stream())
+        .findFirst()
+        .orElse(new Place("the defaults", 0));
+  }
+
+  String bindIp() {
+    return find(ConfigKeys.BIND_IP).orElse(get(ConfigKeys.NODE_IP));
+  }
+
+  String httpIp() {
+    return find(ConfigKeys.HTTP_IP).orElse(bindIp());
+  }
+
   /** The current value as it would be written in the file. */
   String text(ConfigKey<?> key) {
     Given found = given.get(key.name());
@@ -53,12 +66,7 @@ record Settings(Map<String, Given> given) {
   /** Returns these settings, but with the other settings' value of one key. */
   Settings with(ConfigKey<?> key, Settings other) {
     Map<String, Given> merged = new LinkedHashMap<>(given);
-    Given found = other.given.get(key.name());
-    if (found == null) {
-      merged.remove(key.name());
-    } else {
-      merged.put(key.name(), found);
-    }
+    merged.compute(key.name(), (name, old) -> other.given.get(name));
     return new Settings(merged);
   }
 }

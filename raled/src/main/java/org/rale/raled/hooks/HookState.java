@@ -1,7 +1,6 @@
 package org.rale.raled.hooks;
 
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -72,9 +71,10 @@ record HookState(Role role, long term, int nodeId, int leaderId, Membership memb
     variables.put("RALE_LEADER_NAME", membership.member(leaderId).map(Member::name).orElse(""));
     variables.put("RALE_LEADER_IP", membership.member(leaderId).map(Member::host).orElse(""));
     variables.put(
-        "RALE_MEMBERS", join(membership.members().stream().map(HookState::describe).toList()));
-    variables.put("RALE_VOTERS", join(ids(/* voters= */ true)));
-    variables.put("RALE_LEARNERS", join(ids(/* voters= */ false)));
+        "RALE_MEMBERS",
+        membership.members().stream().map(HookState::describe).collect(Collectors.joining(" ")));
+    variables.put("RALE_VOTERS", ids(/* voters= */ true));
+    variables.put("RALE_LEARNERS", ids(/* voters= */ false));
     return variables;
   }
 
@@ -83,11 +83,11 @@ record HookState(Role role, long term, int nodeId, int leaderId, Membership memb
     return role.name().toLowerCase(Locale.ROOT);
   }
 
-  private List<String> ids(boolean voters) {
+  private String ids(boolean voters) {
     return membership.members().stream()
         .filter(member -> member.voter() == voters)
         .map(member -> Integer.toString(member.id()))
-        .toList();
+        .collect(Collectors.joining(" "));
   }
 
   /** Formats a member as in the setting cluster_members. */
@@ -95,9 +95,5 @@ record HookState(Role role, long term, int nodeId, int leaderId, Membership memb
     String host = member.host().contains(":") ? "[" + member.host() + "]" : member.host();
     return "%d:%s:%s:%d:%d"
         .formatted(member.id(), member.name(), host, member.ralePort(), member.dstorePort());
-  }
-
-  private static String join(List<String> join) {
-    return join.stream().collect(Collectors.joining(" "));
   }
 }

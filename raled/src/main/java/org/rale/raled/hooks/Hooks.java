@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.config.NodeConfig.HookCommands;
 import org.rale.replica.ClusterView;
@@ -29,13 +30,8 @@ public final class Hooks {
   private volatile @Nullable HookState latest;
   private volatile boolean ending;
 
-  /**
-   * The state that each hook was last run for, or null if it was not run yet. Used only by the hook
-   * thread.
-   */
-  private @Nullable HookState reportedRole;
-
-  private @Nullable HookState reportedMembers;
+  private final Hook roleHook = new Hook("on_role_change", HookState::hasRoleOf);
+  private final Hook membershipHook = new Hook("on_membership_change", HookState::hasMembersOf);
 
   /**
    * @param commands the commands to run, until {@link #configure} changes them
@@ -101,7 +97,7 @@ public final class Hooks {
       }
       HookState last = latest;
       if (last != null) {
-        reportRole(last.stopped(), commands);
+        roleHook.runIfChanged(commands.onRoleChange(), last.stopped());
       }
     } catch (InterruptedException e) {
       log.warn("the hook that ran was killed, as raled ends");
@@ -119,42 +115,42 @@ public final class Hooks {
   /** Runs one hook whose state has changed since its last run. */
   private Outcome runNext() throws InterruptedException {
     HookState now = latest;
-    HookCommands current = commands;
     if (now == null) {
       return Outcome.NOTHING;
     }
-    Outcome outcome = reportRole(now, current);
-    return outcome == Outcome.NOTHING ? reportMembers(now, current) : outcome;
+    Outcome outcome = roleHook.runIfChanged(commands.onRoleChange(), now);
+    return outcome == Outcome.NOTHING
+        ? membershipHook.runIfChanged(commands.onMembershipChange(), now)
+        : outcome;
   }
 
-  private Outcome reportRole(HookState now, HookCommands current) throws InterruptedException {
-    if (current.onRoleChange().isEmpty()) {
-      reportedRole = null;
-      return Outcome.NOTHING;
-    }
-    if (reportedRole != null && now.hasRoleOf(reportedRole)) {
-      return Outcome.NOTHING;
-    }
-    if (!run("on_role_change", current.onRoleChange(), now, current.timeout())) {
-      return Outcome.FAILED;
-    }
-    reportedRole = now;
-    return Outcome.RAN;
-  }
+  /** One of the two hooks. Used only by the hook thread. */
+  private final class Hook {
+    private final String name;
+    private final BiPredicate<HookState, HookState> unchanged;
 
-  private Outcome reportMembers(HookState now, HookCommands current) throws InterruptedException {
-    if (current.onMembershipChange().isEmpty()) {
-      reportedMembers = null;
-      return Outcome.NOTHING;
+    /** The state of the last run; null if there was none. */
+    private @Nullable HookState reported;
+
+    Hook(String name, BiPredicate<HookState, HookState> unchanged) {
+      this.name = name;
+      this.unchanged = unchanged;
     }
-    if (reportedMembers != null && now.hasMembersOf(reportedMembers)) {
-      return Outcome.NOTHING;
+
+    Outcome runIfChanged(String command, HookState now) throws InterruptedException {
+      if (command.isEmpty()) {
+        reported = null;
+        return Outcome.NOTHING;
+      }
+      if (reported != null && unchanged.test(now, reported)) {
+        return Outcome.NOTHING;
+      }
+      if (!run(name, command, now, commands.timeout())) {
+        return Outcome.FAILED;
+      }
+      reported = now;
+      return Outcome.RAN;
     }
-    if (!run("on_membership_change", current.onMembershipChange(), now, current.timeout())) {
-      return Outcome.FAILED;
-    }
-    reportedMembers = now;
-    return Outcome.RAN;
   }
 
   /** Returns whether the hook was started. A hook that fails is not repeated. */

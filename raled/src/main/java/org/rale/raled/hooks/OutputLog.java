@@ -51,19 +51,11 @@ final class OutputLog {
   private void endLine() {
     if (logged < MAX_LINES) {
       logged++;
-      lines.accept(printable(line.toString(StandardCharsets.UTF_8)));
+      lines.accept(line.toString(StandardCharsets.UTF_8));
     } else {
       omitted++;
     }
     line.reset();
     hasPartialLine = false;
-  }
-
-  /**
-   * Replaces control characters, since logs are read on terminals, and each of their lines must
-   * stay one line.
-   */
-  private static String printable(String text) {
-    return text.replaceAll("\\p{Cntrl}", "?");
   }
 }

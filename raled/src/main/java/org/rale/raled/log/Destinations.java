@@ -16,8 +16,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.rale.raled.config.LogConfig;
+import org.rale.raled.config.LogDestination;
 
 /**
  * Opens the destinations of log lines. Logs with the same destination share it, and also the thread
@@ -69,15 +71,20 @@ final class Destinations {
   }
 
   AsyncAppender open(LogConfig log) {
+    Path file = directory.resolve(log.file()).toAbsolutePath().normalize();
+    String name =
+        log.destination() == LogDestination.FILE
+            ? file.toString()
+            : log.destination().name().toLowerCase(Locale.ROOT);
+    return opened.computeIfAbsent(name, absent -> async(name, target(log, file)));
+  }
+
+  private Appender<ILoggingEvent> target(LogConfig log, Path file) {
     return switch (log.destination()) {
-      case STDOUT -> shared("stdout", console("System.out", line, context));
-      case STDERR -> shared("stderr", console("System.err", line, context));
-      case SYSLOG -> shared("syslog", syslog());
-      case FILE -> {
-        Path file = directory.resolve(log.file()).toAbsolutePath().normalize();
-        AsyncAppender existing = opened.get(file.toString());
-        yield existing != null ? existing : shared(file.toString(), file(log, file));
-      }
+      case STDOUT -> console("System.out", line, context);
+      case STDERR -> console("System.err", line, context);
+      case SYSLOG -> syslog();
+      case FILE -> file(log, file);
     };
   }
 
@@ -101,10 +108,6 @@ final class Destinations {
     opened.values().forEach(AsyncAppender::stop);
     opened.clear();
     files.clear();
-  }
-
-  private AsyncAppender shared(String name, Appender<ILoggingEvent> target) {
-    return opened.computeIfAbsent(name, absent -> async(name, target));
   }
 
   /**

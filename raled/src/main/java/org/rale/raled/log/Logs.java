@@ -118,13 +118,9 @@ public final class Logs {
   private LogConfig applyMode(LogConfig log) {
     boolean toTerminal =
         log.destination() == LogDestination.STDOUT || log.destination() == LogDestination.STDERR;
-    return new LogConfig(
-        log.name(),
+    return log.with(
         mode.detached() && toTerminal ? LogDestination.FILE : log.destination(),
-        log.file(),
-        mode.verbose() ? LogLevel.DEBUG : log.level(),
-        log.rotationSizeMb(),
-        log.rotationAgeDays());
+        mode.verbose() ? LogLevel.DEBUG : log.level());
   }
 
   private boolean sameDestinations(List<LogConfig> wanted, Path directory) {
@@ -134,17 +130,7 @@ public final class Logs {
   }
 
   private static List<LogConfig> withoutLevels(List<LogConfig> logs) {
-    return logs.stream()
-        .map(
-            log ->
-                new LogConfig(
-                    log.name(),
-                    log.destination(),
-                    log.file(),
-                    LogLevel.INFO,
-                    log.rotationSizeMb(),
-                    log.rotationAgeDays()))
-        .toList();
+    return logs.stream().map(log -> log.with(log.destination(), LogLevel.INFO)).toList();
   }
 
   private Destinations open(Destinations opened, List<LogConfig> logs) {

@@ -3,6 +3,7 @@ package org.rale.raled.process;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
@@ -41,8 +42,6 @@ public final class PidFile {
 
   /** After a full disk or a power loss, the file may be empty or contain only zero bytes. */
   private static final Pattern UNWRITTEN = Pattern.compile("\\x00*");
-
-  private static final Set<OpenOption> READ = Set.of(StandardOpenOption.READ, NOFOLLOW_LINKS);
 
   /**
    * CREATE_NEW (O_EXCL) fails for any existing file and for any symbolic link, even a dangling one.
@@ -165,11 +164,9 @@ public final class PidFile {
   }
 
   private static String read(Path path) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
-    try (SeekableByteChannel channel = Files.newByteChannel(path, READ)) {
-      while (bytes.hasRemaining() && channel.read(bytes) >= 0) {}
+    try (InputStream in = Files.newInputStream(path, NOFOLLOW_LINKS)) {
+      return new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1);
     }
-    return new String(bytes.array(), 0, bytes.position(), StandardCharsets.ISO_8859_1);
   }
 
   private static Optional<Long> pid(String text) {

@@ -33,9 +33,6 @@ public final class ServiceManager {
   /** The interval for retrying a failed READY notification when the watchdog is off. */
   private static final long RETRY_NANOS = 1_000_000_000;
 
-  private static final long NONE = -1;
-  private static final long STOPPED = -2;
-
   private interface CLibrary extends Library {
     int socket(int domain, int type, int protocol) throws LastErrorException;
 
@@ -52,6 +49,7 @@ public final class ServiceManager {
 
   private boolean readyTold;
   private boolean stopping;
+  private long reportedTurns = -1;
 
   private ServiceManager(byte @Nullable [] address, long watchdogNanos) {
     this.address = address;
@@ -118,9 +116,7 @@ public final class ServiceManager {
 
   /** Checks four times per watchdog period, and so tolerates a pause of half a period. */
   private void watch(LongSupplier turns) {
-    long last = NONE;
-    while (last != STOPPED && (watchdogNanos > 0 || !readyTold)) {
-      last = report(turns.getAsLong(), last);
+    while (report(turns.getAsLong())) {
       LockSupport.parkNanos(watchdogNanos > 0 ? watchdogNanos / 4 : RETRY_NANOS);
     }
   }
@@ -128,19 +124,18 @@ public final class ServiceManager {
   /**
    * Notifies the watchdog if the node has made progress since the last call.
    *
-   * @param turns the current count of loop turns
-   * @param last the previous count, or {@link #NONE}
-   * @return {@code turns}, or {@link #STOPPED}
+   * @return whether further reports are needed
    */
-  synchronized long report(long turns, long last) {
+  synchronized boolean report(long turns) {
     if (stopping) {
-      return STOPPED;
+      return false;
     }
     tellReady();
-    if (turns != last && watchdogNanos > 0) {
+    if (turns != reportedTurns && watchdogNanos > 0) {
       send("WATCHDOG=1");
     }
-    return turns;
+    reportedTurns = turns;
+    return watchdogNanos > 0 || !readyTold;
   }
 
   /** Returns false if the notification could not be sent. */

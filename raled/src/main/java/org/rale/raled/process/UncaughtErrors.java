@@ -10,12 +10,8 @@ import org.slf4j.LoggerFactory;
  * error in the middle of a change. The other nodes can do without this one, and a restart begins
  * with what is on disk.
  */
-public final class UncaughtErrors implements Thread.UncaughtExceptionHandler {
-  private final Runnable flushLogs;
-
-  private UncaughtErrors(Runnable flushLogs) {
-    this.flushLogs = flushLogs;
-  }
+public final class UncaughtErrors {
+  private UncaughtErrors() {}
 
   /**
    * Installs the handler for all threads.
@@ -23,11 +19,10 @@ public final class UncaughtErrors implements Thread.UncaughtExceptionHandler {
    * @param flushLogs waits for a limited time until all log lines are written
    */
   public static void install(Runnable flushLogs) {
-    Thread.setDefaultUncaughtExceptionHandler(new UncaughtErrors(flushLogs));
+    Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> halt(thread, thrown, flushLogs));
   }
 
-  @Override
-  public void uncaughtException(Thread thread, Throwable thrown) {
+  private static void halt(Thread thread, Throwable thrown, Runnable flushLogs) {
     try {
       Logger log = LoggerFactory.getLogger(UncaughtErrors.class);
       log.error("thread {} failed: raled ends", thread.getName(), thrown);

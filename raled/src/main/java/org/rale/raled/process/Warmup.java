@@ -26,7 +26,7 @@ public final class Warmup {
    * @param sealed whether links are sealed with a shared secret
    */
   public static void begin(long fileBytes, boolean sealed) {
-    Thread thread = new Thread(() -> run(fileBytes, sealed), "rale-settling");
+    Thread thread = new Thread(() -> run(fileBytes, sealed), "rale-warmup");
     thread.setDaemon(true);
     thread.start();
   }

@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.settings.BadValueException;
 import org.rale.settings.Problem;
 
@@ -38,7 +39,7 @@ class ConfigKeysTest {
   @ParameterizedTest
   @MethodSource("all")
   void theDefaultIsInTheRange(ConfigKey<?> key) {
-    assertThat(key.isDerived() || key.defaultValue() != null).isTrue();
+    assertThat(key.is(Trait.DERIVED) || key.defaultValue() != null).isTrue();
   }
 
   @ParameterizedTest
@@ -51,7 +52,7 @@ class ConfigKeysTest {
 
   @Test
   void theReloadableOnesAreThoseOfTheOriginalTheLogDirectoryTheHooksAndSecurity() {
-    assertThat(ConfigKeys.ALL.stream().filter(ConfigKey::isReloadable).map(ConfigKey::name))
+    assertThat(ConfigKeys.ALL.stream().filter(key -> key.is(Trait.RELOADABLE)).map(ConfigKey::name))
         .containsExactlyInAnyOrder(
             "http_host_names",
             "dstore_keep_alive_interval",

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.RewriteLimits;
+import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.settings.Problem;
 
 class ConfigReaderTest {
@@ -326,7 +327,7 @@ class ConfigReaderTest {
               detail: Use node_priority.\
             """);
     for (ConfigKey<?> key : ConfigKeys.ALL) {
-      if (key.effect() == ConfigKey.Effect.NONE) {
+      if (key.is(Trait.IGNORED)) {
         assertThat(problems(key.name() + " = " + key.defaultText()))
             .contains("n.conf:1: warning: " + key.name() + " has no effect yet");
       }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.rale.raled.config.ConfigKey.Effect;
+import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.raled.config.ConfigKeys.Section;
 
 /** The table of keys as people read it: conf/raled.conf.sample and docs/CONFIGURATION.md. */
@@ -36,7 +36,7 @@ final class KeyDocuments {
       for (ConfigKey<?> key : section.keys()) {
         text.append('\n');
         wrap(String.join(" ", notes(key))).forEach(l -> text.append("# ").append(l).append('\n'));
-        String value = key.isDerived() ? "" : key.defaultText();
+        String value = key.is(Trait.DERIVED) ? "" : key.defaultText();
         text.append(("#" + key.name() + " = " + value).stripTrailing()).append('\n');
       }
     }
@@ -46,10 +46,10 @@ final class KeyDocuments {
   private static List<String> notes(ConfigKey<?> key) {
     List<String> notes = new ArrayList<>(List.of(key.help()));
     notes.add("Range: " + key.kind().range() + ".");
-    if (key.isDerived()) {
+    if (key.is(Trait.DERIVED)) {
       notes.add("Default: " + key.defaultText() + ".");
     }
-    if (key.isReloadable()) {
+    if (key.is(Trait.RELOADABLE)) {
       notes.add("Reloadable.");
     }
     if (!key.aliases().isEmpty()) {
@@ -63,7 +63,7 @@ final class KeyDocuments {
     StringBuilder text = new StringBuilder();
     for (Section section : ConfigKeys.SECTIONS) {
       List<ConfigKey<?>> keys =
-          section.keys().stream().filter(key -> key.effect() == Effect.FULL).toList();
+          section.keys().stream().filter(key -> !key.is(Trait.IGNORED)).toList();
       if (!keys.isEmpty()) {
         text.append("\n### ").append(section.title()).append("\n\n");
         text.append("| key | default | range | meaning |\n|---|---|---|---|\n");
@@ -84,7 +84,7 @@ final class KeyDocuments {
 
   private static String withoutEffect() {
     return ConfigKeys.ALL.stream()
-        .filter(key -> key.effect() == Effect.NONE)
+        .filter(key -> key.is(Trait.IGNORED))
         .map(KeyDocuments::names)
         .collect(Collectors.joining(", "));
   }
@@ -112,7 +112,7 @@ final class KeyDocuments {
   }
 
   private static String meaning(ConfigKey<?> key) {
-    return key.help().replace("<", "&lt;") + (key.isReloadable() ? " Reloadable." : "");
+    return key.help().replace("<", "&lt;") + (key.is(Trait.RELOADABLE) ? " Reloadable." : "");
   }
 
   private static List<String> wrap(String text) {

@@ -88,9 +88,10 @@ class ServiceManagerTest {
     try (Receiver receiver = new Receiver(path)) {
       ServiceManager manager =
           ServiceManager.of(Map.of("NOTIFY_SOCKET", path, "WATCHDOG_USEC", "3600000000"), PID);
-      assertThat(manager.report(5, 4)).isEqualTo(5);
-      assertThat(manager.report(5, 5)).isEqualTo(5);
+      assertThat(manager.report(5)).isTrue();
+      assertThat(manager.report(5)).isTrue();
       manager.stopping();
+      assertThat(manager.report(6)).isFalse();
       assertThat(receiver.next()).isEqualTo("READY=1");
       assertThat(receiver.next()).isEqualTo("WATCHDOG=1");
       assertThat(receiver.next()).isEqualTo("STOPPING=1");
