@@ -27,6 +27,8 @@ import org.rale.raled.process.PidFile;
 import org.rale.raled.process.ServiceManager;
 import org.rale.raled.process.Signals;
 import org.rale.raled.process.StartException;
+import org.rale.raled.startup.Preflight;
+import org.rale.raled.startup.rejoin.Rejoin;
 import org.rale.settings.Problem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,30 +39,41 @@ import org.slf4j.LoggerFactory;
 final class Daemon {
   private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
-  /** How often the files of TLS are checked for a renewal. */
+  /** How often the TLS files are checked for a renewal. */
   private static final int RENEWAL_CHECK_S = 1;
 
   private final Path file;
   private final Map<String, String> environment;
   private final Node node;
+  private final @Nullable Rejoin rejoin;
   private final Logs logs;
   private final ServiceManager manager;
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final CertificateRenewal renewal = new CertificateRenewal();
 
-  /** Has a thread of its own, since a file system may hang; none while TLS has never been on. */
+  /**
+   * Has its own thread, since a file system may hang. The thread starts when TLS is first enabled.
+   */
   private final ScheduledExecutorService renewals =
       Executors.newSingleThreadScheduledExecutor(
           new DefaultThreadFactory("rale-certificates", /* daemon= */ true));
 
   private boolean watchesCertificates;
-  private NodeConfig config;
+  private volatile NodeConfig config;
 
   /**
    * @param file the configuration file, which a reload reads again
+   * @param rejoin null without {@code --rejoin}
    * @param logs already set up for the configuration
    */
-  Daemon(Path file, Map<String, String> environment, NodeConfig config, Node node, Logs logs) {
+  Daemon(
+      Path file,
+      Map<String, String> environment,
+      NodeConfig config,
+      Node node,
+      @Nullable Rejoin rejoin,
+      Logs logs) {
+    this.rejoin = rejoin;
     this.file = file;
     this.environment = environment;
     this.config = config;
@@ -88,7 +101,7 @@ final class Daemon {
       Signals.install(actions());
       Signals.letQuitKill();
       watchCertificates();
-      out.println(node.start());
+      out.println(rejoin == null ? node.start(/* mayFound= */ true) : rejoinAndStart(rejoin));
       out.flush();
       manager.ready(node::turns);
       node.awaitStop();
@@ -98,17 +111,28 @@ final class Daemon {
       log.debug("the start failed", e);
       return failed(e.exitCode(), e.getMessage(), err);
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts the main thread", e);
+      throw new IllegalStateException("the main thread is never interrupted", e);
     } catch (RuntimeException e) {
-      // This is a bug. It must be logged here, because {@link UncaughtErrors} would run after the
-      // logs
-      // are closed.
+      // This is a bug. Log it here: UncaughtErrors would run after the logs are closed.
       log.error("raled failed", e);
       return failed(ExitCode.FAILED, "failed: " + e, err);
     } finally {
       renewals.shutdown();
       remove(pid);
     }
+  }
+
+  private String rejoinAndStart(Rejoin steps) throws StartException {
+    // A node that left its cluster, deleted its data and then can't listen would be lost to it.
+    Preflight.requireFreePorts(config);
+    boolean mustEnter = steps.prepare();
+    String ready = node.start(/* mayFound= */ !mustEnter);
+    if (mustEnter) {
+      Thread thread = new Thread(steps::enter, "rale-rejoin");
+      thread.setDaemon(true);
+      thread.start();
+    }
+    return ready;
   }
 
   Map<String, Runnable> actions() {
@@ -126,12 +150,15 @@ final class Daemon {
   private void stop(String signal) {
     boolean first = stopping.compareAndSet(false, true);
     log.info("{}: {}", signal, first ? "stopping" : "stopping at once");
+    if (rejoin != null) {
+      rejoin.stop();
+    }
     node.requestStop(first);
   }
 
   /** Each signal has its own thread, so two reloads may come at the same time. */
   synchronized void reload() {
-    // First, and whatever the configuration is like: logrotate has renamed the files, and waits.
+    // First, even if the configuration is invalid: logrotate has renamed the files and is waiting.
     logs.reopen();
     log.info("SIGHUP: reloading {}", file);
     Loaded loaded = ConfigReader.read(file, environment);
@@ -157,16 +184,28 @@ final class Daemon {
           "the configuration was not reloaded, the old one stays in force: {}", e.getMessage());
       return;
     }
-    node.reload(reload.config());
-    config = reload.config();
+    apply(reload.config());
     watchCertificates();
     List<String> changed = reload.changed();
     log.info("reloaded: {}", changed.isEmpty() ? "nothing changed" : String.join(", ", changed));
   }
 
+  private void apply(NodeConfig next) {
+    config = next;
+    if (rejoin != null) {
+      rejoin.configure(next.security());
+    }
+    node.reload(next);
+  }
+
+  private void warnOfExpiry() {
+    config.security().tls().flatMap(tls -> tls.expiry(Instant.now())).ifPresent(log::warn);
+  }
+
   private synchronized void watchCertificates() {
     if (!watchesCertificates && config.security().tls().isPresent() && !renewals.isShutdown()) {
       watchesCertificates = true;
+      renewals.scheduleAtFixedRate(FatalErrors.guarded(this::warnOfExpiry), 0, 1, TimeUnit.DAYS);
       renewals.scheduleWithFixedDelay(
           FatalErrors.guarded(this::renewCertificates),
           RENEWAL_CHECK_S,
@@ -178,8 +217,7 @@ final class Daemon {
   private synchronized void renewCertificates() {
     CertificateRenewal.Result result = renewal.look(config, Instant.now());
     if (result.config().isPresent()) {
-      config = result.config().get();
-      node.reload(config);
+      apply(result.config().get());
       result.problems().forEach(Daemon::log);
       log.info("read new certificates: {}", config.security().tls().orElseThrow());
     } else {
@@ -188,7 +226,7 @@ final class Daemon {
           .forEach(
               problem ->
                   log.warn(
-                      "the files of TLS have changed, but the old ones stay in force: {}",
+                      "the TLS files have changed, but the old ones stay in force: {}",
                       problem.render()));
     }
   }
@@ -216,7 +254,7 @@ final class Daemon {
         pid.remove();
       }
     } catch (IOException e) {
-      log.warn("the PID file was not removed: {}", e.toString());
+      log.warn("could not remove the PID file: {}", e.toString());
     }
   }
 }

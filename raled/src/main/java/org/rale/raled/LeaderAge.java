@@ -3,12 +3,12 @@ package org.rale.raled;
 import java.util.concurrent.TimeUnit;
 import org.rale.replica.ClusterView;
 
-/** Knows for how long this node has had the leader that it has, or none. */
+/** Measures how long this node has known its current leader, or has had none. */
 final class LeaderAge {
   /**
    * @param id -1 if no leader is known
-   * @param term of the leader; 0 without one, because elections come and go meanwhile
-   * @param nanos when that began
+   * @param term the leader's term; 0 without a leader, since failed elections raise the term
+   * @param nanos when this state began
    */
   private record Leader(int id, long term, long nanos) {}
 

@@ -23,11 +23,12 @@ import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.PidFile;
 import org.rale.raled.process.RuntimePreloader;
+import org.rale.raled.process.StartException;
 import org.rale.raled.process.UncaughtErrors;
 import org.rale.raled.startup.ConfigSearch;
 import org.rale.raled.startup.FreshStart;
 import org.rale.raled.startup.Preflight;
-import org.rale.settings.Problem;
+import org.rale.raled.startup.rejoin.Rejoin;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -78,8 +79,8 @@ public final class Main {
 
   /** Runs the daemon and exits with one of {@link ExitCode}. */
   public static void main(String[] args) {
-    // Java would remember addresses for half a minute. A member that has moved is dialled anew at
-    // once, and each attempt must look its name up.
+    // Java would remember addresses for half a minute. Each attempt to dial must resolve the name
+    // again, in case the member has moved.
     Security.setProperty("networkaddress.cache.ttl", "0");
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     InstalledFiles.avoidSpawnHelper();
@@ -116,28 +117,17 @@ public final class Main {
       out.println("raled " + version());
       return ExitCode.OK;
     }
-    boolean detached = Boolean.getBoolean(DETACHED_PROPERTY);
-    if (options.daemon && options.foreground) {
-      return usage("--daemon and --foreground exclude each other");
+    String conflict = findConflict(options);
+    if (conflict != null) {
+      return usage(conflict);
     }
-    if (options.daemon && !options.check && !detached) {
-      return usage("--daemon is the work of the launcher: start scripts/raled, not the jar");
+    List<MemberAddress> servers;
+    try {
+      servers = options.server == null ? List.of() : MemberAddress.parse(options.server);
+    } catch (IllegalArgumentException e) {
+      return usage(e.getMessage());
     }
-    String findConflict = findConflict(options);
-    if (findConflict != null) {
-      return usage(findConflict);
-    }
-    Function<NodeConfig, Node> factory = nodeFactory;
-    if (options.rejoin) {
-      try {
-        List<MemberAddress> servers =
-            options.server == null ? List.of() : MemberAddress.parse(options.server);
-        factory = config -> new RejoiningNode(config, servers, nodeFactory);
-      } catch (IllegalArgumentException e) {
-        return usage(e.getMessage());
-      }
-    }
-    return runConfigured(options, new Logs.Mode(options.verbose, detached), factory);
+    return runConfigured(options, servers);
   }
 
   /** The release; unknown if the classes are not in their jar. */
@@ -148,6 +138,12 @@ public final class Main {
 
   /** Returns an error message if options exclude each other, otherwise null. */
   private static @Nullable String findConflict(Options options) {
+    if (options.daemon && options.foreground) {
+      return "--daemon and --foreground exclude each other";
+    }
+    if (options.daemon && !options.check && !Boolean.getBoolean(DETACHED_PROPERTY)) {
+      return "--daemon needs the launcher: start scripts/raled, not the jar";
+    }
     long modes =
         Stream.of(options.rejoin, options.restore != null, options.forceNewCluster)
             .filter(given -> given)
@@ -156,13 +152,14 @@ public final class Main {
       return "--rejoin, --restore and --force-new-cluster exclude each other";
     }
     if (options.check && modes > 0) {
-      return "--check changes nothing: it goes without --rejoin, --restore and --force-new-cluster";
+      return "--check changes nothing: it can't be combined with --rejoin, --restore or"
+          + " --force-new-cluster";
     }
     if (options.server != null && !options.rejoin) {
-      return "--server goes with --rejoin";
+      return "--server requires --rejoin";
     }
     return options.confirm != null && !options.forceNewCluster
-        ? "--confirm goes with --force-new-cluster"
+        ? "--confirm requires --force-new-cluster"
         : null;
   }
 
@@ -172,8 +169,7 @@ public final class Main {
     return ExitCode.USAGE;
   }
 
-  private int runConfigured(
-      Options options, Logs.Mode logMode, Function<NodeConfig, Node> factory) {
+  private int runConfigured(Options options, List<MemberAddress> servers) {
     Optional<Path> file = Optional.ofNullable(options.config).or(search::find);
     if (file.isEmpty()) {
       return usage("no --config given, and none of these exists: " + search.places());
@@ -191,47 +187,31 @@ public final class Main {
         Optional.ofNullable(options.pidFile)
             .orElseGet(() -> PidFile.defaultPath(config.ralePort()));
     if (options.check) {
-      return check(file.get(), config, pidFile);
+      out.println("ok      configuration " + file.get());
+      // The exit code of a start that fails for this reason: the configuration is correct, but the
+      // machine is not ready.
+      return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
     }
-    int exitCode = foundCluster(options, config);
-    return exitCode == ExitCode.OK
-        ? serve(file.get(), config, loaded.problems(), pidFile, logMode, factory)
-        : exitCode;
-  }
-
-  /**
-   * Writes the file of a new cluster if an option asks for that. Returns one of {@link ExitCode}.
-   */
-  private int foundCluster(Options options, NodeConfig config) {
-    if (options.restore == null && !options.forceNewCluster) {
-      return ExitCode.OK;
+    try {
+      if (options.restore != null) {
+        new FreshStart(config, terminal, err).restore(options.restore);
+      } else if (options.forceNewCluster) {
+        new FreshStart(config, terminal, err).force(options.confirm);
+      }
+    } catch (StartException e) {
+      err.println("raled: " + e.getMessage());
+      return e.exitCode();
     }
-    String problem = Preflight.listeningProblem(config);
-    if (problem != null) {
-      err.println("raled: " + problem);
-      return ExitCode.FAILED;
-    }
-    FreshStart fresh = new FreshStart(config, terminal, err);
-    return options.restore != null ? fresh.restore(options.restore) : fresh.force(options.confirm);
-  }
-
-  private int check(Path file, NodeConfig config, Path pidFile) {
-    out.println("ok      configuration " + file);
-    // The same exit code as a start that fails for this reason: the configuration is correct, but
-    // the machine is not ready.
-    return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
+    return serve(options, servers, file.get(), loaded, pidFile);
   }
 
   private int serve(
-      Path file,
-      NodeConfig config,
-      List<Problem> warnings,
-      Path pidFile,
-      Logs.Mode logMode,
-      Function<NodeConfig, Node> factory) {
+      Options options, List<MemberAddress> servers, Path file, Loaded loaded, Path pidFile) {
+    NodeConfig config = loaded.config().orElseThrow();
     // Before the logs are opened, because syslog needs Netty.
     NativeCode.chooseDirectory(config.dataDirectory());
-    Logs logs = Logs.ofProcess(logMode);
+    Logs logs =
+        Logs.ofProcess(new Logs.Mode(options.verbose, Boolean.getBoolean(DETACHED_PROPERTY)));
     try {
       logs.apply(config);
     } catch (IOException e) {
@@ -241,9 +221,14 @@ public final class Main {
     try {
       UncaughtErrors.install(logs::close);
       if (!logs.isOnStandardError()) {
-        warnings.forEach(Daemon::log);
+        loaded.problems().forEach(Daemon::log);
       }
-      Daemon daemon = new Daemon(file, environment, config, factory.apply(config), logs);
+      Rejoin rejoin =
+          options.rejoin
+              ? new Rejoin(config.raleConfig(), servers, Rejoin.Timeouts.DEFAULT, config.security())
+              : null;
+      Daemon daemon =
+          new Daemon(file, environment, config, nodeFactory.apply(config), rejoin, logs);
       return daemon.run(pidFile, out, err);
     } catch (RuntimeException | Error e) {
       // UncaughtErrors would find the logs closed.

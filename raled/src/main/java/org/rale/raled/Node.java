@@ -15,13 +15,15 @@ public interface Node {
   /**
    * Opens {@code cluster.db} and the ports, and begins to serve.
    *
-   * @return the line that reports this: {@code raled: node 1 ready (rale 127.0.0.1:7400/udp, dstore
+   * @param mayFound false for a node that returns to its cluster: it must not found a new one, even
+   *     if all nodes of {@code cluster_members} are up
+   * @return the ready line: {@code raled: node 1 ready (rale 127.0.0.1:7400/udp, dstore
    *     127.0.0.1:7401/tcp, control ...)}
    * @throws StartException if the node can't start. Everything that it had opened is closed again.
    *     A stop that is requested during the start does not cause this exception: the node starts,
    *     and then ends at once.
    */
-  String start() throws StartException;
+  String start(boolean mayFound) throws StartException;
 
   /**
    * Asks the node to end. May be called again, and an immediate stop overrides an earlier graceful

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The options of the command line. */
+/** The command-line options. */
 @Command(
     name = "raled",
     sortOptions = false,
@@ -58,16 +58,16 @@ final class Options {
   @Option(
       names = "--rejoin",
       description =
-          "Come back where cluster.db is damaged, lost, or refused by the other members: asks them"
-              + " to take this node out, throws its data away, and asks them to take it in again."
-              + " Changes nothing where all is well.")
+          "Rejoin the cluster if cluster.db is damaged, lost, or refused by the other members: has"
+              + " this node removed, discards its data, and has it added again. Does nothing if"
+              + " cluster.db is valid.")
   boolean rejoin;
 
   @Option(
       names = "--server",
       paramLabel = "HOST:PORT[,...]",
       description =
-          "With --rejoin: the members to ask, where cluster_members and cluster.db do not name"
+          "With --rejoin: the members to ask, if cluster_members and cluster.db do not name"
               + " them.")
   @Nullable String server;
 
@@ -75,7 +75,7 @@ final class Options {
       names = "--restore",
       paramLabel = "BACKUP",
       description = {
-        "Begin a new cluster of this node with what ralectrl BACKUP wrote, then start. The data"
+        "Create a single-node cluster from a file written by ralectrl BACKUP, then start. The data"
             + " directory must have no cluster.db."
       })
   @Nullable Path restore;
@@ -83,8 +83,8 @@ final class Options {
   @Option(
       names = "--force-new-cluster",
       description = {
-        "For a majority that is lost for good: begin a new cluster of this node alone with what its"
-            + " cluster.db holds, then start. Says what may be lost, and asks."
+        "After the permanent loss of a majority: create a single-node cluster from this node's"
+            + " cluster.db, then start. Shows what may be lost, and asks for confirmation."
       })
   boolean forceNewCluster;
 

@@ -16,7 +16,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.Rale;
 import org.rale.RaleConfig.Founder;
-import org.rale.Transport;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.LackException;
 import org.rale.raled.auth.Access;
@@ -30,12 +29,12 @@ import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.listen.Network;
+import org.rale.raled.members.MemberAddress;
 import org.rale.raled.monitoring.StartupRoutes;
 import org.rale.raled.peer.NetConfig;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 import org.rale.raled.process.Warmup;
-import org.rale.raled.security.CertificateExpiry;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.seal.SealWarmup;
 import org.rale.raled.startup.MemberEntryCheck;
@@ -56,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The ports are bound. A second daemon with this configuration fails here, before it touches
  *       the file.
- *   <li>{@code cluster.db} is read. Meanwhile, clients are told how far this is.
+ *   <li>{@code cluster.db} is read. Meanwhile, clients are told the progress.
  *   <li>Other nodes can connect.
  * </ol>
  *
@@ -71,13 +70,10 @@ import org.slf4j.LoggerFactory;
 public final class RaleNode implements Node {
   private static final Logger log = LoggerFactory.getLogger(RaleNode.class);
 
-  /**
-   * How long the end of the node waits for hooks: for one that still runs, and for the one that
-   * reports the end.
-   */
+  /** How long a stopping node waits for a running hook and for the hook that reports the stop. */
   private static final Duration HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-  private final NodeConfig config;
+  private volatile NodeConfig config;
   private final SecurityContext security;
   private final AllowedHosts names;
   private final StartProgress progress;
@@ -108,9 +104,12 @@ public final class RaleNode implements Node {
   }
 
   @Override
-  public String start() throws StartException {
+  public String start(boolean mayFound) throws StartException {
+    if (!mayFound) {
+      config = config.withoutFounders();
+    }
     if (isSealed()) {
-      // Otherwise the first links would wait for it, and maybe too long.
+      // Otherwise the first links might time out while the code is loaded.
       SealWarmup.shakeHands();
     }
     Network net = bind();
@@ -121,8 +120,8 @@ public final class RaleNode implements Node {
       net.openHttp(connection -> httpConnection(connection, starting));
     }
     try {
-      Transport transport = new ObservedTransport(net.transport(), this::viewChanged, this::turned);
-      Rale node = Rale.init(config.raleConfig(), transport, progress);
+      net.transport().observe(this::viewChanged, this::turned);
+      Rale node = Rale.init(config.raleConfig(), net.transport(), progress);
       rale = node;
       log.info("{}", describeFile(node.view().self()));
       MemberEntryCheck.warning(ownEntry(), node.view().membership()).ifPresent(log::warn);
@@ -139,7 +138,7 @@ public final class RaleNode implements Node {
                 names);
       }
       node.runOn(net.scheduler(this::turnFailed));
-      CertificateExpiry.watch(security, net.threads());
+
       Warmup.begin(progress.fileBytes(), isSealed());
       hooks.start();
       return ready(net);
@@ -209,8 +208,8 @@ public final class RaleNode implements Node {
   private String describeFile(Identity self) {
     Path file = config.dataDirectory().toAbsolutePath().normalize().resolve("cluster.db");
     return self.inCluster()
-        ? String.format(Locale.ROOT, "%s is of cluster %016x", file, self.clusterId())
-        : file + " is of no cluster yet";
+        ? String.format(Locale.ROOT, "%s belongs to cluster %016x", file, self.clusterId())
+        : file + " belongs to no cluster yet";
   }
 
   private Network bind() throws StartException {
@@ -265,14 +264,14 @@ public final class RaleNode implements Node {
   /** The node's state can't be trusted any more, so leadership is not handed over. */
   private void turnFailed(Throwable logged) {
     failed = true;
-    log.debug("the node takes no more turns", logged);
+    log.debug("the node's loop has stopped", logged);
     requestStop(false);
   }
 
   /** Formats the address in the usual way: {@code [::1]:7400}. */
   static String address(InetSocketAddress address) {
-    String host = NetUtil.toAddressString(address.getAddress());
-    return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
+    return new MemberAddress(NetUtil.toAddressString(address.getAddress()), address.getPort())
+        .toString();
   }
 
   private RequestHandler connection(Channel channel, Network net) {
@@ -301,8 +300,8 @@ public final class RaleNode implements Node {
   }
 
   /**
-   * Adds what the library does not know to the status: since when there is this leader, the process
-   * id and where {@code http_port} is.
+   * Adds the fields that the library does not know: the leader's age, the process id, the state of
+   * security and the HTTP address.
    */
   private Response withProcess(Response status) {
     if (!(status instanceof Response.StatusReport report)) {

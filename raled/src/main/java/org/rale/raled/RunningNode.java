@@ -19,7 +19,7 @@ import org.rale.request.PathInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** Gives monitoring what the library, the network and the configuration know. */
+/** Gives monitoring access to the library, the network and the configuration. */
 record RunningNode(
     RequestHandler requests,
     AccessCounters access,

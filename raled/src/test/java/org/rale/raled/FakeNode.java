@@ -26,7 +26,7 @@ public final class FakeNode implements Node {
   }
 
   @Override
-  public String start() throws StartException {
+  public String start(boolean mayFound) throws StartException {
     calls.add("start");
     if (config.nodeName().equals("damaged")) {
       throw new StartException(ExitCode.BAD_DATA, "cluster.db is damaged", null);

@@ -257,7 +257,7 @@ class MainTest {
     Files.delete(dir.resolve("s"));
     Files.writeString(dir.resolve("s"), "");
     assertThat(run("-C", "-p", pidFile.toString(), "-c", file)).isEqualTo(ExitCode.FAILED);
-    assertThat(out()).contains("there is something else of that name");
+    assertThat(out()).contains("the path exists and is not a socket");
   }
 
   @Test
@@ -292,7 +292,7 @@ class MainTest {
     }
     assertThat(err())
         .startsWith("raled: the node could not start, so nothing was changed: control socket ")
-        .contains("there is something else of that name. If raled still runs, stop it first");
+        .contains("the path exists and is not a socket. If raled is still running, stop it first");
   }
 
   @Test

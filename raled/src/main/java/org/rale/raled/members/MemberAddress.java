@@ -23,7 +23,7 @@ public record MemberAddress(String host, int port) {
   /**
    * Parses {@code HOST:PORT[,HOST:PORT...]}, with IPv6 addresses in brackets.
    *
-   * @throws IllegalArgumentException with a sentence for the operator
+   * @throws IllegalArgumentException with a message for the operator
    */
   public static List<MemberAddress> parse(String text) {
     List<MemberAddress> servers = new ArrayList<>();
@@ -32,7 +32,9 @@ public record MemberAddress(String host, int port) {
       int port = parts.matches() ? Integer.parseInt(parts.group(3)) : 0;
       if (port < 1 || port > MAX_PORT) {
         throw new IllegalArgumentException(
-            "\"" + one.strip() + "\" is no server: expected HOST:PORT, IPv6 in brackets");
+            "\""
+                + one.strip()
+                + "\" is not a server address: expected HOST:PORT, IPv6 in brackets");
       }
       String ipv6 = parts.group(1);
       servers.add(new MemberAddress(ipv6 == null ? parts.group(2) : ipv6, port));

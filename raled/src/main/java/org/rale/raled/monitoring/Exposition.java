@@ -49,7 +49,7 @@ final class Exposition {
     try (ByteBufOutputStream out = new ByteBufOutputStream(text)) {
       writer.write(out, all.build());
     } catch (IOException e) {
-      throw new UncheckedIOException("a buffer in memory takes all", e);
+      throw new UncheckedIOException("writing to a buffer in memory failed", e);
     }
     return new Page(writer.getContentType(), text);
   }

@@ -12,7 +12,9 @@ import org.rale.raled.security.CertificateUsage;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
 
-/** The node, as monitoring sees it. Any thread may call all methods, and none of them blocks. */
+/**
+ * The node's interface for monitoring. Any thread may call all methods, and none of them blocks.
+ */
 public interface MonitoredNode extends RequestHandler {
   ClusterView view();
 
@@ -21,7 +23,7 @@ public interface MonitoredNode extends RequestHandler {
    */
   void metrics(Consumer<NodeMetrics> callback);
 
-  /** What is known of the way to another node. */
+  /** The path to another node, and its measurements. */
   PathInfo path(int nodeId);
 
   /** The number of open client connections. */
@@ -30,10 +32,10 @@ public interface MonitoredNode extends RequestHandler {
   /** How many of them came over TCP without TLS. */
   int plainClients();
 
-  /** The links that lack a protection that is in force, such as TLS. */
+  /** The number of links that lack a configured layer, such as TLS. */
   int unprotectedLinks();
 
-  /** The links that rely on another secret than the first one here. */
+  /** The number of links that rely on a secret other than the preferred one. */
   int formerSecretLinks();
 
   /** How many datagrams were malformed, not from a member, forged or replayed. */
@@ -45,7 +47,7 @@ public interface MonitoredNode extends RequestHandler {
   /** When clients and other nodes last used their certificates here. */
   Map<CertificateUsage.Name, Instant> certificatesUsed();
 
-  /** What is counted of logins and rights. */
+  /** The counters of logins and refusals. */
   AccessCounters access();
 
   /** The setting {@code max_size} in bytes; empty: there is no limit. */

@@ -1,7 +1,8 @@
 package org.rale.raled.monitoring;
 
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ScheduledFuture;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -10,24 +11,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A question to the node on behalf of an HTTP request. Its answer comes on the connection's event
- * loop, and in time even if the node's own loop stands still.
+ * Queries the node on behalf of an HTTP request. The answer arrives on the connection's event loop,
+ * and in time even if the node's loop hangs.
  */
-final class NodeQuery<T> {
+final class NodeQuery {
   private static final Logger log = LoggerFactory.getLogger(NodeQuery.class);
 
   /** How long a request to the node may take, in milliseconds. */
-  static final int PATIENCE_MS = 2_000;
+  static final int TIMEOUT_MS = 2_000;
 
   /** The node answers a request that timed out by itself, a little later. */
   private static final int GRACE_MS = 500;
 
-  private final Consumer<T> then;
-  private boolean answered;
-
-  private NodeQuery(Consumer<T> then) {
-    this.then = then;
-  }
+  private NodeQuery() {}
 
   /**
    * @param ask passes the node a callback for its answer
@@ -35,18 +31,15 @@ final class NodeQuery<T> {
    * @param then gets the answer, once
    */
   static <T> void ask(EventExecutor loop, Consumer<Consumer<T>> ask, T late, Consumer<T> then) {
-    NodeQuery<T> question = new NodeQuery<>(then);
-    ScheduledFuture<?> timer =
-        loop.schedule(
-            contained(() -> question.answer(late)), PATIENCE_MS + GRACE_MS, TimeUnit.MILLISECONDS);
-    ask.accept(
-        answer ->
-            execute(
-                loop,
-                () -> {
-                  timer.cancel(false);
-                  question.answer(answer);
-                }));
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    Future<?> timer =
+        loop.schedule(() -> answer.complete(late), TIMEOUT_MS + GRACE_MS, TimeUnit.MILLISECONDS);
+    answer.thenAccept(
+        first -> {
+          timer.cancel(false);
+          execute(loop, () -> then.accept(first));
+        });
+    ask.accept(answer::complete);
   }
 
   /** Runs the task on the event loop, unless the daemon has stopped. */
@@ -54,26 +47,19 @@ final class NodeQuery<T> {
     try {
       loop.execute(contained(task));
     } catch (RejectedExecutionException e) {
-      log.debug("an answer came after the end");
+      log.debug("an answer arrived after the daemon had stopped");
     }
   }
 
-  /** What goes wrong while an answer is made concerns only who has asked, unless it is an error. */
+  /** An exception in the task affects only its request. An {@link Error} ends the process. */
   static Runnable contained(Runnable task) {
     return () -> {
       try {
         task.run();
       } catch (RuntimeException | Error e) {
         FatalErrors.reportIfError(e);
-        log.error("a question about this node was not answered", e);
+        log.error("could not answer a monitoring request", e);
       }
     };
-  }
-
-  private void answer(T answer) {
-    if (!answered) {
-      answered = true;
-      then.accept(answer);
-    }
   }
 }

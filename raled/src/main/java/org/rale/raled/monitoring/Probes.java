@@ -2,17 +2,15 @@ package org.rale.raled.monitoring;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.EventExecutor;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.rale.bytes.Bytes;
 import org.rale.raled.http.Answer;
+import org.rale.raled.members.NodeReport;
 import org.rale.replica.ClusterView;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
-import org.rale.request.Response.Field;
-import org.rale.request.Response.StatusReport;
 
 /** Answers load balancers: 200 sends clients here, 503 keeps them away. */
 final class Probes {
@@ -30,7 +28,7 @@ final class Probes {
 
   /** Asks the node, which answers in time or counts as silent. */
   void ask(EventExecutor loop, Request request, Consumer<Response> then) {
-    NodeQuery.ask(loop, reply -> node.submit(request, NodeQuery.PATIENCE_MS, reply), SILENT, then);
+    NodeQuery.ask(loop, reply -> node.submit(request, NodeQuery.TIMEOUT_MS, reply), SILENT, then);
   }
 
   /** Makes a linearizable read. Gives PONG if it succeeds. */
@@ -47,25 +45,28 @@ final class Probes {
         answer.loop(),
         new Request.Status(),
         response -> {
-          if (!(response instanceof StatusReport status)) {
+          NodeReport status = NodeReport.of(response, null).orElse(null);
+          if (status == null) {
             answer(answer, false, text(response));
             return;
           }
-          String state = field(status, "state").orElse("");
-          boolean ready = state.equals("ok");
-          answer(answer, ready, field(status, "problem").orElse(ready ? "ready" : state));
+          boolean ready = status.text("state").equals("ok");
+          answer(
+              answer,
+              ready,
+              status.fields().getOrDefault("problem", ready ? "ready" : status.text("state")));
         });
   }
 
   /**
-   * Whether this node leads. A leader that was cut off does not know yet that it leads no more, so
-   * it has to prove that a majority still follows it: with a read, after which it is still in the
-   * same term.
+   * Whether this node leads. A leader that is cut off may not know yet that it has been replaced,
+   * so it has to prove that a majority still follows it: with a read, after which it is still in
+   * the same term.
    */
   void leader(Answer answer) {
     ClusterView before = node.view();
     if (!leads(before)) {
-      answer(answer, false, directions(before));
+      answer(answer, false, describeLeader(before));
       return;
     }
     read(
@@ -75,9 +76,9 @@ final class Probes {
           if (response instanceof Failed) {
             answer(answer, false, text(response));
           } else if (leads(now) && now.term() == before.term()) {
-            answer(answer, true, directions(now));
+            answer(answer, true, describeLeader(now));
           } else {
-            answer(answer, false, "there was an election meanwhile");
+            answer(answer, false, "an election took place during the check");
           }
         });
   }
@@ -86,17 +87,10 @@ final class Probes {
     return view.leaderId() == view.self().nodeId();
   }
 
-  private static String directions(ClusterView view) {
+  private static String describeLeader(ClusterView view) {
     return view.leaderId() < 0
         ? "no leader is known"
         : "node " + view.leaderId() + " leads in term " + view.term();
-  }
-
-  private static Optional<String> field(StatusReport status, String name) {
-    return status.fields().stream()
-        .filter(field -> field.name().equals(name))
-        .map(Field::value)
-        .findFirst();
   }
 
   private static String text(Response response) {

@@ -1,12 +1,16 @@
 package org.rale.raled.monitoring;
 
 import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.CommandParser;
 import org.rale.protocol.Form;
+import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
@@ -17,49 +21,107 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * Answers {@code /api/v1}, the REST interface of the C project RALE, with the replies of the JSON
- * protocol. It refuses all changes: those of administrators go to {@link Management}.
+ * Serves {@code /api/v1}, the REST interface of the C project RALE, with the replies of the JSON
+ * protocol.
  */
 final class RestApi {
   static final String PATH = "/api/v1/";
+  private static final String NODE = PATH + "nodes/";
 
-  static final String NODE = "nodes/";
+  /** Long enough for an added node to copy the data. */
+  private static final int CHANGE_TIMEOUT_MS = 30_000;
 
+  /** Far more than the members of an ADD take. */
+  private static final int MAX_BODY_BYTES = 8 << 10;
+
+  private static final Failed NOT_A_NODE =
+      Failed.of(
+          ErrorCode.BAD_REQUEST,
+          "the request describes no node",
+          "send a JSON object with node_id, name, ip, rale_port and dstore_port");
+
+  /**
+   * @param command does the same, for callers that may not use the endpoint
+   */
+  private record Change(HttpMethod method, String command, Route.Endpoint endpoint) {}
+
+  private final MonitoredNode node;
   private final Probes probes;
+  private final CommandParser parser = new CommandParser(MAX_BODY_BYTES);
 
-  RestApi(Probes probes) {
+  RestApi(MonitoredNode node, Probes probes) {
+    this.node = node;
     this.probes = probes;
   }
 
-  /**
-   * What is behind a path, or null.
-   *
-   * @param name the path without {@link #PATH}
-   */
-  @Nullable Route route(String name) {
-    return switch (name) {
-      case "status" -> Route.get((request, answer) -> ask(answer, new Request.Status()));
-      case "health" ->
-          Route.get(
-              (request, answer) ->
-                  probes.read(answer.loop(), response -> answer(answer, response)));
-      case "nodes" ->
-          readable(
-              HttpMethod.POST,
-              "ralectrl ADD ID NAME IP RALE_PORT DSTORE_PORT",
-              (request, answer) -> nodes(answer, node -> true));
-      case "election/trigger" -> refused("ralectrl TRANSFER ID");
-      case "leader/step-down" -> refused("ralectrl TRANSFER");
-      case "shutdown" -> refused("ralectrl STOP --config FILE, on the machine of the node");
-      default -> name.startsWith(NODE) ? node(name.substring(NODE.length())) : null;
+  /** The route of a path for all callers, or null. It refuses changes. */
+  @Nullable Route route(String path) {
+    Route.Endpoint read = read(path);
+    Change change = change(path);
+    if (change == null) {
+      return read == null ? null : Route.get(read);
+    }
+    return new Route(
+        read == null ? List.of(change.method) : List.of(HttpMethod.GET, change.method),
+        (request, answer) -> {
+          if (read == null || request.method().equals(change.method)) {
+            Failed refusal =
+                Failed.of(
+                    ErrorCode.FORBIDDEN,
+                    "only an administrator manages nodes over HTTP, and only with require_auth",
+                    "use " + change.command);
+            reply(answer, HttpResponseStatus.FORBIDDEN, refusal);
+          } else {
+            read.serve(request, answer);
+          }
+        });
+  }
+
+  /** The route that changes the cluster, or null. Only administrators may reach it. */
+  @Nullable Route management(String path) {
+    Change change = change(path);
+    return change == null ? null : new Route(List.of(change.method), change.endpoint);
+  }
+
+  private Route.@Nullable Endpoint read(String path) {
+    return switch (path) {
+      case PATH + "status" ->
+          (request, answer) ->
+              probes.ask(answer.loop(), new Request.Status(), status -> reply(answer, status));
+      case PATH + "health" ->
+          (request, answer) -> probes.read(answer.loop(), health -> reply(answer, health));
+      case PATH + "nodes" -> (request, answer) -> nodes(answer, any -> true);
+      default ->
+          path.startsWith(NODE)
+              ? (request, answer) -> nodes(answer, member -> path.equals(NODE + member.id()))
+              : null;
     };
   }
 
-  private Route node(String id) {
-    return readable(
-        HttpMethod.DELETE,
-        "ralectrl REMOVE ID",
-        (request, answer) -> nodes(answer, node -> Integer.toString(node.id()).equals(id)));
+  private @Nullable Change change(String path) {
+    return switch (path) {
+      case PATH + "nodes" ->
+          new Change(HttpMethod.POST, "ralectrl ADD ID NAME IP RALE_PORT DSTORE_PORT", this::add);
+      case PATH + "election/trigger" ->
+          post("ralectrl TRANSFER ID", new Request.Transfer(node.view().self().nodeId()));
+      case PATH + "leader/step-down" -> post("ralectrl TRANSFER", new Request.Transfer(0));
+      case PATH + "shutdown" ->
+          post("ralectrl STOP --config FILE, on the machine of the node", new Request.Stop());
+      default ->
+          path.startsWith(NODE)
+              ? new Change(
+                  HttpMethod.DELETE,
+                  "ralectrl REMOVE ID",
+                  (request, answer) ->
+                      submit(
+                          "REMOVE " + path.substring(NODE.length()), Request.Remove.class, answer))
+              : null;
+    };
+  }
+
+  private Change post(String command, Request change) {
+    return new Change(
+        HttpMethod.POST, command, (request, answer) -> submit(change, CHANGE_TIMEOUT_MS, answer));
   }
 
   private void nodes(Answer answer, Predicate<NodeInfo> wanted) {
@@ -68,7 +130,7 @@ final class RestApi {
         new Request.ListNodes(),
         response -> {
           if (!(response instanceof Response.Nodes all)) {
-            answer(answer, response);
+            reply(answer, response);
             return;
           }
           List<NodeInfo> found = all.nodes().stream().filter(wanted).toList();
@@ -76,56 +138,64 @@ final class RestApi {
             Failed missing =
                 Failed.of(
                     ErrorCode.BAD_REQUEST,
-                    "the cluster has no node of this id",
-                    "GET /api/v1/nodes has all");
-            answer(answer, HttpResponseStatus.NOT_FOUND, missing);
+                    "the cluster has no node with this id",
+                    "GET /api/v1/nodes lists all nodes");
+            reply(answer, HttpResponseStatus.NOT_FOUND, missing);
           } else {
-            answer(answer, new Response.Nodes(found));
+            reply(answer, new Response.Nodes(found));
           }
         });
   }
 
-  private void ask(Answer answer, Request request) {
-    probes.ask(answer.loop(), request, response -> answer(answer, response));
+  private void add(FullHttpRequest request, Answer answer) {
+    String body =
+        request.content().readableBytes() > MAX_BODY_BYTES
+            ? ""
+            : request
+                .content()
+                .toString(StandardCharsets.UTF_8)
+                .replaceAll("[\r\n\uFEFF]", " ")
+                .strip();
+    if (body.matches("\\{\\s*\".*")) {
+      submit("{\"command\":\"ADD\"," + body.substring(1), Request.Add.class, answer);
+    } else {
+      reply(answer, HttpResponseStatus.BAD_REQUEST, NOT_A_NODE);
+    }
   }
 
-  /**
-   * @param change the other method that the path has, which is refused
-   * @param command does the same
-   */
-  private static Route readable(HttpMethod change, String command, Route.Endpoint read) {
-    return new Route(
-        List.of(HttpMethod.GET, change),
-        (request, answer) -> {
-          if (request.method().equals(change)) {
-            refuse(command, answer);
-          } else {
-            read.serve(request, answer);
-          }
-        });
+  private void submit(String line, Class<? extends Request> kind, Answer answer) {
+    ParsedLine parsed = parser.parse(line.getBytes(StandardCharsets.UTF_8));
+    if (parsed instanceof ParsedLine.Parsed change && kind.isInstance(change.request())) {
+      submit(change.request(), change.timeoutMs().orElse(CHANGE_TIMEOUT_MS), answer);
+    } else {
+      reply(
+          answer, parsed instanceof ParsedLine.Rejected rejected ? rejected.failure() : NOT_A_NODE);
+    }
   }
 
-  private static Route refused(String command) {
-    return Route.post((request, answer) -> refuse(command, answer));
+  private void submit(Request change, int timeoutMs, Answer answer) {
+    node.submit(
+        change,
+        timeoutMs,
+        response -> NodeQuery.execute(answer.loop(), () -> reply(answer, response)));
   }
 
-  private static void refuse(String command, Answer answer) {
-    Failed refusal =
-        Failed.of(
-            ErrorCode.FORBIDDEN,
-            "only an administrator manages nodes over HTTP, and only with require_auth",
-            "use " + command);
-    answer(answer, HttpResponseStatus.FORBIDDEN, refusal);
-  }
-
-  private static void answer(Answer answer, Response response) {
-    answer(
+  private static void reply(Answer answer, Response response) {
+    reply(
         answer,
-        response instanceof Failed ? HttpResponseStatus.SERVICE_UNAVAILABLE : HttpResponseStatus.OK,
+        response instanceof Failed failed ? status(failed.code()) : HttpResponseStatus.OK,
         response);
   }
 
-  static void answer(Answer answer, HttpResponseStatus status, Response response) {
+  private static HttpResponseStatus status(ErrorCode code) {
+    return switch (code) {
+      case BAD_REQUEST -> HttpResponseStatus.BAD_REQUEST;
+      case MEMBERSHIP_REFUSED -> HttpResponseStatus.CONFLICT;
+      default -> HttpResponseStatus.SERVICE_UNAVAILABLE;
+    };
+  }
+
+  private static void reply(Answer answer, HttpResponseStatus status, Response response) {
     byte[] json = ReplyRenderer.render(new Form.Json(null, null), response);
     answer.whole(status, Answer.JSON, Unpooled.wrappedBuffer(json, new byte[] {'\n'}));
   }

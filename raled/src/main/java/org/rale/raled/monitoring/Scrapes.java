@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers Prometheus. The text is made on a thread of its own, because the virtual machine's
- * figures take a while. The thread and the client library are there only once somebody has asked.
+ * Answers Prometheus. The text is written on a separate thread, because the JVM's metrics take a
+ * while. The thread and the client library are loaded by the first scrape.
  */
 final class Scrapes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Scrapes.class);
@@ -62,14 +62,17 @@ final class Scrapes implements AutoCloseable {
     try {
       writer.execute(NodeQuery.contained(() -> writeNow(metrics, accept, answer)));
     } catch (RejectedExecutionException e) {
-      Probes.answer(answer, false, "too many ask for metrics at once");
+      Probes.answer(answer, false, "too many concurrent requests for metrics");
     }
   }
 
   private void writeNow(NodeMetrics metrics, @Nullable String accept, Answer answer) {
     Exposition.Page page;
     try {
-      page = exposition().write(metrics, accept);
+      if (exposition == null) {
+        exposition = new Exposition(node);
+      }
+      page = exposition.write(metrics, accept);
     } catch (RuntimeException | LinkageError e) {
       // A class is missing if an upgrade has replaced the jars of this process. It serves clients
       // until it is restarted, and must not end for want of metrics.
@@ -81,15 +84,6 @@ final class Scrapes implements AutoCloseable {
     }
     NodeQuery.execute(
         answer.loop(), () -> answer.whole(HttpResponseStatus.OK, page.type(), page.text()));
-  }
-
-  private Exposition exposition() {
-    Exposition made = exposition;
-    if (made == null) {
-      made = new Exposition(node);
-      exposition = made;
-    }
-    return made;
   }
 
   @Override

@@ -34,19 +34,20 @@ public final class StartupRoutes {
           });
 
   private final Supplier<Failed> refusal;
-  private final BooleanSupplier over;
+  private final BooleanSupplier started;
 
-  private StartupRoutes(Supplier<Failed> refusal, BooleanSupplier over) {
+  private StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
     this.refusal = refusal;
-    this.over = over;
+    this.started = started;
   }
 
   /**
-   * @param refusal what the node tells its clients now
-   * @param over whether the node has started. Connections that are still here are closed then
+   * @param refusal supplies the node's current refusal
+   * @param started whether the node has started. Connections that are still here are closed then
    */
-  public static HttpPort port(Supplier<Failed> refusal, BooleanSupplier over) {
-    return new HttpPort(new StartupRoutes(refusal, over)::route, LIMIT, StartupRoutes::closeHttp2);
+  public static HttpPort port(Supplier<Failed> refusal, BooleanSupplier started) {
+    return new HttpPort(
+        new StartupRoutes(refusal, started)::route, LIMIT, StartupRoutes::closeHttp2);
   }
 
   private static void closeHttp2(Channel connection, ByteBuf received) {
@@ -55,7 +56,7 @@ public final class StartupRoutes {
   }
 
   private Route route(String path) {
-    if (over.getAsBoolean()) {
+    if (started.getAsBoolean()) {
       return CLOSED;
     }
     return switch (path) {

@@ -1,5 +1,5 @@
 /**
- * What {@code http_port} tells load balancers, monitoring systems and scripts about the node.
+ * The routes of {@code http_port} for load balancers, monitoring systems and scripts.
  *
  * <p>{@link org.rale.raled.monitoring.Monitoring} knows the paths. docs/MONITORING.md has them all.
  */

@@ -20,7 +20,7 @@ import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** Collects what the page shows. Used by one thread at a time, which it blocks for a moment. */
+/** Collects the page's data. Used by one thread at a time, which it blocks for a moment. */
 final class Collector {
   /** How long this node may take for its own answers. They need no other node. */
   private static final int OWN_MS = 2_000;
@@ -36,7 +36,7 @@ final class Collector {
   private final WriteRate writes = new WriteRate();
 
   /**
-   * @param view what the node knows of its cluster
+   * @param view the node's view of its cluster
    */
   Collector(
       RequestHandler requests,
@@ -49,7 +49,7 @@ final class Collector {
     this.others = others;
   }
 
-  /** Returns null if this node does not answer, because it stands still or ends. */
+  /** Returns null if this node does not answer, because it hangs or is stopping. */
   @Nullable Overview collect() {
     ClusterView known = view.get();
     NodeReport own =
@@ -109,9 +109,14 @@ final class Collector {
   }
 
   private @Nullable Response ask(Request request) {
-    CompletableFuture<Response> answer = new CompletableFuture<>();
-    requests.submit(request, OWN_MS, answer::complete);
-    return await(answer, OWN_MS);
+    return ask(requests, request, OWN_MS);
+  }
+
+  /** Waits for this node's reply. Returns null if the node is overloaded or stopping. */
+  static @Nullable Response ask(RequestHandler requests, Request request, int timeoutMs) {
+    CompletableFuture<Response> reply = new CompletableFuture<>();
+    requests.submit(request, timeoutMs, reply::complete);
+    return await(reply, timeoutMs);
   }
 
   /** Returns null if the time runs out. */

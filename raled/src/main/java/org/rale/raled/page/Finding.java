@@ -4,9 +4,9 @@ import java.util.Comparator;
 import java.util.Locale;
 
 /**
- * Something that a DBA should know.
+ * A problem or hint for the DBA.
  *
- * @param what is wrong, in one short sentence without a full stop. It has no figures that change
+ * @param what the problem, in one short sentence without a full stop. It has no figures that change
  *     all the time, because screen readers read it out when it changes
  * @param advice what to do about it, in sentences; may be empty
  * @param command to be copied into a shell; may be empty
@@ -16,7 +16,7 @@ record Finding(Level level, String what, String advice, String command) {
   enum Level {
     /** Writes to RALE or to a PostgreSQL cluster fail. */
     BROKEN,
-    /** All works, but it would not survive the next failure, or will soon not work. */
+    /** Everything works, but would not survive the next failure, or will stop working soon. */
     WARNING,
     /** All is well, and could be better. */
     HINT
@@ -28,7 +28,7 @@ record Finding(Level level, String what, String advice, String command) {
     this(level, what, advice, "");
   }
 
-  /** Makes a sentence of the words that programs have for a problem. */
+  /** Capitalises a program's message and ends it with a full stop. */
   static String sentence(String words) {
     if (words.isEmpty()) {
       return "";

@@ -43,7 +43,7 @@ final class Html {
     }
   }
 
-  /** Control characters are no HTML, and marks of direction would turn the text around. */
+  /** Control characters are invalid in HTML, and bidirectional controls would reorder the text. */
   private static boolean isHarmless(char letter) {
     return !Character.isISOControl(letter)
         && !(letter >= '\u202A' && letter <= '\u202E')

@@ -15,7 +15,7 @@ import org.rale.raled.members.NodeReport;
 import org.rale.replica.ClusterView;
 import org.rale.request.NodeInfo;
 
-/** Puts together what the nodes say of themselves and of each other. */
+/** Merges the nodes' reports on themselves and on each other. */
 final class Members {
   private final ClusterView view;
   private final NodeReport own;
@@ -25,7 +25,7 @@ final class Members {
   private final @Nullable NodeReport leader;
 
   /**
-   * @param view what the asked node knows of its cluster
+   * @param view this node's view of its cluster
    * @param own its report
    * @param others the reports of those that answered, by node id
    * @param latest the last report of a member, however old. It gives the address of its page, which
@@ -75,8 +75,8 @@ final class Members {
   }
 
   /**
-   * Who has known the leader for longest knows best since when it leads. Without a leader, it is
-   * the other way round: a node that is cut off has had none for long.
+   * The node that has known the leader longest gives the best estimate of its age. Without a leader
+   * the shortest time applies, since a node that is cut off has had no leader for long.
    */
   private long leaderKnownMs() {
     long term = leader == null ? RaleCluster.UNKNOWN : leader.number("term");
@@ -94,7 +94,7 @@ final class Members {
     boolean asked = id == view.self().nodeId();
     NodeReport report = reports.get(id);
 
-    // Followers hear little of each other, so the leader's word counts if it can be had.
+    // Followers hear little of each other, so the leader's report is preferred.
     Optional<NodeInfo> known = (leader == null || id == leaderId ? own : leader).member(id);
     boolean lost = known.map(NodeInfo::lost).orElse(false);
     return new RaleCluster.Member(

@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers from other programs, and numbers for people. */
+/** Parses the agents' numbers, and formats numbers for the page. */
 final class Numbers {
   private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
   private static final String[] BYTE_UNITS = {"kB", "MB", "GB", "TB", "PB", "EB"};

@@ -4,7 +4,7 @@ import java.time.ZonedDateTime;
 import java.util.List;
 
 /**
- * All that the page shows, as of one moment.
+ * A snapshot of the page's data.
  *
  * @param node the name of the node that was asked
  * @param findings the worst first; empty if all is well

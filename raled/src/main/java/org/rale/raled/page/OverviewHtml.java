@@ -14,7 +14,7 @@ final class OverviewHtml {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss zzz", Locale.ROOT);
 
-  /** With more PostgreSQL clusters, only those that need care show their servers at first. */
+  /** With more PostgreSQL clusters, only those with findings show their servers at first. */
   private static final int FEW = 4;
 
   private static final int MAX_FINDINGS = 10;
@@ -62,7 +62,7 @@ final class OverviewHtml {
     return isWell() ? "All is well" : overview.findings().get(0).what();
   }
 
-  /** The first line says whether somebody has to get up. */
+  /** The headline tells whether the cluster needs attention. */
   private void answer() {
     List<Finding> rest = overview.findings();
     if (isWell()) {

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the page and its parts. What it costs does not depend on how many look at it: the cluster
- * is asked once a second at most, and only while somebody looks.
+ * Serves the page and its resources. The cost does not depend on the number of viewers: the cluster
+ * is polled at most once a second, and only while the page is being viewed.
  */
 public final class Page implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Page.class);
@@ -41,9 +41,7 @@ public final class Page implements AutoCloseable {
 
   private static final String HTML = "text/html; charset=utf-8";
 
-  /**
-   * Nothing comes from elsewhere, nothing within the page is a script, and no page has it inside.
-   */
+  /** No resources from other origins, no inline scripts, and no framing. */
   private static final String CONTENT_SECURITY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -55,7 +53,7 @@ public final class Page implements AutoCloseable {
   private final String between;
   private final String after;
 
-  /** What is answered, with its status. */
+  /** The rendered page, with its HTTP status. */
   private record State(HttpResponseStatus status, String title, String body) {}
 
   private Page(Collector collector, ThreadPoolExecutor threads, String name) {
@@ -85,7 +83,7 @@ public final class Page implements AutoCloseable {
   }
 
   /**
-   * @param view what the node knows of its cluster
+   * @param view the node's view of its cluster
    */
   public static Page start(
       RequestHandler requests,
@@ -105,12 +103,12 @@ public final class Page implements AutoCloseable {
     return new Page(new Collector(requests, view, config, others), threads, config.nodeName());
   }
 
-  /** What is behind a path, or null. */
+  /** The route of a path, or null. */
   public @Nullable Route route(String path) {
     return routes.get(path);
   }
 
-  /** A mistake here costs the page and not the node. */
+  /** A bug here must break the page, not the node. */
   private static State state(Collector collector, String name) {
     try {
       Overview overview = collector.collect();
@@ -120,7 +118,7 @@ public final class Page implements AutoCloseable {
       }
     } catch (RuntimeException | Error e) {
       FatalErrors.reportIfError(e);
-      log.error("the page could not be made", e);
+      log.error("could not render the page", e);
     }
     String what = name + " does not answer";
     return new State(
@@ -138,13 +136,15 @@ public final class Page implements AutoCloseable {
   private Route live(Function<State, String> body) {
     return Route.get(
         (request, answer) ->
-            recent.get(
-                state ->
-                    execute(
-                        answer,
-                        () ->
-                            answer.whole(
-                                state.status, headers(HTML, "no-store"), body.apply(state)))));
+            recent
+                .get()
+                .thenAccept(
+                    state ->
+                        execute(
+                            answer,
+                            () ->
+                                answer.whole(
+                                    state.status, headers(HTML, "no-store"), body.apply(state)))));
   }
 
   private static void execute(Answer answer, Runnable work) {
@@ -152,7 +152,7 @@ public final class Page implements AutoCloseable {
       answer.loop().execute(work);
     } catch (RejectedExecutionException e) {
       // The daemon has stopped, and closed the connection.
-      log.debug("the page came after the end");
+      log.debug("the page was rendered after the daemon had stopped");
     }
   }
 
@@ -177,7 +177,7 @@ public final class Page implements AutoCloseable {
   private static String resource(String name) {
     try (InputStream in = Page.class.getResourceAsStream(name)) {
       if (in == null) {
-        throw new IllegalStateException("the program lacks its file " + name);
+        throw new IllegalStateException("missing resource " + name);
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
@@ -185,7 +185,7 @@ public final class Page implements AutoCloseable {
     }
   }
 
-  /** Ends the threads. Called when nobody can ask any more. */
+  /** Stops the thread. Called after the port has been closed. */
   @Override
   public void close() {
     threads.shutdownNow();

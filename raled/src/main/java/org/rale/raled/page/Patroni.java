@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.rale.raled.page.PostgresCluster.Agent;
 import org.rale.raled.page.PostgresCluster.Server;
 
-/** Reads what Patroni keeps below {@code /NAMESPACE/SCOPE/}. */
+/** Reads Patroni's keys below {@code /NAMESPACE/SCOPE/}. */
 final class Patroni {
-  /** The namespace that it has if nobody chose another one. */
+  /** Patroni's default namespace. */
   static final String ROOT = "/service/";
 
   /** The keys that are needed, and the directory with one for each server. */
@@ -64,7 +64,7 @@ final class Patroni {
     String state = fields.getOrDefault("state", "");
     String role = fields.getOrDefault("role", "");
     boolean runs = state.equals("running") || state.equals("streaming");
-    // A standby cluster has a leader that takes no writes. It is what its clients look for.
+    // A standby cluster has a leader that takes no writes. The page shows it as the primary.
     boolean primary = chosen && runs && !role.equals("replica");
     long position = Numbers.parse(fields.get("xlog_location"));
     List<String> notes = new ArrayList<>();

@@ -6,9 +6,8 @@ import java.util.Optional;
 /**
  * A PostgreSQL cluster, as its agents describe it in the store.
  *
- * @param chosen the server that has the primary's place; empty if none has. It may not be primary
- *     yet
- * @param paused whether nobody is promoted, because somebody asked for that
+ * @param chosen the server that holds the leader lock, or empty. It may not be primary yet
+ * @param paused whether an operator has paused failover
  * @param servers by name. Those that are gone have taken their keys with them
  * @param leftOut how many more servers there are
  */
@@ -48,12 +47,12 @@ record PostgresCluster(
    * A PostgreSQL server. Figures are -1 if they are not known.
    *
    * @param primary whether it takes writes
-   * @param well whether it does what it should: take writes, or follow the primary
+   * @param well whether it fills its role: takes writes, or follows the primary
    * @param state in the words of its agent. It is shown if the server is not well
    * @param synchronous whether the primary's commits wait for it
    * @param lagBytes how much WAL it has not replayed
    * @param lagSeconds for how long
-   * @param notes what else its agent says, in sentences
+   * @param notes further messages of its agent
    */
   record Server(
       String name,

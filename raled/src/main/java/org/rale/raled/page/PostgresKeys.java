@@ -6,10 +6,6 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
@@ -22,8 +18,8 @@ import org.rale.request.Response;
 /**
  * Finds the PostgreSQL clusters in this node's table, which needs no leader.
  *
- * <p>Their keys are looked for as a person would: directory by directory, where a slash ends the
- * name of one. So other users' keys cost little, however many there are.
+ * <p>The search goes directory by directory, where a slash ends a directory's name. So unrelated
+ * keys cost little, however many there are.
  */
 final class PostgresKeys {
   /** The most clusters that are shown. */
@@ -36,9 +32,9 @@ final class PostgresKeys {
   private static final int MAX_READS = 500;
 
   /** How many keys are read at a time to find the next directory. */
-  private static final int KEYS_A_READ = 100;
+  private static final int KEYS_PER_READ = 100;
 
-  /** Agents write far shorter values. Longer ones are left out, whoever wrote them. */
+  /** Agents write far shorter values. Longer values are skipped. */
   private static final int MAX_VALUE_BYTES = 64 << 10;
 
   /** No more clusters are looked for once the values for one page are longer than this. */
@@ -51,7 +47,7 @@ final class PostgresKeys {
 
   private static final Bytes PATRONI = Bytes.utf8(Patroni.ROOT);
 
-  private static final int ANSWER_MS = 1_000;
+  private static final int READ_TIMEOUT_MS = 1_000;
 
   /** Makes a cluster of its keys. Returns null if they are not the keys of one. */
   private interface Agent {
@@ -71,15 +67,13 @@ final class PostgresKeys {
   /** How much of the table was searched. */
   enum Extent {
     ALL,
-    /**
-     * All of the places that rale-pg and Patroni use by themselves. No cluster was found elsewhere.
-     */
+    /** The default prefixes of rale-pg and Patroni. No cluster was found elsewhere. */
     USUAL_PLACES,
     /** Clusters may be missing. */
     PART
   }
 
-  /** What was found. */
+  /** The result of a search. */
   record Found(List<PostgresCluster> clusters, Extent extent) {}
 
   /** Searches the table. Takes up to a second if the node is busy, and many turns of its loop. */
@@ -100,7 +94,7 @@ final class PostgresKeys {
     for (Bytes at = next(root, root); at != null; at = next(root, after(at))) {
       add(RalePg::read, at, root.length(), RalePg.KEYS, RalePg.SERVERS);
     }
-    return goesOn();
+    return mayContinue();
   }
 
   /**
@@ -116,19 +110,20 @@ final class PostgresKeys {
         findPatroni(at, above, depth - 1);
       }
     }
-    return goesOn();
+    return mayContinue();
   }
 
-  private boolean goesOn() {
+  private boolean mayContinue() {
     return answers && readsLeft > 0 && bytesLeft > 0 && clusters.size() < MAX_CLUSTERS;
   }
 
   /** Returns the first directory in another one, from a key on; null if there is none. */
   private @Nullable Bytes next(Bytes directory, Bytes from) {
     Bytes start = from;
-    while (goesOn()) {
+    while (mayContinue()) {
       StepResult.Found found =
-          read(List.of(new Step.Read(new KeyRange(start, end(directory)), KEYS_A_READ, 0))).get(0);
+          read(List.of(new Step.Read(new KeyRange(start, end(directory)), KEYS_PER_READ, 0)))
+              .get(0);
       for (StepResult.KeyItem item : found.items()) {
         Bytes key = item.key();
         for (int at = directory.length(); at < key.length(); at++) {
@@ -199,17 +194,9 @@ final class PostgresKeys {
   /** Returns a result for each step, empty ones if the node does not answer. */
   private List<StepResult.Found> read(List<Step> steps) {
     readsLeft--;
-    CompletableFuture<Response> answer = new CompletableFuture<>();
-    requests.submit(
-        new Request.Read(new Step.Branch(steps), /* local= */ true), ANSWER_MS, answer::complete);
-    try {
-      if (answer.get(ANSWER_MS, TimeUnit.MILLISECONDS) instanceof Response.NestedTxn done) {
-        return done.result().results().stream().map(StepResult.Found.class::cast).toList();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      // The node is too busy, or about to end.
+    Request read = new Request.Read(new Step.Branch(steps), /* local= */ true);
+    if (Collector.ask(requests, read, READ_TIMEOUT_MS) instanceof Response.NestedTxn done) {
+      return done.result().results().stream().map(StepResult.Found.class::cast).toList();
     }
     answers = false;
     return steps.stream().map(step -> new StepResult.Found(List.of(), 0)).toList();

@@ -27,10 +27,10 @@ record RaleCluster(
   /**
    * A member. Figures are -1 if they are not known.
    *
-   * @param present whether anybody hears it
+   * @param present whether any node hears from it
    * @param state as in STATUS, such as {@code ok}, or {@link #LOST}; empty if the member did not
    *     answer
-   * @param problem the member's own words; empty if it has none
+   * @param problem the problem that the member reports, or empty
    * @param lag how many log entries it lacks
    * @param rttMicros the round trip from the leader
    * @param silentMs how long ago it was last heard

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.raled.page.PostgresCluster.Agent;
 import org.rale.raled.page.PostgresCluster.Server;
 
-/** Reads what rale-pg keeps below {@code pg/CLUSTER/}. */
+/** Reads rale-pg's keys below {@code pg/CLUSTER/}. */
 final class RalePg {
   static final String ROOT = "pg/";
 
@@ -19,13 +19,13 @@ final class RalePg {
 
   static final String SERVERS = "node/";
 
-  /** Where rale-pg cuts off what it says. */
+  /** The length at which rale-pg truncates its message. */
   private static final int SAYS_CHARS = 300;
 
   /** rale-pg writes fewer. */
   private static final int MAX_FIELDS = 100;
 
-  /** Names that a shell takes as they are. */
+  /** Names that need no quoting in a shell. */
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]*");
 
   private RalePg() {}
@@ -90,9 +90,8 @@ final class RalePg {
       notes.add(says.replace('~', ' ') + cut);
     }
     switch (fields.getOrDefault("paused", "0")) {
-      case "1" -> notes.add("replay is paused, since it has less of a setting than the primary");
-      case "asked" ->
-          notes.add("replay is paused, as somebody asked for: select pg_wal_replay_resume()");
+      case "1" -> notes.add("replay is paused because a setting is lower than on the primary");
+      case "asked" -> notes.add("replay is paused on request: select pg_wal_replay_resume()");
       default -> {}
     }
     String pending = fields.getOrDefault("pending", "0");

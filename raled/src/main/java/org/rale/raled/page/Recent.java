@@ -1,59 +1,37 @@
 package org.rale.raled.page;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Gives all who ask the same value, which is made when somebody asks and the last one is old. */
+/** A value that all readers share. It is computed on demand, once the previous one is too old. */
 final class Recent<T> {
-  private final Supplier<T> maker;
-  private final long nanos;
-  private final Executor threads;
-  private final List<Consumer<T>> waiting = new ArrayList<>();
-  private @Nullable T latest;
-  private long madeAt;
+  private final Supplier<T> source;
+  private final long maxAgeNanos;
+  private final Executor thread;
+  private @Nullable CompletableFuture<T> latest;
+  private volatile long computedNanos;
 
   /**
-   * @param maker called by one thread at a time, which it may block
-   * @param nanos how long a value counts as recent
+   * @param source called by one thread at a time, which it may block
    */
-  Recent(Supplier<T> maker, long nanos, Executor threads) {
-    this.maker = maker;
-    this.nanos = nanos;
-    this.threads = threads;
+  Recent(Supplier<T> source, long maxAgeNanos, Executor thread) {
+    this.source = source;
+    this.maxAgeNanos = maxAgeNanos;
+    this.thread = thread;
   }
 
-  /**
-   * @param reader called at once, or later by another thread
-   */
-  void get(Consumer<T> reader) {
-    T recent;
-    synchronized (this) {
-      recent = System.nanoTime() - madeAt < nanos ? latest : null;
-      if (recent == null) {
-        waiting.add(reader);
-        if (waiting.size() == 1) {
-          threads.execute(this::make);
-        }
-      }
+  synchronized CompletableFuture<T> get() {
+    if (latest == null || (latest.isDone() && System.nanoTime() - computedNanos >= maxAgeNanos)) {
+      latest = CompletableFuture.supplyAsync(this::compute, thread);
     }
-    if (recent != null) {
-      reader.accept(recent);
-    }
+    return latest;
   }
 
-  private void make() {
-    T made = maker.get();
-    List<Consumer<T>> readers;
-    synchronized (this) {
-      latest = made;
-      madeAt = System.nanoTime();
-      readers = List.copyOf(waiting);
-      waiting.clear();
-    }
-    readers.forEach(reader -> reader.accept(made));
+  private T compute() {
+    T value = source.get();
+    computedNanos = System.nanoTime();
+    return value;
   }
 }

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
-/** Tells how many changes a second the cluster makes, by the index of its log now and then. */
+/** Estimates the cluster's writes per second from samples of the commit index. */
 final class WriteRate {
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long SHORTEST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

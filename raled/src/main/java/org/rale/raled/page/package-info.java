@@ -1,5 +1,5 @@
 /**
- * The page at {@code /} of {@code http_port}: what a DBA wants to know at night.
+ * The status page at {@code /} of {@code http_port}, for a DBA on call.
  *
  * <p>{@link org.rale.raled.page.Page} answers the requests. {@link org.rale.raled.page.Collector}
  * asks this node, the other members and the table, and makes one {@link

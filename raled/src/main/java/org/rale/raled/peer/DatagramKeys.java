@@ -38,7 +38,7 @@ final class DatagramKeys {
     if (session != null) {
       accepted.addFirst(new Keys(session, session.datagramsIn()));
       if (accepted.size() > MAX_OPENERS) {
-        // The peer seals with the keys of a link that stands, however old that is.
+        // The peer seals with the keys of an open link, however old it is.
         Iterator<Keys> oldest = accepted.descendingIterator();
         while (oldest.hasNext()) {
           Keys keys = oldest.next();
@@ -80,8 +80,8 @@ final class DatagramKeys {
   }
 
   /**
-   * Forgets the keys that rely on other secrets than these. Without any secret all keys stay, since
-   * the peer may go on to seal.
+   * Forgets the keys that rely on any other secret. Without any secret all keys stay, since the
+   * peer may go on to seal.
    */
   void keepOnly(Secrets secrets) {
     accepted.removeIf(keys -> !secrets.isEmpty() && !keys.session().isAcceptedBy(secrets));

@@ -41,7 +41,7 @@ final class Dialer {
     STOPPED
   }
 
-  /** What a dialler needs from the transport. */
+  /** The dialer's access to the network and to timers. */
   interface Environment {
     void resolve(String host, Consumer<HostResolver.Answer> answer);
 
@@ -72,7 +72,7 @@ final class Dialer {
   /** Counts the lookups, to tell the answer that the current attempt waits for from older ones. */
   private int lookups;
 
-  /** The latest ones that are known. They still count while the name server gives no answer. */
+  /** The latest known addresses. They stay in use while the name server gives no answer. */
   private List<InetAddress> addresses = List.of();
 
   /** The address of the last attempt; null before the first one. */
@@ -80,7 +80,7 @@ final class Dialer {
 
   private boolean lastAddressFailed;
 
-  /** The layers that the next attempt goes without, where that is allowed. */
+  /** The layers that the next attempt omits, if {@code allow_plain} is on. */
   private final Set<Layers.Layer> leftOut = EnumSet.noneOf(Layers.Layer.class);
 
   Dialer(Member member, Environment environment, RandomGenerator random) {
@@ -93,7 +93,7 @@ final class Dialer {
     return member;
   }
 
-  /** Dials now instead of waiting for the timer. Does nothing unless the dialler is waiting. */
+  /** Dials now instead of waiting for the timer. Does nothing unless the dialer is waiting. */
   void wake() {
     if (state == State.WAITING) {
       ScheduledFuture<?> waiting = retry;
@@ -140,12 +140,14 @@ final class Dialer {
     return leftOut;
   }
 
-  /** Called when this layer has failed. Returns whether attempts had it until now. */
+  /** Called when this layer has failed. Returns whether attempts have used it until now. */
   boolean leaveOut(Layers.Layer layer) {
     return leftOut.add(layer);
   }
 
-  /** Called when the other node did not take the layers of this attempt, or wants some. */
+  /**
+   * Switches between all layers and none, after the other node has rejected this attempt's choice.
+   */
   void toggleLayers() {
     if (leftOut.isEmpty()) {
       leftOut.addAll(EnumSet.allOf(Layers.Layer.class));
@@ -155,8 +157,8 @@ final class Dialer {
   }
 
   /**
-   * Makes a further link with the protection that is in force now, if there is one. It takes the
-   * place of the old one once it stands. If that fails, the old one stays.
+   * Dials a second link with the current security settings. Once open, it replaces the existing
+   * link; if it fails, the existing link stays.
    */
   void renew() {
     InetAddress address = lastAddress;

@@ -49,10 +49,7 @@ final class Link {
   private final @Nullable SealKeys session;
   private final @Nullable DatagramSealer sealer;
 
-  /**
-   * When the peer was last asked for a sign of life. Like {@link #probed}, used only on the peer
-   * event loop.
-   */
+  /** When the peer was last probed. Like {@link #probed}, used only on the peer event loop. */
   private long probedNanos;
 
   private boolean probed;
@@ -165,8 +162,8 @@ final class Link {
   }
 
   /**
-   * Whether the peer has proved that it lives: it was probed more than {@code timeoutNanos} ago,
-   * and its link is still open. A peer that had not answered would have lost its link by now.
+   * Whether the peer has proved to be alive: it was probed more than {@code timeoutNanos} ago, and
+   * its link is still open. A peer that had not answered would have lost its link by now.
    *
    * <p>If the last probe is too old or there was none, this sends a new one and returns false.
    */

@@ -40,9 +40,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>While DECIDING, the {@link LinkOwner} judges the other node.
  *
- * <p>A side that hears nothing for the keep-alive interval asks the other one for a sign of life.
- * It closes the link if nothing arrives within the keep-alive timeout. TCP alone would need minutes
- * to notice that the other machine has lost power.
+ * <p>A side that hears nothing for the keep-alive interval sends a probe. It closes the link if
+ * nothing arrives within the keep-alive timeout. TCP alone would need minutes to notice that the
+ * other machine has lost power.
  */
 final class LinkHandler extends ChannelDuplexHandler {
   private static final Logger log = LoggerFactory.getLogger(LinkHandler.class);
@@ -74,7 +74,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   private boolean started;
   private long lastHeardNanos;
 
-  /** Whether the peer was asked for a sign of life and has sent nothing since. */
+  /** Whether the peer has been silent since the last probe. */
   private boolean asked;
 
   private LinkHandler(
@@ -157,7 +157,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Asks the peer for a sign of life, and closes the link if none arrives within {@link
+   * Probes the peer, and closes the link if nothing arrives within {@link
    * LinkTiming#PROBE_TIMEOUT_MS}. Any thread may call this.
    */
   void probe() {
@@ -169,7 +169,7 @@ final class LinkHandler extends ChannelDuplexHandler {
               LinkTiming.PROBE_TIMEOUT_MS,
               () -> {
                 if (lastHeardNanos - probeSent <= 0) {
-                  close("the peer dialled anew and this older link is silent");
+                  close("the peer has dialled again, and this older link is silent");
                 }
               });
         });
@@ -196,7 +196,7 @@ final class LinkHandler extends ChannelDuplexHandler {
     started = true;
     lastHeardNanos = timing.nanoClock().getAsLong();
     if (hello != null) {
-      // It is written once the layers around the link stand. They have deadlines of their own.
+      // The write completes after the handshakes of the layers, which have their own deadlines.
       ctx.writeAndFlush(writer.encode(ctx.alloc(), hello)).addListener(sent -> awaitHandshake());
     } else {
       awaitHandshake();
@@ -218,8 +218,8 @@ final class LinkHandler extends ChannelDuplexHandler {
    * Checks how long the peer has been silent, and schedules the next check for the earliest time at
    * which the silence may be long enough.
    *
-   * <p>The link is closed only if the peer was asked for a sign of life and had time to answer. The
-   * silence alone proves nothing, because the timer itself may have run late.
+   * <p>The link is closed only if the peer was probed and had time to answer. The silence alone
+   * proves nothing, because the timer itself may have run late.
    */
   private void checkSilence() {
     long silentMs = TimeUnit.NANOSECONDS.toMillis(timing.nanoClock().getAsLong() - lastHeardNanos);
@@ -264,7 +264,7 @@ final class LinkHandler extends ChannelDuplexHandler {
         close("a message came before the handshake was over");
       }
     } else {
-      throw new IllegalStateException("no message of a link: " + message);
+      throw new IllegalStateException("not a link message: " + message);
     }
   }
 

@@ -50,7 +50,7 @@ final class LinkLogLimiter {
    * The level for the message that a link to the node opened or closed: INFO, or DEBUG if the node
    * rejected this one within the last minute.
    */
-  Level levelOfNews(int nodeId, long nowNanos) {
+  Level levelOfLinkChange(int nodeId, long nowNanos) {
     Long rejected = rejectedNanos.get(nodeId);
     return rejected != null && nowNanos - rejected < RECENT_NANOS ? Level.DEBUG : Level.INFO;
   }

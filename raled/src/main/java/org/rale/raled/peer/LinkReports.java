@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the links that stand, and reports to {@link PeerEvents} which nodes are linked. Confined to
- * the peer event loop.
+ * Keeps the open links, and reports to {@link PeerEvents} which nodes are linked. Confined to the
+ * peer event loop.
  *
  * <p>Each node has at most two links: the one that this node dialled, and the newest one that it
  * accepted. {@link PeerEvents} sees only a node that is up or down:
@@ -46,21 +46,21 @@ final class LinkReports {
       replaced.close();
       peers.events().linkBroke(peer.nodeId());
     }
-    boolean isNews =
+    boolean changed =
         before == null
             || (now.inCluster() && before.clusterId() != now.clusterId())
             || peer.version() != link.version();
     link.report(
         () -> {
-          if (isNews) {
+          if (changed) {
             peer.reportedIdentity(now);
             peer.version(link.version());
             peers.events().linkUp(now, link.priority(), link.version());
           }
         });
-    log.atLevel(peers.logLimiter.levelOfNews(peer.nodeId(), peers.nanos()))
+    log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId(), peers.nanos()))
         .log(
-            "link to node {} stands ({}, {})",
+            "link to node {} is open ({}, {})",
             peer.nodeId(),
             link.dialled() ? "dialled" : "accepted",
             link.channel().remoteAddress());
@@ -90,7 +90,7 @@ final class LinkReports {
       peers.events().linkBroke(peer.nodeId());
     } else if (!peer.linked() && peer.reportedIdentity() != null) {
       peer.reportedIdentity(null);
-      log.atLevel(peers.logLimiter.levelOfNews(peer.nodeId(), peers.nanos()))
+      log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId(), peers.nanos()))
           .log("no link to node {} is left", peer.nodeId());
       peers.events().linkDown(peer.nodeId());
     }

@@ -24,7 +24,7 @@ final class LinkTiming {
   private record KeepAlive(int intervalMs, int timeoutMs) {}
 
   /**
-   * @param keepAliveIntervalMs after this much silence, the peer is asked for a sign of life
+   * @param keepAliveIntervalMs after this much silence, the peer is probed
    * @param keepAliveTimeoutMs after this much silence, the link counts as dead
    * @param nanoClock monotonic
    */

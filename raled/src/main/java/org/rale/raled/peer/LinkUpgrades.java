@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class LinkUpgrades {
   private static final Logger log = LoggerFactory.getLogger(LinkUpgrades.class);
 
-  /** How often an outdated link is tried anew. */
+  /** How often this node tries to replace an outdated link. */
   private static final long RENEW_MS = 10_000;
 
   /** Between two links that are renewed after a change. */
@@ -34,9 +34,9 @@ final class LinkUpgrades {
   }
 
   /**
-   * Called when another protection is in force. Each dialled link is replaced by a new one without
-   * a gap, so that a certificate that others refuse is noticed at once. Links that are then still
-   * without protection are closed one after the other, unless that is allowed.
+   * Called when the security settings have changed. Each dialled link is replaced by a new one
+   * without a gap, so that a certificate that others refuse is noticed at once. Links that are then
+   * still without protection are closed one after the other, unless that is allowed.
    */
   void securityChanged() {
     peers.loop.check();
@@ -67,7 +67,10 @@ final class LinkUpgrades {
     }
   }
 
-  /** Called when the peer has dialled. It may just have learned what this node's own link lacks. */
+  /**
+   * Called when the peer has dialled. It may just have been given the layer that the dialled link
+   * lacks.
+   */
   void accepted(Peer peer, Link link) {
     Link dialled = peer.dialled();
     Dialer dialer = peer.dialer();
@@ -79,7 +82,7 @@ final class LinkUpgrades {
     }
   }
 
-  /** Called when a link stands that this node has dialled. */
+  /** Called when a link that this node has dialled is open. */
   void dialled(Dialer dialer, Link link) {
     if (layers.hasMissedAChange(link.channel())) {
       dialer.renew();
@@ -87,7 +90,7 @@ final class LinkUpgrades {
     renewLater();
   }
 
-  /** Called when a link could not be renewed, although nobody has refused that. */
+  /** Called when a link could not be renewed, although neither node refused it. */
   void failed(Dialer dialer) {
     peers.loop.schedule(
         () -> {
@@ -133,8 +136,8 @@ final class LinkUpgrades {
   }
 
   /**
-   * Whether the peer may take a better link than the one that this node has dialled. That it knows
-   * a newer secret is certain once it has dialled with that.
+   * Whether the peer may take a better link than the one that this node has dialled. It certainly
+   * knows a newer secret once it has dialled with it.
    */
   private boolean canBeBetter(Link dialled, @Nullable Link accepted) {
     return layers.lacking(dialled.channel()).isPresent()

@@ -16,7 +16,7 @@ import org.rale.raled.security.SecurityContext;
  * @param heartbeatIntervalMs how often a leader sends heartbeats
  * @param keepAliveIntervalMs after this much silence, a link is probed
  * @param keepAliveTimeoutMs after this much silence, a link is closed
- * @param security what protects the TCP connections; it may change while they stand
+ * @param security the TLS contexts and secrets, which a reload may change
  */
 public record NetConfig(
     String bindHost,

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -49,6 +50,9 @@ public final class NettyTransport implements Transport {
   /** The links that have messages of this turn. */
   private final List<Link> usedLinks = new ArrayList<>();
 
+  private Consumer<ClusterView> viewObserver = view -> {};
+  private Runnable turnObserver = () -> {};
+
   public NettyTransport(
       EventLoops loops,
       NetConfig config,
@@ -70,10 +74,24 @@ public final class NettyTransport implements Transport {
     this.datagrams = new Datagrams(peers, port);
   }
 
+  /**
+   * Passes on each view and the end of each turn. Called before the start; the observers must not
+   * block.
+   */
+  public void observe(Consumer<ClusterView> views, Runnable turns) {
+    viewObserver = views;
+    turnObserver = turns;
+  }
+
+  private void viewChanged(ClusterView view) {
+    viewObserver.accept(view);
+    peers.callers.viewChanged(view);
+    datagrams.viewChanged(view);
+  }
+
   @Override
   public void start(PeerEvents events, ClusterView first) {
-    peers.callers.viewChanged(first);
-    datagrams.viewChanged(first);
+    viewChanged(first);
     peers.start(events, first);
     peers.loop.execute(
         () -> {
@@ -85,8 +103,7 @@ public final class NettyTransport implements Transport {
 
   @Override
   public void publish(ClusterView next) {
-    peers.callers.viewChanged(next);
-    datagrams.viewChanged(next);
+    viewChanged(next);
     peers.loop.execute(() -> links.publish(next));
   }
 
@@ -124,6 +141,7 @@ public final class NettyTransport implements Transport {
     usedLinks.forEach(Link::flush);
     usedLinks.clear();
     datagrams.flush();
+    turnObserver.run();
   }
 
   /**

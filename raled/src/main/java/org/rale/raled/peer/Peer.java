@@ -73,7 +73,7 @@ final class Peer {
     return datagramAddress;
   }
 
-  /** Sets the address for datagrams. If it changes, the measurements start anew. */
+  /** Sets the address for datagrams. If it changes, the measurements are reset. */
   void datagramAddress(@Nullable InetSocketAddress address) {
     if (!Objects.equals(address, datagramAddress)) {
       quality.forget();
@@ -102,8 +102,8 @@ final class Peer {
   }
 
   /**
-   * Takes note of a sealed datagram that may have been held back by somebody: only its clock, so
-   * that this node's answer shows the peer a recent one.
+   * Takes note of a sealed datagram that may have been delayed by an attacker. Only its clock
+   * reading is used, so that this node's next datagram can prove to be recent.
    */
   void staleDatagramReceived(Datagram datagram) {
     quality.arrived(datagram.sequence(), datagram.stamps());
@@ -161,7 +161,7 @@ final class Peer {
 
   /**
    * Accepts datagrams of this process only from now on. If it is a new one, its sequence numbers
-   * start anew.
+   * start over.
    */
   void process(long senderProcess) {
     if (senderProcess != process) {
@@ -169,7 +169,7 @@ final class Peer {
       replayWindow.reset();
       quality.forget();
       if (datagramKeys.forget()) {
-        // The new process believes no datagram before it has heard and answered one.
+        // The new process accepts no datagram before it has heard and answered one.
         udpPath.forget();
       }
     }

@@ -13,7 +13,7 @@ import org.rale.wire.Identity;
  * their id.
  *
  * <p>Such a node may be right: while this node was away, or before it was added, every member that
- * it knows may have been replaced. Nobody else could tell it so. Therefore a node of the same
+ * it knows may have been replaced. No other node could tell it so. Therefore a node of the same
  * cluster gets a provisional link for a moment, over which only one kind of message is accepted:
  * the membership that the other node knows (S-06). The consensus rules judge that membership. The
  * link is reported to {@link org.rale.PeerEvents} only once a membership that this node accepts

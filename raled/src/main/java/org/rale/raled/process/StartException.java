@@ -17,6 +17,10 @@ public final class StartException extends Exception {
     this.exitCode = exitCode;
   }
 
+  public StartException(int exitCode, String message) {
+    this(exitCode, message, null);
+  }
+
   public int exitCode() {
     return exitCode;
   }

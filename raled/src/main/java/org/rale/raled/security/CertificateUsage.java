@@ -6,14 +6,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Remembers when clients and other nodes last used their certificates here, so that an operator
- * sees who still has an old one. Any thread may call all methods.
+ * Remembers when clients and other nodes last used their certificates here, so that an operator can
+ * find the holders of old ones. Any thread may call all methods.
  */
 public final class CertificateUsage {
-  /** Beyond so many, the one is forgotten that was not used for longest. */
+  /** Beyond this number, the least recently used certificate is forgotten. */
   private static final int MAX = 1_000;
 
-  /** What tells certificates apart for people. */
+  /** The fields by which an operator recognises a certificate. */
   public record Name(String subject, String issuer, Instant expires) {}
 
   private record Use(int connections, Instant last) {}
@@ -47,7 +47,7 @@ public final class CertificateUsage {
     }
   }
 
-  /** When each was last used: now, if a connection with it is open. */
+  /** When each certificate was last used; now, if it has an open connection. */
   public synchronized Map<Name, Instant> lastUsed() {
     Instant now = Instant.now();
     Map<Name, Instant> last = new LinkedHashMap<>();

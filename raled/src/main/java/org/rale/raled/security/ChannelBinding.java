@@ -10,18 +10,18 @@ import javax.net.ssl.SSLEngine;
 import org.rale.bytes.Bytes;
 
 /**
- * Names a TLS connection by the certificates at its two ends, as RFC 5929 does by the server's.
- * Whoever stands between two nodes needs the private keys of both to make them see the same.
+ * Identifies a TLS connection by the certificates at both ends, as RFC 5929 does by the server's. A
+ * man in the middle needs both private keys to make the two nodes compute the same value.
  */
 public final class ChannelBinding {
   private ChannelBinding() {}
 
   /**
-   * SHA-256 of the certificate of the side that dialled, and then of the other one's. Call it on
-   * the connection's event loop, after the handshake.
+   * SHA-256 of the dialling side's certificate followed by the accepting side's. Call it on the
+   * connection's event loop, after the handshake.
    *
-   * @return 32 bytes, or none without two different keys and TLS 1.3: older versions have key
-   *     exchanges that a key which is stolen later can open
+   * @return 32 bytes, or none without two different keys and TLS 1.3: older versions allow key
+   *     exchanges without forward secrecy
    */
   public static Bytes of(Channel connection) {
     Optional<? extends Certificate> other = Tls.certificate(connection);

@@ -10,8 +10,8 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS on a connection that somebody else has opened. Until the handshake is over, nothing is read
- * while one of its steps waits for its turn, so that what strangers send does not pile up.
+ * TLS on an accepted connection. Nothing is read while a step of the handshake is queued, so that
+ * input from unauthenticated clients does not pile up.
  */
 final class InboundTls extends SslHandler {
   private final Steps steps;
@@ -79,8 +79,8 @@ final class InboundTls extends SslHandler {
   }
 
   /**
-   * Passes the end of the input on. At that moment Netty drops what it has not decoded yet, so the
-   * event waits for the handshake, behind which there may be a whole request.
+   * Passes the end of the input on. Netty then drops undecoded bytes, so the event waits for the
+   * handshake, which a whole request may follow.
    */
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {

@@ -17,9 +17,8 @@ import org.rale.raled.security.seal.Secrets;
 import org.rale.tls.Certificates;
 
 /**
- * The layers around what a TCP connection carries, the outermost first: TLS, then a sealed channel.
- * Each layer has a line in {@link #accepting}, {@link #dial} and the methods that say what is
- * missing.
+ * The security layers of a TCP connection, outermost first: TLS, then the sealed channel. This
+ * class adds them to pipelines, and tells which of them a connection lacks.
  */
 public final class Layers {
   public enum Layer {
@@ -42,10 +41,10 @@ public final class Layers {
   }
 
   /**
-   * The layer that begins with this byte, on a connection that somebody else has opened. It gets
-   * that byte, too. What it passes on begins anew with this question, or is a link or a client's.
+   * The handler of the layer that begins with this byte, on an accepted connection. The handler
+   * receives that byte too, and its output goes through protocol detection again.
    *
-   * @return null if no layer begins so
+   * @return null if no layer begins with this byte
    */
   public @Nullable ChannelHandler accepting(Channel channel, byte first, boolean http) {
     if (first == Tls.FIRST_BYTE && !Tls.isUsedOn(channel) && session(channel) == null) {
@@ -58,8 +57,8 @@ public final class Layers {
   }
 
   /**
-   * Why a layer has failed, about the other side: "its certificate has expired". Empty if no layer
-   * throws such an exception.
+   * Describes a layer's failure in terms of the other side: "its certificate has expired". Empty if
+   * the exception is not a layer's.
    */
   public static Optional<String> reason(Throwable cause) {
     return cause instanceof SealException
@@ -73,9 +72,9 @@ public final class Layers {
   }
 
   /**
-   * Adds the layers of a link that this node opens.
+   * Adds the layers of a connection that this node opens.
    *
-   * @param leftOut those that it goes without if plain text is allowed
+   * @param leftOut the layers to omit; ignored without {@code allow_plain}
    */
   public void dial(ChannelPipeline pipeline, String host, int port, Set<Layer> leftOut) {
     pipeline.channel().attr(DIALLED_UNDER).set(security.settings());
@@ -104,25 +103,24 @@ public final class Layers {
     return settings.allowPlain() || (settings.tls().isEmpty() && settings.secrets().isEmpty());
   }
 
-  /** Why the node behind a link is not let in; see {@link #lacking}. */
+  /** Why the node behind a link is refused; see {@link #lacking}. */
   public Optional<String> missingOfNode(Channel channel) {
     return allowsPlain() ? Optional.empty() : lacking(channel);
   }
 
-  /** Why the certificate on a link that this member has opened can't be its own. */
+  /**
+   * An error message if the certificate on a link that the member has dialled is not for its host.
+   */
   public Optional<String> misnamed(Channel channel, Member member) {
     return Tls.certificate(channel)
         .filter(shown -> !allowsPlain() && !Certificates.names(shown, member.host()))
         .map(
             shown ->
-                "the certificate of node %d does not name %s: give it one that does"
+                "the certificate of node %d does not name %s: issue it a certificate for that address"
                     .formatted(member.id(), member.host()));
   }
 
-  /**
-   * The protection that is in force and that a link lacks, as a sentence for the operators of both
-   * nodes.
-   */
+  /** Describes a configured layer that a link lacks, for the operators of both nodes. */
   public Optional<String> lacking(Channel channel) {
     return lackingInTls(channel).or(() -> lackingInSecret(channel));
   }
@@ -138,24 +136,21 @@ public final class Layers {
     }
     return session.isAcceptedBy(security.secrets())
         ? Optional.empty()
-        : Optional.of("it was made with a shared_secret that counts no more");
+        : Optional.of("it uses a shared_secret that is no longer accepted");
   }
 
-  /**
-   * Whether a link would be made otherwise now: with more protection, or with another secret of
-   * those that count.
-   */
+  /** Whether the link's TLS or secret is outdated. */
   public boolean isOutdated(Channel channel) {
     return lacking(channel).isPresent() || usesFormerSecret(channel);
   }
 
-  /** Whether the settings have changed since this node began to make the link. */
+  /** Whether the settings have changed since this node dialled the link. */
   public boolean hasMissedAChange(Channel channel) {
     SecuritySettings then = channel.attr(DIALLED_UNDER).get();
     return then != null && !then.equals(security.settings());
   }
 
-  /** Whether a link relies on another secret than the one that this node prefers. */
+  /** Whether a link relies on a secret other than the preferred one. */
   public boolean usesFormerSecret(Channel channel) {
     SealKeys session = session(channel);
     Secrets secrets = security.secrets();
@@ -181,8 +176,7 @@ public final class Layers {
     }
     Optional<X509Certificate> certificate = Tls.certificate(channel);
     if (certificate.isEmpty() || !tls.get().trusts(channel)) {
-      return Optional.of(
-          "it has no certificate of an authority that the other node's tls_ca_file has");
+      return Optional.of("it has no certificate from an authority in the other node's tls_ca_file");
     }
     if (!Certificates.isForServers(certificate.get())) {
       return Optional.of(

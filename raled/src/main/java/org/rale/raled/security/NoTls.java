@@ -7,15 +7,15 @@ import io.netty.util.ReferenceCountUtil;
 import javax.net.ssl.SSLException;
 
 /**
- * Stands where TLS would, if it is off. It answers with the alert handshake_failure, so that the
- * other side need not wait for its own timeout, and reports what has happened.
+ * Replaces the TLS handler while TLS is off. It sends the alert handshake_failure, so that the
+ * other side need not wait for its timeout, and fires an {@link OffException}.
  */
 final class NoTls extends ChannelInboundHandlerAdapter {
   private static final byte[] HANDSHAKE_FAILURE = {0x15, 3, 3, 0, 2, 2, 40};
 
   private boolean answered;
 
-  /** Says that the other side speaks TLS in vain. */
+  /** The other side has tried TLS, which is off here. */
   static final class OffException extends SSLException {
     OffException() {
       super("it speaks TLS, which is off here: set enable_tls = true, or let it use plain text");

@@ -9,8 +9,8 @@ import org.rale.raled.security.seal.SealWarmup;
 import org.rale.raled.security.seal.Secrets;
 
 /**
- * What protects the node's connections now. A reload changes it for later connections; those that
- * stand keep what they have. Any thread may call all methods.
+ * The node's current TLS contexts and secrets. A reload affects later connections; open connections
+ * keep their keys. Any thread may call all methods.
  */
 public final class SecurityContext {
   private record State(SecuritySettings settings, Optional<Tls> tls, Secrets secrets) {
@@ -20,14 +20,14 @@ public final class SecurityContext {
     }
   }
 
-  private final CertificateUsage shown = new CertificateUsage();
+  private final CertificateUsage usage = new CertificateUsage();
   private volatile State state;
 
   public SecurityContext(SecuritySettings settings) {
     this.state = State.of(settings, settings.tls().map(Tls::new));
   }
 
-  /** Returns whether links would be made otherwise now. Must not be called on an event loop. */
+  /** Returns whether the change affects links. Must not be called on an event loop. */
   public synchronized boolean configure(SecuritySettings next) {
     State now = state;
     if (next.equals(now.settings)) {
@@ -69,14 +69,14 @@ public final class SecurityContext {
         .addListener(
             done -> {
               if (done.isSuccess()) {
-                shown.connected(connection);
+                usage.connected(connection);
               }
             });
     return handler;
   }
 
   public CertificateUsage certificateUsage() {
-    return shown;
+    return usage;
   }
 
   /** Empty if TLS is off. */

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How the node protects itself. All of it is reloadable.
+ * The node's security settings. All are reloadable.
  *
- * @param tls what TLS on {@code dstore_port} and {@code http_port} needs; empty if it is off
+ * @param tls the credentials for {@code dstore_port} and {@code http_port}; empty if TLS is off
  * @param secrets the cluster's secret: the first is used, all are accepted. Empty if there is none
  * @param requireAuth whether clients over TCP must log in
  * @param allowPlain whether nodes and clients without TLS, or without the secret, are accepted too,
- *     and a node that refuses the protected way is dialled in the plain one
+ *     and a node that refuses a layer is dialled without it
  */
 public record SecuritySettings(
     Optional<TlsCredentials> tls,
@@ -18,7 +18,7 @@ public record SecuritySettings(
     boolean requireAuth,
     boolean allowPlain) {
 
-  /** As if no key of security was set. */
+  /** The defaults: no TLS, no secret, no logins. */
   public static final SecuritySettings OFF =
       new SecuritySettings(Optional.empty(), List.of(), false, false);
 

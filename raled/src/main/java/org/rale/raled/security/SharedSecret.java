@@ -1,12 +1,12 @@
 package org.rale.raled.security;
 
 /**
- * A text that must not be shown: in no message, log or metric.
+ * A secret that must not appear in any message, log or metric.
  *
  * @param text at most {@value #MAX_CHARS} characters, none of them a control character
  */
 public record SharedSecret(String text) {
-  /** A shorter one can be guessed. */
+  /** A shorter secret can be guessed. */
   public static final int SAFE_CHARS = 16;
 
   public static final int MAX_CHARS = 1024;

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class Tls {
   private static final Logger log = LoggerFactory.getLogger(Tls.class);
 
-  /** How a connection that speaks TLS begins. */
+  /** The first byte of a TLS connection. */
   public static final byte FIRST_BYTE = 0x16;
 
   /** How long a handshake may take, in milliseconds. */
@@ -49,9 +49,8 @@ public final class Tls {
   static {
     // Otherwise a client of TLS 1.2 could ask for one handshake after the other.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-    // The JDK ends the handshake if the client names a host with an underscore or a final dot. A
-    // node
-    // has only one certificate, so it needs no name.
+    // The JDK aborts the handshake if the client names a host with an underscore or a final dot. A
+    // node has only one certificate, so it needs no server name.
     System.setProperty("jdk.tls.server.disableExtensions", "server_name");
     Authorities.allowLongChains();
   }
@@ -95,16 +94,16 @@ public final class Tls {
               .keyManager(own)
               .build();
     } catch (SSLException e) {
-      throw new IllegalStateException("checked credentials were not taken", e);
+      throw new IllegalStateException("the JDK rejected credentials that had been checked", e);
     }
-    rehearse();
+    warmUp();
   }
 
   /**
-   * Shakes hands with itself in memory. The first handshake of a process loads hundreds of classes,
-   * and heartbeats must not wait for that.
+   * Runs one handshake in memory. The first handshake of a process loads hundreds of classes, and
+   * heartbeats must not wait for that.
    */
-  private void rehearse() {
+  private void warmUp() {
     SslHandler client = dialling.newHandler(ByteBufAllocator.DEFAULT);
     EmbeddedChannel one = new EmbeddedChannel(client);
     EmbeddedChannel other = new EmbeddedChannel(forText.newHandler(ByteBufAllocator.DEFAULT));
@@ -114,17 +113,17 @@ public final class Tls {
         any = pass(one, other);
         any |= pass(other, one);
       }
-      log.debug("TLS is rehearsed: {}", client.handshakeFuture().isSuccess());
+      log.debug("TLS warm-up succeeded: {}", client.handshakeFuture().isSuccess());
     } catch (Exception e) {
       // An expired certificate, for example. The configuration has warned of it.
-      log.debug("the rehearsal of TLS ended early", e);
+      log.debug("the TLS warm-up ended early", e);
     } finally {
       one.finishAndReleaseAll();
       other.finishAndReleaseAll();
     }
   }
 
-  /** Returns whether there was anything. */
+  /** Returns whether any bytes were passed. */
   private static boolean pass(EmbeddedChannel from, EmbeddedChannel to) {
     boolean any = false;
     for (Object bytes = from.readOutbound(); bytes != null; bytes = from.readOutbound()) {
@@ -148,7 +147,7 @@ public final class Tls {
   /**
    * The handler for a connection that this node opens.
    *
-   * @param host the name or address that the other one's certificate must have
+   * @param host the name or address that the server's certificate must name
    */
   public ChannelHandler dialling(ByteBufAllocator allocator, String host, int port) {
     SslHandler handler = dialling.newHandler(allocator, withoutScope(host), port);
@@ -166,15 +165,12 @@ public final class Tls {
     return connection.pipeline().get(SslHandler.class) != null;
   }
 
-  /**
-   * The certificate that the other side has shown. It came from an authority that counted here at
-   * that time.
-   */
+  /** The certificate that the other side has presented. Its authority was trusted at that time. */
   public static Optional<X509Certificate> certificate(Channel connection) {
     return chain(connection).stream().findFirst();
   }
 
-  /** The certificate that this node has shown on a connection. */
+  /** The certificate that this node has presented on a connection. */
   public static Optional<Certificate> ownCertificate(Channel connection) {
     return Optional.ofNullable(connection.pipeline().get(SslHandler.class))
         .map(handler -> handler.engine().getSession().getLocalCertificates())
@@ -197,7 +193,7 @@ public final class Tls {
 
   /**
    * Whether the {@link #certificate} of a connection, which may be older than these credentials,
-   * comes from one of their authorities. That it has expired meanwhile does not count.
+   * comes from one of their authorities. Expiry since the handshake is ignored.
    */
   public boolean trusts(Channel connection) {
     if (connection.attr(TRUSTED_BY).get() == this) {

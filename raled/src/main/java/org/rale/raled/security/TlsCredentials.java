@@ -10,15 +10,15 @@ import java.util.Optional;
 import org.rale.tls.Certificates;
 
 /**
- * What the three files of TLS hold.
+ * The contents of the three TLS files.
  *
- * @param chain this node's certificate, then those that lead to an authority
+ * @param chain this node's certificate, then the intermediate certificates
  * @param key of the first certificate
  * @param authorities the certificates that nodes and clients are checked against
  */
 public record TlsCredentials(
     List<X509Certificate> chain, PrivateKey key, List<X509Certificate> authorities) {
-  /** How long before its end a certificate is worth a warning. */
+  /** How long before its expiry a certificate causes a warning. */
   private static final Duration WARNING = Duration.ofDays(30);
 
   public TlsCredentials {
@@ -30,7 +30,7 @@ public record TlsCredentials(
     return chain.get(0);
   }
 
-  /** When the node's certificate, or the first one that it hangs on, is no longer valid. */
+  /** The earliest expiry in the node's chain, including its authority. */
   public Instant expires() {
     Instant end = Instant.MAX;
     for (X509Certificate each : chain) {
@@ -53,7 +53,7 @@ public record TlsCredentials(
     return own.isBefore(end) ? own : end;
   }
 
-  /** What there is to do if the certificate has expired, or will soon. */
+  /** A warning if the certificate has expired or will expire within 30 days. */
   public Optional<String> expiry(Instant now) {
     Instant end = expires();
     if (now.plus(WARNING).isBefore(end)) {

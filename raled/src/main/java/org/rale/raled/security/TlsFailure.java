@@ -12,25 +12,25 @@ import org.jspecify.annotations.Nullable;
 import org.rale.tls.Authorities;
 import org.rale.tls.ChainCheck;
 
-/** Says why TLS has failed, in words that an administrator can act on. */
+/** Turns TLS exceptions into messages that an administrator can act on. */
 public final class TlsFailure {
   private static final Pattern ALERT = Pattern.compile("Received fatal alert: (\\w+)");
 
   private TlsFailure() {}
 
   /**
-   * The reason, about the other side: "its certificate has expired". Empty if it was not TLS that
-   * failed.
+   * Describes the failure in terms of the other side: "its certificate has expired". Empty if it
+   * was not TLS that failed.
    */
   public static Optional<String> reason(Throwable failure) {
     Throwable cause =
         failure instanceof DecoderException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    return cause instanceof SSLException ? Optional.of(words(cause)) : Optional.empty();
+    return cause instanceof SSLException ? Optional.of(describe(cause)) : Optional.empty();
   }
 
-  private static String words(Throwable failure) {
+  private static String describe(Throwable failure) {
     if (failure instanceof NoTls.OffException) {
       return String.valueOf(failure.getMessage());
     }
@@ -48,8 +48,8 @@ public final class TlsFailure {
     String message = String.valueOf(last.getMessage());
     if (message.contains("AEAD cipher fragment (2)")) {
       // OpenSSL sends this alert of two bytes in plain text, where Java expects it encrypted.
-      return "it has given up the handshake: does it trust the authority of this node's"
-          + " certificate, and use a name that is in it?";
+      return "it aborted the handshake: check that it trusts the authority of this node's"
+          + " certificate, and uses a name in that certificate";
     }
     return "TLS failed: " + message;
   }
@@ -63,7 +63,9 @@ public final class TlsFailure {
       return "its certificate is not valid yet (" + message + "): compare the clocks";
     }
     if (cause instanceof ChainCheck.OtherHostException) {
-      return "its certificate is not for this address (" + message + "): give it one that is";
+      return "its certificate is not for this address ("
+          + message
+          + "): issue it a certificate for this address";
     }
     if (cause instanceof ChainCheck.OtherPurposeException) {
       return message.contains("serverAuth")
@@ -74,13 +76,13 @@ public final class TlsFailure {
       return "its certificate comes from an authority that tls_ca_file does not have here";
     }
     Matcher alert = ALERT.matcher(message);
-    return alert.find() ? told(alert.group(1)) : null;
+    return alert.find() ? describeAlert(alert.group(1)) : null;
   }
 
-  /** What an alert of the other side means. */
-  private static String told(String alert) {
+  /** Explains an alert that the other side has sent. */
+  private static String describeAlert(String alert) {
     return switch (alert) {
-      case "handshake_failure" -> "it takes no TLS: set enable_tls = true there";
+      case "handshake_failure" -> "it does not accept TLS: set enable_tls = true there";
       case "bad_certificate",
           "unsupported_certificate",
           "certificate_revoked",
@@ -89,7 +91,7 @@ public final class TlsFailure {
           "certificate_required",
           "unknown_ca" ->
           "it refuses this side's certificate (" + alert + "): its log says why";
-      default -> "it has ended TLS (" + alert + ")";
+      default -> "it aborted TLS (" + alert + ")";
     };
   }
 }

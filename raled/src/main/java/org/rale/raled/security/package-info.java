@@ -1,6 +1,6 @@
 /**
- * What protects the node's connections: {@link org.rale.raled.security.SecurityContext} holds what
- * is in force, and {@link org.rale.raled.security.Tls} makes the handlers and sockets of TLS.
+ * TLS and the shared secret. {@link org.rale.raled.security.SecurityContext} holds the current
+ * settings, and {@link org.rale.raled.security.Layers} applies them to connections.
  */
 @NullMarked
 package org.rale.raled.security;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
 
 /**
- * Finds out for {@code raled --check} whether a directory takes files, by writing one and deleting
- * it. Permissions alone don't tell of a full disk, a quota or a read-only file system.
+ * Tests for {@code raled --check} whether a directory is writable, by writing a file and deleting
+ * it. Permissions alone don't reveal a full disk, a quota or a read-only file system.
  */
 final class DirectoryCheck {
   /** The most by which cluster.db is extended at a time. */
@@ -23,9 +23,9 @@ final class DirectoryCheck {
   private DirectoryCheck() {}
 
   /**
-   * Returns what is wrong and what to do, or null.
+   * Returns the problem and its remedy, or null.
    *
-   * @param directory may be missing; then the place where it would be created is examined
+   * @param directory may be missing; then its nearest existing ancestor is tested
    * @param files names of files in it which must be writable if they exist
    */
   static @Nullable String problem(Path directory, List<String> files) {
@@ -35,7 +35,7 @@ final class DirectoryCheck {
       }
       Path ancestor = existing(directory);
       String problem = Files.isDirectory(ancestor) ? write(ancestor) : "it is not a directory";
-      return problem == null ? null : "it can't be made in " + ancestor + ": " + problem;
+      return problem == null ? null : "it can't be created in " + ancestor + ": " + problem;
     }
     for (String name : files) {
       Path file = directory.resolve(name);

@@ -13,6 +13,7 @@ import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.NewCluster;
 import org.rale.raft.Member;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 import org.rale.raled.startup.rejoin.Rejoin;
@@ -32,7 +33,7 @@ public final class FreshStart {
   private final PrintStream err;
 
   /**
-   * @param terminal for questions to the operator, or null if nobody can answer
+   * @param terminal for questions to the operator, or null if there is no terminal
    */
   public FreshStart(NodeConfig config, @Nullable BufferedReader terminal, PrintStream err) {
     this.config = config;
@@ -40,83 +41,60 @@ public final class FreshStart {
     this.err = err;
   }
 
-  /** What one of the options does while the data directory is locked. */
-  private interface Action {
-    int run(FileStorage storage) throws IOException, ClusterDbException;
-  }
-
-  /**
-   * Founds a cluster from a backup. Returns one of {@link ExitCode}; with OK, the node may start.
-   */
-  public int restore(Path backup) {
+  /** Founds a cluster from a backup. */
+  public void restore(Path backup) throws StartException {
+    Preflight.requireFreePorts(config);
     if (config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {
-      return refused(
-          "cluster_members lists other nodes, and a backup is restored by one node alone. Take"
-              + " cluster_members out of the configuration, restore, and then ADD the others with"
-              + " empty data directories.");
+      throw refusal(
+          "cluster_members lists other nodes, but a backup is restored on a single node. Remove"
+              + " cluster_members from the configuration, restore, and then ADD the other nodes"
+              + " with empty data directories.");
     }
-    return withStorage(
-        storage -> {
-          NewCluster.Source source = NewCluster.ofBackup(storage, backup);
-          writeNewCluster(storage, source, "backup " + backup);
-          return ExitCode.OK;
-        });
+    try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+      writeNewCluster(storage, NewCluster.ofBackup(storage, backup), "backup " + backup);
+    } catch (ClusterDbException | IOException e) {
+      throw failure(e);
+    }
   }
 
   /**
-   * Founds a cluster from the data that this node still has after a majority was lost. Returns one
-   * of {@link ExitCode}; with OK, the node may start.
+   * Founds a cluster from the data that this node still has after a majority was lost.
    *
    * @param confirm the id of the old cluster, given by an operator who accepts the possible loss of
    *     data; null to ask for it
    */
-  public int force(@Nullable String confirm) {
-    return withStorage(
-        storage -> {
-          NewCluster.Source source = NewCluster.ofLostMajority(storage, config.nodeId());
-          String file = config.dataDirectory().resolve("cluster.db").toString();
-          String old = NewCluster.hex(source.identity().clusterId());
-          if (confirm == null && terminal == null) {
-            describeFile(source, file);
-            return refused(
-                "--force-new-cluster needs a confirmation, and there is no terminal to ask on. Give"
-                    + " --confirm "
-                    + old
-                    + " where what may be lost is accepted. Nothing was changed.");
-          }
-          if (confirm != null && !confirm.equalsIgnoreCase(old)) {
-            return refused(
-                "--confirm names cluster "
-                    + confirm
-                    + ", and "
-                    + file
-                    + " is of cluster "
-                    + old
-                    + ". Where the new cluster was forced before, start without"
-                    + " --force-new-cluster. Nothing was changed.");
-          }
-          if (confirm == null && !askForClusterId(source, file).equalsIgnoreCase(old)) {
-            return refused("that is not the id of the cluster. Nothing was changed.");
-          }
-          writeNewCluster(storage, source, "cluster " + old);
-          return ExitCode.OK;
-        });
+  public void force(@Nullable String confirm) throws StartException {
+    Preflight.requireFreePorts(config);
+    try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+      NewCluster.Source source = NewCluster.ofLostMajority(storage, config.nodeId());
+      String file = config.dataDirectory().resolve("cluster.db").toString();
+      String old = NewCluster.hex(source.identity().clusterId());
+      if (confirm == null) {
+        describeFile(source, file);
+        askForClusterId(old);
+      } else if (!confirm.equalsIgnoreCase(old)) {
+        throw refusal(
+            ("--confirm names cluster %s, but %s belongs to cluster %s. If the new cluster has"
+                 + " already been forced, start without --force-new-cluster. Nothing was changed.")
+                .formatted(confirm, file, old));
+      }
+      writeNewCluster(storage, source, "cluster " + old);
+    } catch (ClusterDbException | IOException e) {
+      throw failure(e);
+    }
   }
 
-  private int withStorage(Action action) {
-    try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
-      return action.run(storage);
-    } catch (ClusterDbException e) {
-      print(StartException.describe(e));
-      return switch (e.kind()) {
-        case REFUSED -> ExitCode.USAGE;
-        case LOCKED -> ExitCode.FAILED;
-        default -> ExitCode.BAD_DATA;
-      };
-    } catch (IOException e) {
-      print(String.valueOf(e.getMessage()));
-      return ExitCode.FAILED;
+  private static StartException failure(Exception cause) {
+    if (!(cause instanceof ClusterDbException e)) {
+      return new StartException(ExitCode.FAILED, String.valueOf(cause.getMessage()), cause);
     }
+    int exitCode =
+        switch (e.kind()) {
+          case REFUSED -> ExitCode.USAGE;
+          case LOCKED -> ExitCode.FAILED;
+          default -> ExitCode.BAD_DATA;
+        };
+    return new StartException(exitCode, StartException.describe(e), e);
   }
 
   private void writeNewCluster(FileStorage storage, NewCluster.Source source, String origin)
@@ -133,7 +111,7 @@ public final class FreshStart {
     Rejoin.forget(storage);
     Identity identity = NewCluster.write(storage, source, self, new SecureRandom());
     print(
-        "node %d is cluster %s now, alone, with %d keys as of index %d of %s. ADD the other nodes,"
+        "node %d now forms cluster %s alone, with %d keys as of index %d of %s. ADD the other nodes,"
                 .formatted(
                     config.nodeId(),
                     NewCluster.hex(identity.clusterId()),
@@ -157,41 +135,47 @@ public final class FreshStart {
             .formatted(source.index(), source.term(), source.currentTerm()));
     print("  table       %d keys".formatted(source.table().size()));
     if (!source.membership().isVoter(config.nodeId())) {
-      print("Node " + config.nodeId() + " has no vote in it, and may lack more than one that has.");
+      print("Node " + config.nodeId() + " is a learner, and may lack more changes than a voter.");
     }
     print(
-        "A new cluster of this node alone loses every change behind index "
+        "A new cluster of this node alone permanently loses every change after index "
             + source.index()
-            + " that the other members acknowledged, for good. Look at the other files first"
-            + " (ralectrl DB check FILE): the one with the highest last term, and among those the"
-            + " highest index, loses the least. Entries at the end of this one that were never"
-            + " acknowledged will count. The old members don't come back but with empty"
-            + " directories, by ADD; stop those that still run.");
+            + " that the other members acknowledged. Check their files first (ralectrl DB check"
+            + " FILE): the file with the highest last term, and then the highest index, loses the"
+            + " least. Unacknowledged entries at the end of this file will take effect. The old"
+            + " members can return only by ADD, with empty data directories; stop any that are"
+            + " still running.");
   }
 
   private static String describe(Member member) {
     return String.format(
         Locale.ROOT,
-        "%d:%s:%s:%d:%d%s",
+        "%d:%s:%s:%d%s",
         member.id(),
         member.name(),
-        member.host().contains(":") ? "[" + member.host() + "]" : member.host(),
-        member.ralePort(),
+        new MemberAddress(member.host(), member.ralePort()),
         member.dstorePort(),
         member.voter() ? "" : " (learner)");
   }
 
-  private String askForClusterId(NewCluster.Source source, String file) throws IOException {
-    describeFile(source, file);
-    err.print("raled: Type the id of the cluster to go on, or anything else to leave it: ");
+  private void askForClusterId(String id) throws IOException, StartException {
+    if (terminal == null) {
+      throw refusal(
+          "--force-new-cluster needs a confirmation, and there is no terminal to ask on. To accept"
+              + " the possible loss, give --confirm "
+              + id
+              + ". Nothing was changed.");
+    }
+    err.print("raled: Type the id of the cluster to continue, or anything else to cancel: ");
     err.flush();
-    String line = terminal == null ? null : terminal.readLine();
-    return line == null ? "" : line.strip();
+    String line = terminal.readLine();
+    if (line == null || !line.strip().equalsIgnoreCase(id)) {
+      throw refusal("that is not the id of the cluster. Nothing was changed.");
+    }
   }
 
-  private int refused(String sentence) {
-    print(sentence);
-    return ExitCode.USAGE;
+  private static StartException refusal(String message) {
+    return new StartException(ExitCode.USAGE, message);
   }
 
   private void print(String text) {

@@ -1,5 +1,6 @@
 package org.rale.raled.startup;
 
+import java.util.Locale;
 import java.util.Optional;
 import org.rale.RaleConfig.Founder;
 import org.rale.raft.Member;
@@ -31,21 +32,17 @@ public final class MemberEntryCheck {
   }
 
   private static String describe(Founder own, Member member) {
-    return "the cluster knows node "
-        + member.id()
-        + " as "
-        + member.name()
-        + " with ports "
-        + member.ralePort()
-        + " and "
-        + member.dstorePort()
-        + ", and the configuration has "
-        + own.name()
-        + " with "
-        + own.ralePort()
-        + " and "
-        + own.dstorePort()
-        + ": is this its own data directory? To change name or ports, REMOVE the node and ADD it"
-        + " again";
+    return String.format(
+        Locale.ROOT,
+        "the cluster knows node %d as %s with ports %d and %d, but the configuration has %s with %d"
+            + " and %d: check that the data directory is this node's. To change name or ports,"
+            + " REMOVE the node and ADD it again",
+        member.id(),
+        member.name(),
+        member.ralePort(),
+        member.dstorePort(),
+        own.name(),
+        own.ralePort(),
+        own.dstorePort());
   }
 }

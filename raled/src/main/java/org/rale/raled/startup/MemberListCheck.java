@@ -31,7 +31,7 @@ public final class MemberListCheck {
     return differences.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "cluster_members differs from cluster.db, which counts: "
+            "cluster_members differs from cluster.db, which takes precedence: "
                 + String.join("; ", differences)
                 + ". Correct the list; ADD and REMOVE change the members");
   }
@@ -39,25 +39,21 @@ public final class MemberListCheck {
   private static List<String> differences(List<Founder> listed, Membership known) {
     List<String> differences = new ArrayList<>();
     for (Founder founder : listed) {
-      Optional<Member> member = member(known, founder.id());
+      Optional<Member> member = known.member(founder.id());
       String wanted = describe(founder);
       if (member.isEmpty()) {
-        differences.add("node " + founder.id() + " is listed, and is no member");
+        differences.add("node " + founder.id() + " is listed but is not a member");
       } else if (!describe(member.get()).equals(wanted)) {
         differences.add(
-            "node " + founder.id() + " is " + describe(member.get()) + ", and listed as " + wanted);
+            "node " + founder.id() + " is " + describe(member.get()) + ", but listed as " + wanted);
       }
     }
     for (Member member : known.members()) {
       if (listed.stream().noneMatch(founder -> founder.id() == member.id())) {
-        differences.add("node " + member.id() + " is a member, and not listed");
+        differences.add("node " + member.id() + " is a member but is not listed");
       }
     }
     return differences;
-  }
-
-  private static Optional<Member> member(Membership known, int id) {
-    return known.members().stream().filter(member -> member.id() == id).findFirst();
   }
 
   private static String describe(Founder node) {

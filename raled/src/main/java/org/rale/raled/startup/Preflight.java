@@ -6,14 +6,16 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.net.BindException;
-import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.NetworkChannel;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -27,7 +29,10 @@ import org.rale.raled.io.BindAddress;
 import org.rale.raled.io.NativeCode;
 import org.rale.raled.limits.ConnectionSlots;
 import org.rale.raled.limits.OpenFiles;
+import org.rale.raled.members.MemberAddress;
+import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.PidFile;
+import org.rale.raled.process.StartException;
 
 /**
  * Carries out {@code raled --check}: finds out whether the node could start on this machine.
@@ -36,7 +41,7 @@ import org.rale.raled.process.PidFile;
  * directories are not created.
  */
 public final class Preflight {
-  /** What a rewrite may need beside the old file and the log. */
+  /** The space that a rewrite may need besides the old file and the log. */
   private static final long SPARE_BYTES = 128L << 20;
 
   private final NodeConfig config;
@@ -48,7 +53,7 @@ public final class Preflight {
     this.out = out;
   }
 
-  /** A check that returns what is wrong, or null. */
+  /** A check that returns the problem, or null. */
   @FunctionalInterface
   private interface Probe {
     @Nullable String problem() throws IOException;
@@ -61,28 +66,26 @@ public final class Preflight {
     return preflight.firstProblem == null;
   }
 
-  /**
-   * Returns why the node could not listen on a port or its control socket, or null. What replaces
-   * or deletes data before the node starts asks this first.
-   */
-  public static @Nullable String listeningProblem(NodeConfig config) {
+  /** Checks the ports and the control socket. Called before any data is replaced or deleted. */
+  public static void requireFreePorts(NodeConfig config) throws StartException {
     Preflight preflight =
         new Preflight(config, new PrintStream(OutputStream.nullOutputStream(), false, UTF_8));
     preflight.ports();
     preflight.controlSocket();
-    return preflight.firstProblem == null
-        ? null
-        : "the node could not start, so nothing was changed: "
-            + preflight.firstProblem
-            + ". If raled still runs, stop it first; otherwise mend the configuration";
+    if (preflight.firstProblem != null) {
+      throw new StartException(
+          ExitCode.FAILED,
+          "the node could not start, so nothing was changed: "
+              + preflight.firstProblem
+              + ". If raled is still running, stop it first; otherwise correct the configuration");
+    }
   }
 
   private void ports() {
-    String host = config.bindIp();
-    report("rale port " + shown(host, config.ralePort()) + "/udp", this::udp);
-    port("dstore port", host, config.dstorePort());
+    port("rale port", new MemberAddress(config.bindIp(), config.ralePort()), "udp");
+    port("dstore port", new MemberAddress(config.bindIp(), config.dstorePort()), "tcp");
     if (config.httpPort() != 0) {
-      port("http port", config.httpIp(), config.httpPort());
+      port("http port", new MemberAddress(config.httpIp(), config.httpPort()), "tcp");
     }
   }
 
@@ -97,24 +100,20 @@ public final class Preflight {
         .ifPresent(credentials -> report("certificate " + credentials, () -> null));
     ports();
     report("data directory " + config.dataDirectory(), this::dataDirectory);
-    warnOfLittleRoom();
+    warnOfLowSpace();
     controlSocket();
     if (config.logging().all().stream().anyMatch(log -> log.destination() == LogDestination.FILE)) {
       report("log directory " + config.logging().directory(), this::logFiles);
     }
     report("PID file " + pidFile, () -> pidFile(pidFile));
-    warnOfOwnName();
+    warnOfBindAddress();
     NativeCode.chooseDirectory(config.dataDirectory());
     NativeCode.problem().ifPresent(problem -> report("control socket", () -> problem));
     ConnectionSlots.warning(OpenFiles.limit(), config.maxConnections()).ifPresent(this::warn);
   }
 
-  private void port(String name, String host, int port) {
-    report(name + " " + shown(host, port) + "/tcp", () -> tcp(host, port));
-  }
-
-  private static String shown(String host, int port) {
-    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+  private void port(String name, MemberAddress address, String protocol) {
+    report(name + " " + address + "/" + protocol, () -> bind(address, protocol.equals("tcp")));
   }
 
   private void report(String what, Probe probe) {
@@ -130,44 +129,29 @@ public final class Preflight {
     out.println(problem == null ? "ok      " + what : "FAILED  " + what + ": " + problem);
   }
 
-  /** Reports what does not keep the node from starting. */
+  /** Reports a problem that does not prevent the start. */
   private void warn(String warning) {
     out.println("WARNING " + warning);
   }
 
-  private @Nullable String udp() throws IOException {
-    try (DatagramSocket socket = new DatagramSocket(null)) {
-      socket.bind(address(config.bindIp(), config.ralePort()));
+  private static @Nullable String bind(MemberAddress address, boolean tcp) throws IOException {
+    try (NetworkChannel socket = tcp ? ServerSocketChannel.open() : DatagramChannel.open()) {
+      // As in the daemon, so that lingering connections of the previous run don't matter.
+      socket.setOption(StandardSocketOptions.SO_REUSEADDR, tcp);
+      socket.bind(new InetSocketAddress(BindAddress.of(address.host()), address.port()));
       return null;
-    } catch (BindException e) {
-      return e.getMessage();
+    } catch (UnknownHostException e) {
+      return "the host name " + address.host() + " has no address";
+    } catch (UnsupportedAddressTypeException e) {
+      return "this machine has no IPv6";
     }
   }
 
-  private static @Nullable String tcp(String host, int port) throws IOException {
-    try (ServerSocket socket = new ServerSocket()) {
-      // Like the daemon, so that lingering connections of the previous run don't matter.
-      socket.setReuseAddress(true);
-      socket.bind(address(host, port));
-      return null;
-    } catch (BindException e) {
-      return e.getMessage();
-    }
-  }
-
-  private void warnOfOwnName() {
+  private void warnOfBindAddress() {
     try {
       BindAddress.warning(config.bindIp(), BindAddress.of(config.bindIp())).ifPresent(this::warn);
     } catch (UnknownHostException e) {
       // The ports were reported for this reason.
-    }
-  }
-
-  private static InetSocketAddress address(String host, int port) throws IOException {
-    try {
-      return new InetSocketAddress(BindAddress.of(host), port);
-    } catch (UnknownHostException e) {
-      throw new IOException("the host name " + host + " has no address", e);
     }
   }
 
@@ -177,7 +161,7 @@ public final class Preflight {
   }
 
   /** Warns if a rewrite of cluster.db would be given up for lack of space. */
-  private void warnOfLittleRoom() {
+  private void warnOfLowSpace() {
     long free = DirectoryCheck.existing(config.dataDirectory()).toFile().getUsableSpace();
     long held = config.dataDirectory().resolve("cluster.db").toFile().length();
     long needed = held + config.rewrite().maxBytes() + SPARE_BYTES;
@@ -223,13 +207,13 @@ public final class Preflight {
     boolean isSocket =
         Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS).isOther();
     if (!isSocket) {
-      return "there is something else of that name";
+      return "the path exists and is not a socket";
     }
     try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       channel.connect(UnixDomainSocketAddress.of(path));
       return "another process listens on it";
     } catch (IOException e) {
-      // Nobody listens, so the socket is left from a dead process. The start replaces it.
+      // The socket is left over from a dead process. The start replaces it.
       return null;
     }
   }
@@ -237,7 +221,7 @@ public final class Preflight {
   private static @Nullable String pidFile(Path path) throws IOException {
     Path directory = path.toAbsolutePath().getParent();
     if (directory == null || !Files.isDirectory(directory) || !Files.isWritable(directory)) {
-      return "it can't be made in " + directory;
+      return "it can't be created in " + directory;
     }
     try {
       PidFile.check(path, ProcessHandle.current().pid());

@@ -100,7 +100,7 @@ class ProbesTest {
           node.term = 5;
           return new Response.Pong();
         };
-    assertThat(ask("GET /leader")).isEqualTo("503 there was an election meanwhile");
+    assertThat(ask("GET /leader")).isEqualTo("503 an election took place during the check");
   }
 
   @Test
@@ -130,7 +130,7 @@ class ProbesTest {
     assertThat(ask("GET /api/v1/nodes/2"))
         .startsWith("200 {\"status\":\"ok\",\"nodes\":[{\"id\":2,")
         .doesNotContain("\"id\":1,");
-    assertThat(ask("GET /api/v1/nodes/3")).startsWith("404 ").contains("no node of this id");
+    assertThat(ask("GET /api/v1/nodes/3")).startsWith("404 ").contains("no node with this id");
   }
 
   private static NodeInfo nodeInfo(int id) {

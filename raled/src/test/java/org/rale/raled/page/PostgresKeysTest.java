@@ -87,7 +87,7 @@ class PostgresKeysTest {
                 4,
                 List.of(
                     "no room left",
-                    "replay is paused, as somebody asked for: select pg_wal_replay_resume()",
+                    "replay is paused on request: select pg_wal_replay_resume()",
                     "a restart is pending for work_mem: rale-pg restart --node pg2")));
   }
 

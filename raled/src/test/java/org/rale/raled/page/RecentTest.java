@@ -10,28 +10,28 @@ import org.junit.jupiter.api.Test;
 
 class RecentTest {
   @Test
-  void allWhoAskMeanwhileShareOneValue() {
+  void concurrentReadersShareOneValue() {
     Deque<Runnable> tasks = new ArrayDeque<>();
     int[] made = new int[1];
     Recent<Integer> recent = new Recent<>(() -> ++made[0], Long.MAX_VALUE, tasks::add);
     List<Integer> got = new ArrayList<>();
     for (int reader = 0; reader < 100; reader++) {
-      recent.get(got::add);
+      recent.get().thenAccept(got::add);
     }
     assertThat(tasks).hasSize(1);
     tasks.remove().run();
-    recent.get(got::add);
+    recent.get().thenAccept(got::add);
     assertThat(tasks).isEmpty();
     assertThat(got).hasSize(101).containsOnly(1);
   }
 
   @Test
-  void anOldValueIsMadeAnew() {
+  void anOldValueIsComputedAgain() {
     int[] made = new int[1];
     Recent<Integer> recent = new Recent<>(() -> ++made[0], 0, Runnable::run);
     List<Integer> got = new ArrayList<>();
-    recent.get(got::add);
-    recent.get(got::add);
+    recent.get().thenAccept(got::add);
+    recent.get().thenAccept(got::add);
     assertThat(got).containsExactly(1, 2);
   }
 }

@@ -22,9 +22,9 @@ class LinkLogLimiterTest {
   @Test
   void linksOfWhoHasJustPartedAreNoNews() {
     LinkLogLimiter limiter = new LinkLogLimiter();
-    assertThat(limiter.levelOfNews(2, 0)).isEqualTo(Level.INFO);
+    assertThat(limiter.levelOfLinkChange(2, 0)).isEqualTo(Level.INFO);
     limiter.noteRejection(2, 0);
-    assertThat(limiter.levelOfNews(2, MINUTE / 2)).isEqualTo(Level.DEBUG);
-    assertThat(limiter.levelOfNews(2, MINUTE)).isEqualTo(Level.INFO);
+    assertThat(limiter.levelOfLinkChange(2, MINUTE / 2)).isEqualTo(Level.DEBUG);
+    assertThat(limiter.levelOfLinkChange(2, MINUTE)).isEqualTo(Level.INFO);
   }
 }

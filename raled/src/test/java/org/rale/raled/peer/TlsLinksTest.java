@@ -69,7 +69,7 @@ class TlsLinksTest {
     assertThat(refusal(SecuritySettings.OFF, certificates.security("n2")))
         .isEqualTo("links need TLS: set enable_tls = true in raled.conf of both nodes");
     assertThat(refusal(certificates.security("n1"), SecuritySettings.OFF))
-        .isEqualTo("it takes no TLS: set enable_tls = true there");
+        .isEqualTo("it does not accept TLS: set enable_tls = true there");
   }
 
   @ParameterizedTest
@@ -91,7 +91,9 @@ class TlsLinksTest {
   void aNodeDoesNotGetInByDiallingWithTheCertificateOfAnotherAddress() throws Exception {
     certificates.replace("n1", "127.0.0.2", "20200101", "20990301");
     assertThat(refusal(certificates.unchecked("n1"), certificates.security("n2")))
-        .isEqualTo("the certificate of node 1 does not name 127.0.0.1: give it one that does");
+        .isEqualTo(
+            "the certificate of node 1 does not name 127.0.0.1: issue it a certificate for that"
+                + " address");
   }
 
   @Test

@@ -173,7 +173,7 @@ class FreshStartTest {
       assertThat(held.membership().members())
           .containsExactly(
               new Member(1, "one", "127.0.0.1", 7400, 7401, identity.incarnation(), true));
-      assertThat(err()).contains("node 1 is cluster %016x now".formatted(identity.clusterId()));
+      assertThat(err()).contains("node 1 now forms cluster %016x".formatted(identity.clusterId()));
       return held;
     }
   }
@@ -189,7 +189,7 @@ class FreshStartTest {
             "1:node1:10.0.0.1:7400:7401, 2:node2:10.0.0.2:7400:7401,"
                 + " 3:node3:10.0.0.3:7400:7401 (learner), 4:node4")
         .contains("index 2 of term 3, and no key has a later revision; the highest term is 4")
-        .contains("table       1 keys", "loses every change behind index 2");
+        .contains("table       1 keys", "loses every change after index 2");
     assertThat(newCluster().hardState()).isEqualTo(new HardState(5, 0));
     assertThat(run(null)).as("a later start").isZero();
     assertThat(started()).isTrue();
@@ -213,8 +213,8 @@ class FreshStartTest {
     byte[] before = bytes();
     assertThat(run(null, "--force-new-cluster")).isEqualTo(ExitCode.USAGE);
     assertThat(err())
-        .contains("loses every change behind index 2", "there is no terminal to ask on")
-        .contains("Give --confirm " + OLD_ID);
+        .contains("loses every change after index 2", "there is no terminal to ask on")
+        .contains("give --confirm " + OLD_ID);
     assertThat(bytes()).isEqualTo(before);
     assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isZero();
     assertThat(started()).isTrue();
@@ -241,7 +241,7 @@ class FreshStartTest {
     assertThat(run(null, "--force-new-cluster", "--confirm", "0000000000000001"))
         .isEqualTo(ExitCode.USAGE);
     assertThat(err())
-        .contains("--confirm names cluster 0000000000000001", "is of cluster " + OLD_ID)
+        .contains("--confirm names cluster 0000000000000001", "belongs to cluster " + OLD_ID)
         .contains("start without --force-new-cluster. Nothing was changed.");
     assertThat(bytes()).isEqualTo(before);
   }
@@ -299,7 +299,7 @@ class FreshStartTest {
     String backup = backup().toString();
     configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:7410:7411\n");
     assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.USAGE);
-    assertThat(err()).contains("cluster_members lists other nodes", "ADD the others");
+    assertThat(err()).contains("cluster_members lists other nodes", "ADD the other nodes");
     assertThat(data).doesNotExist();
     configure("cluster_members = 1:one:127.0.0.1:7400:7401\n");
     assertThat(run(null, "--restore", backup)).isZero();

@@ -29,8 +29,8 @@ class MemberEntryCheckTest {
   void anotherNodesDataDirectoryIsNoticed() {
     assertThat(MemberEntryCheck.warning(new Founder(1, "other", "10.0.0.1", 8400, 7401), KNOWN))
         .contains(
-            "the cluster knows node 1 as node1 with ports 7400 and 7401, and the configuration has"
-                + " other with 8400 and 7401: is this its own data directory? To change name or"
-                + " ports, REMOVE the node and ADD it again");
+            "the cluster knows node 1 as node1 with ports 7400 and 7401, but the configuration has"
+                + " other with 8400 and 7401: check that the data directory is this node's. To"
+                + " change name or ports, REMOVE the node and ADD it again");
   }
 }

@@ -38,10 +38,10 @@ class MemberListCheckTest {
     Founder fourth = new Founder(4, "node4", "10.0.0.4", 7400, 7401);
     assertThat(MemberListCheck.warning(List.of(renamed, moved, fourth), KNOWN))
         .contains(
-            "cluster_members differs from cluster.db, which counts: node 1 is node1 at 10.0.0.1"
-                + " ports 7400 and 7401, and listed as one at 10.0.0.1 ports 7400 and 7401; node 2"
-                + " is node2 at 10.0.0.2 ports 7400 and 7401, and listed as node2 at 10.0.0.2 ports"
-                + " 7400 and 7409; node 4 is listed, and is no member; node 3 is a member, and not"
-                + " listed. Correct the list; ADD and REMOVE change the members");
+            "cluster_members differs from cluster.db, which takes precedence: node 1 is node1 at"
+                + " 10.0.0.1 ports 7400 and 7401, but listed as one at 10.0.0.1 ports 7400 and"
+                + " 7401; node 2 is node2 at 10.0.0.2 ports 7400 and 7401, but listed as node2 at"
+                + " 10.0.0.2 ports 7400 and 7409; node 4 is listed but is not a member; node 3 is a"
+                + " member but is not listed. Correct the list; ADD and REMOVE change the members");
   }
 }

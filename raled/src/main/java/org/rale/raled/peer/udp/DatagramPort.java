@@ -46,9 +46,9 @@ public final class DatagramPort {
       new WriteBufferWaterMark(64 << 10, 256 << 10);
 
   /** A turn may ask every member, so all their answers must be read before the next one. */
-  private static final int DATAGRAMS_A_READ = 2 * Membership.MAX_MEMBERS;
+  private static final int DATAGRAMS_PER_READ = 2 * Membership.MAX_MEMBERS;
 
-  /** Takes what arrives, on the peer event loop. */
+  /** Receives the datagrams, on the peer event loop. */
   public interface Listener {
     /** The key of datagrams that are sealed with this id, or null if there is none. */
     @Nullable DatagramOpener opener(long id);
@@ -83,7 +83,7 @@ public final class DatagramPort {
             .option(
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new FixedRecvByteBufAllocator(DatagramCodec.MAX_BYTES + 1)
-                    .maxMessagesPerRead(DATAGRAMS_A_READ))
+                    .maxMessagesPerRead(DATAGRAMS_PER_READ))
             // Bootstrap requires a handler; the real one is added by open().
             .handler(new ChannelInboundHandlerAdapter())
             .bind(address)

@@ -61,7 +61,7 @@ public final class PathQuality {
    * Whether the datagram was sent a moment ago: it echoes a clock reading that this node sent no
    * longer ago than {@link #FRESH_MICROS} and the time for which the peer held it.
    *
-   * <p>The keys of sealed datagrams see to it that the reading is of this process.
+   * <p>The keys of sealed datagrams ensure that the reading comes from this process.
    */
   public boolean isFresh(Stamps stamps) {
     return stamps.echo() > 0
@@ -78,8 +78,8 @@ public final class PathQuality {
   }
 
   /**
-   * Starts all measurements anew, because the peer's process or address has changed, or the path
-   * was silent.
+   * Resets all measurements, because the peer's process or address has changed, or the path was
+   * silent.
    */
   public void forget() {
     measuredSince = microClock.getAsLong();

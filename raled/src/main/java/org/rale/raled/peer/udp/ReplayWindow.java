@@ -34,7 +34,7 @@ public final class ReplayWindow {
     return true;
   }
 
-  /** Forgets all numbers, because another process sends from now on and counts anew. */
+  /** Forgets all numbers, because another process sends from now on, with its own numbers. */
   public void reset() {
     highest = 0;
     seen = 0;

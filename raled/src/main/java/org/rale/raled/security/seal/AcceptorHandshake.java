@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.rale.bytes.Bytes;
 
-/** The side that was dialled. */
+/** The accepting side of the handshake. */
 final class AcceptorHandshake implements SealHandshake {
   private final Secrets secrets;
   private final Bytes binding;
@@ -15,7 +15,7 @@ final class AcceptorHandshake implements SealHandshake {
   /** Empty before the other side has greeted. */
   private byte[] greeting = {};
 
-  /** What the two key pairs have agreed on. */
+  /** The result of the key agreement. */
   private byte[] shared = {};
 
   /**
@@ -46,7 +46,7 @@ final class AcceptorHandshake implements SealHandshake {
   private Step answer(byte[] message) throws SealException {
     greeting = message;
     if (!SealHandshake.hasMagic(greeting) || SealHandshake.version(greeting) == 0) {
-      throw new SealException("it began otherwise than a node does");
+      throw new SealException("it did not send a RALE handshake");
     }
     SealHandshake.writeHead(answer, Math.min(VERSION, SealHandshake.version(greeting)));
     if (secrets.isEmpty()) {
@@ -64,7 +64,7 @@ final class AcceptorHandshake implements SealHandshake {
     return new Step(Bytes.wrap(answer), null, null);
   }
 
-  /** Looks for the first secret of the other side that this one has, too. */
+  /** Looks for the other side's first secret that this node has too. */
   private Step end(byte[] proofs) {
     byte[] others = Arrays.copyOfRange(proofs, PROOFS_BYTES, proofs.length);
     boolean bound = !binding.isEmpty() && binding.equals(Bytes.wrap(others));

@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import org.rale.bytes.Bytes;
 
 /**
- * The side that dialled. It proves its secrets first: to pretend that one is a node's address is
- * harder than to dial a node.
+ * The dialling side of the handshake. It proves its secrets first, since taking over a node's
+ * address is harder than dialling a node.
  */
 final class DialerHandshake implements SealHandshake {
   private final Secrets secrets;
@@ -17,7 +17,7 @@ final class DialerHandshake implements SealHandshake {
   private final KeyAgreement25519 keys = new KeyAgreement25519();
   private final byte[] greeting = new byte[GREETING_BYTES];
 
-  /** What all keys are made of, for each secret. Empty before the other side has answered. */
+  /** The master key for each secret. Empty before the other side has answered. */
   private final List<byte[]> agreed = new ArrayList<>();
 
   private boolean offersBinding;
@@ -95,12 +95,12 @@ final class DialerHandshake implements SealHandshake {
         return new Step(Bytes.EMPTY, session, null);
       }
     }
-    throw new SealException("it claims to know this node's shared_secret, and does not");
+    throw new SealException("its proof of this node's shared_secret is wrong");
   }
 
   private static SealException notUnderstood() {
     return new SealException(
-        "it answers otherwise than a node with a shared_secret: it may run an older version");
+        "it did not answer the shared_secret handshake: it may run an older version");
   }
 
   private static void checkRefusal(byte refusal) throws SealException {
@@ -115,7 +115,10 @@ final class DialerHandshake implements SealHandshake {
               + " raled.conf or its shared_secret_file");
     }
     if (refusal != WELCOME) {
-      throw new SealException("it refuses, for reason " + refusal + " of a newer version");
+      throw new SealException(
+          "it refused the handshake with the unknown code "
+              + refusal
+              + ": it may run a newer version");
     }
   }
 }

@@ -1,8 +1,8 @@
 package org.rale.raled.security.seal;
 
 /**
- * Cuts what is said on a sealed channel into frames, and seals them. A frame's place in its
- * direction is its nonce, so none can be left out, doubled or moved.
+ * Seals and opens the frames of a sealed channel. A frame's sequence number is its nonce, so no
+ * frame can be dropped, repeated or reordered.
  *
  * <pre>
  * frame    length u16 (1 to 32,768), encrypted content of that length, tag (16 bytes)
@@ -47,7 +47,7 @@ final class Frames {
    *
    * @param frame the frame without its length
    * @param length of the content
-   * @param content gets it at its start
+   * @param content receives the content, from index 0
    */
   void open(byte[] frame, int length, byte[] content) throws SealException {
     if (!in.open(++opened, frame, 0, length + AesGcm.TAG_BYTES, content, 0)) {

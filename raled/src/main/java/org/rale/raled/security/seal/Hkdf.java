@@ -14,7 +14,7 @@ final class Hkdf {
   private Hkdf() {}
 
   /**
-   * Makes one strong key of a salt and of what is secret.
+   * Derives a pseudorandom key from a salt and the secret input.
    *
    * @param salt at least one byte
    */

@@ -10,13 +10,13 @@ import java.util.HexFormat;
 import javax.crypto.KeyAgreement;
 
 /**
- * One side's key pair for one connection (X25519, RFC 7748). Because it is forgotten afterwards,
- * nobody who records the connection can read it later, even if he learns the shared secret.
+ * One side's key pair for one connection (X25519, RFC 7748). It is discarded afterwards, so a
+ * recorded connection can't be decrypted later, even with the shared secret.
  */
 final class KeyAgreement25519 {
   static final int PUBLIC_BYTES = 32;
 
-  /** What stands before the 32 bytes of a public key in its standard encoding (RFC 8410). */
+  /** The prefix of the 32 bytes of a public key in its standard encoding (RFC 8410). */
   private static final byte[] ENCODING = HexFormat.of().parseHex("302a300506032b656e032100");
 
   private final KeyPair pair;
@@ -35,10 +35,10 @@ final class KeyAgreement25519 {
   }
 
   /**
-   * What both sides know, and nobody else.
+   * Computes the value that only the two sides know.
    *
    * @param other the other side's public key, 32 bytes
-   * @throws SealException if no honest side has such a key
+   * @throws SealException if the key is invalid
    */
   byte[] agree(byte[] other) throws SealException {
     byte[] encoded = Arrays.copyOf(ENCODING, ENCODING.length + PUBLIC_BYTES);
@@ -50,7 +50,7 @@ final class KeyAgreement25519 {
           KeyFactory.getInstance("X25519").generatePublic(new X509EncodedKeySpec(encoded)), true);
       return agreement.generateSecret();
     } catch (GeneralSecurityException e) {
-      throw new SealException("it sent a key that is none");
+      throw new SealException("it sent an invalid public key");
     }
   }
 }

@@ -22,16 +22,16 @@ import org.rale.bytes.Bytes;
  * once. The second message has the lower of the two versions.
  *
  * <p>The channel binding names the TLS around the handshake. If the accepting side has the same
- * one, it says so by the kind of its proof, and the connection is <em>bound</em>: that TLS ends at
- * two who know the secret, so nothing needs to be encrypted again.
+ * one, it says so by the kind of its proof, and the connection is <em>bound</em>: both ends of that
+ * TLS connection know the secret, so nothing needs to be encrypted again.
  */
 sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
   /**
-   * What to do after a message.
+   * The result of processing a message.
    *
    * @param answer to be sent, maybe nothing
    * @param session set if this was the end
-   * @param refusal set if the connection must be closed behind the answer
+   * @param refusal set if the connection must be closed after the answer
    */
   record Step(Bytes answer, @Nullable SealKeys session, @Nullable SealException refusal) {}
 
@@ -61,7 +61,7 @@ sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
   byte NO_SECRET_HERE = 1;
   byte OTHER_SECRET = 2;
 
-  /** What this side says first, maybe nothing. */
+  /** This side's first message, which may be empty. */
   byte[] begin();
 
   /**
@@ -92,32 +92,32 @@ sealed interface SealHandshake permits DialerHandshake, AcceptorHandshake {
     return Byte.toUnsignedInt(message[VERSION_AT]);
   }
 
-  /** The room for the channel binding in the third message. */
+  /** The length of the channel binding in the third message. */
   static int bindingBytes(byte[] answer) {
     return version(answer) < FIRST_VERSION_THAT_BINDS ? 0 : BINDING_BYTES;
   }
 
   /**
-   * What all keys of a connection are made of. It depends on every byte of the first two messages
-   * and of the binding, so whoever changes one of them ends the connection.
+   * The master key of a connection. It depends on every byte of the first two messages and of the
+   * binding, so any change to them makes the handshake fail.
    *
    * @param binding as the third message has it
-   * @param shared what the two key pairs have agreed on
+   * @param shared the result of the key agreement
    */
   static byte[] agreed(
       byte[] greeting, byte[] answer, byte[] binding, byte[] shared, byte[] secret) {
-    MessageDigest said;
+    MessageDigest transcript;
     try {
-      said = MessageDigest.getInstance("SHA-256");
+      transcript = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("this Java runtime has no SHA-256", e);
     }
-    said.update(greeting);
-    said.update(answer);
-    said.update(binding);
+    transcript.update(greeting);
+    transcript.update(answer);
+    transcript.update(binding);
     byte[] all = new byte[shared.length + secret.length];
     System.arraycopy(shared, 0, all, 0, shared.length);
     System.arraycopy(secret, 0, all, shared.length, secret.length);
-    return Hkdf.extract(said.digest(), all);
+    return Hkdf.extract(transcript.digest(), all);
   }
 }

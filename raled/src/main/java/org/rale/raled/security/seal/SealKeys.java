@@ -3,10 +3,7 @@ package org.rale.raled.security.seal;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 
-/**
- * What two nodes have agreed on in a handshake: new keys that nobody else knows, one for each
- * direction and purpose.
- */
+/** The session keys of a handshake, one for each direction and purpose. */
 public final class SealKeys {
   private static final int ID_BYTES = 8;
 
@@ -16,8 +13,8 @@ public final class SealKeys {
   private final boolean bound;
 
   /**
-   * @param agreed what all keys are made of
-   * @param secret the one that both sides have proved
+   * @param agreed the master key
+   * @param secret the secret that both sides have proved
    */
   SealKeys(byte[] agreed, byte[] secret, boolean dialled, boolean bound) {
     this.agreed = agreed;

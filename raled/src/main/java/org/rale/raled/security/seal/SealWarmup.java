@@ -11,7 +11,7 @@ import org.rale.bytes.Bytes;
 public final class SealWarmup {
   private static final int HANDSHAKES = 20;
 
-  /** As many as the JVM wants to see before it uses the processor's instructions for AES. */
+  /** The number of frames after which it uses the processor's instructions for AES. */
   private static final int FRAMES = 6_000;
 
   private static final int FRAME_BYTES = 100;
@@ -20,16 +20,16 @@ public final class SealWarmup {
 
   /** Loads the code. Takes a tenth of a second, and must not be called on an event loop. */
   public static void shakeHands() {
-    rehearse(1);
+    warmUp(1);
   }
 
   /** Has the code compiled. Takes up to a second, and must not be called on an event loop. */
   public static void run() {
-    rehearse(HANDSHAKES);
+    warmUp(HANDSHAKES);
   }
 
-  private static void rehearse(int handshakes) {
-    Secrets secrets = Secrets.of(List.of("the secret of a rehearsal"));
+  private static void warmUp(int handshakes) {
+    Secrets secrets = Secrets.of(List.of("the secret of the warm-up"));
     try {
       for (int i = 0; i < handshakes; i++) {
         DialerHandshake dialling = new DialerHandshake(secrets, () -> Bytes.EMPTY);
@@ -42,14 +42,14 @@ public final class SealWarmup {
         if (from == null || to == null) {
           throw new IllegalStateException("two sides with one secret have refused each other");
         }
-        talk(new Frames(from), new Frames(to));
+        exchangeFrames(new Frames(from), new Frames(to));
       }
     } catch (SealException e) {
       throw new IllegalStateException("two sides with one secret have refused each other", e);
     }
   }
 
-  private static void talk(Frames from, Frames to) throws SealException {
+  private static void exchangeFrames(Frames from, Frames to) throws SealException {
     byte[] content = new byte[FRAME_BYTES];
     byte[] frame = new byte[FRAME_BYTES + Frames.EXTRA_BYTES];
     byte[] body = new byte[FRAME_BYTES + AesGcm.TAG_BYTES];

@@ -13,21 +13,21 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.raled.io.ChannelTimers;
 
 /**
- * A sealed channel in a pipeline: first the handshake, then frames. What is written before the end
- * of the handshake waits for it. If the connection is {@link SealKeys#isBound bound} to its TLS,
- * there are no frames, and the handler leaves the pipeline.
+ * A sealed channel in a pipeline: first the handshake, then frames. Writes are held until the
+ * handshake is over. If the connection is {@link SealKeys#isBound bound} to its TLS, there are no
+ * frames, and the handler leaves the pipeline.
  *
- * <p>After the handshake, {@link #SESSION} is set. If the other side does anything wrong, a {@link
- * SealException} is fired and the connection closed.
+ * <p>After the handshake, {@link #SESSION} is set. If the other side violates the protocol, a
+ * {@link SealException} is fired and the connection closed.
  */
 public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
-  /** What the two nodes have agreed on. Null on a channel without a handshake. */
+  /** The session keys. Null on a channel without a handshake. */
   public static final AttributeKey<SealKeys> SESSION =
       AttributeKey.valueOf(SealedHandler.class, "session");
 
@@ -51,8 +51,8 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
 
   private byte[] content = {};
 
-  /** Whether the answer to the last message is still being made. */
-  private boolean thinking;
+  /** Whether another thread is still computing the answer to the last message. */
+  private boolean computing;
 
   private SealedHandler(SealHandshake handshake, @Nullable Executor steps) {
     this.handshake = handshake;
@@ -103,15 +103,14 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
     if (first.length > 0) {
       ctx.writeAndFlush(Unpooled.wrappedBuffer(first));
     }
-    ctx.executor()
-        .schedule(
-            () -> {
-              if (ctx.channel().attr(SESSION).get() == null && ctx.channel().isOpen()) {
-                fail(ctx, new SealException("it did not end the handshake in time"));
-              }
-            },
-            TIMEOUT_MS,
-            TimeUnit.MILLISECONDS);
+    ChannelTimers.schedule(
+        ctx.channel(),
+        TIMEOUT_MS,
+        () -> {
+          if (ctx.channel().attr(SESSION).get() == null) {
+            fail(ctx, new SealException("it did not finish the handshake in time"));
+          }
+        });
   }
 
   @Override
@@ -134,8 +133,8 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
   }
 
   private void shakeHands(ChannelHandlerContext ctx, ByteBuf in) throws SealException {
-    if (thinking) {
-      throw new SealException("it spoke out of turn");
+    if (computing) {
+      throw new SealException("it sent a handshake message out of turn");
     }
     int wanted = handshake.wanted(in.getByte(in.readerIndex()));
     if (in.readableBytes() < wanted) {
@@ -147,13 +146,13 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
     if (thread == null) {
       answer(ctx, handshake.take(message));
     } else {
-      thinking = true;
-      thread.execute(() -> think(ctx, message));
+      computing = true;
+      thread.execute(() -> compute(ctx, message));
     }
   }
 
-  /** Called on another thread than the channel's. */
-  private void think(ChannelHandlerContext ctx, byte[] message) {
+  /** Runs off the channel's event loop. */
+  private void compute(ChannelHandlerContext ctx, byte[] message) {
     if (!ctx.channel().isOpen()) {
       return;
     }
@@ -170,7 +169,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
       ctx.executor()
           .execute(
               () -> {
-                thinking = false;
+                computing = false;
                 if (!failed && ctx.channel().isActive()) {
                   next.run();
                 }
@@ -199,7 +198,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
     }
   }
 
-  /** Netty passes on what has arrived behind the handshake. */
+  /** Netty passes on the bytes that have arrived after the handshake. */
   private void leave(ChannelHandlerContext ctx) {
     while (!waiting.isEmpty()) {
       Waiting next = waiting.remove();
@@ -230,13 +229,13 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
     if (in.readableBytes() < length + Frames.EXTRA_BYTES) {
       return;
     }
-    makeRoom(length);
+    ensureCapacity(length);
     in.skipBytes(Frames.LENGTH_BYTES).readBytes(frame, 0, length + AesGcm.TAG_BYTES);
     open.open(frame, length, content);
     out.add(ctx.alloc().buffer(length).writeBytes(content, 0, length));
   }
 
-  private void makeRoom(int length) {
+  private void ensureCapacity(int length) {
     if (content.length < length) {
       content = new byte[length];
       frame = new byte[length + Frames.EXTRA_BYTES];
@@ -246,7 +245,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
   private void fail(ChannelHandlerContext ctx, Exception reason) {
     failed = true;
     ctx.fireExceptionCaught(reason);
-    // Behind the refusal, if there is one.
+    // Close after the refusal, if there is one, has been sent.
     ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
   }
 
@@ -270,7 +269,7 @@ public final class SealedHandler extends ByteToMessageCodec<ByteBuf> {
     out.ensureWritable(message.readableBytes() + frameCount * Frames.EXTRA_BYTES);
     while (message.isReadable()) {
       int length = Math.min(message.readableBytes(), Frames.MAX_CONTENT_BYTES);
-      makeRoom(length);
+      ensureCapacity(length);
       message.readBytes(content, 0, length);
       open.seal(content, 0, length, frame);
       out.writeBytes(frame, 0, length + Frames.EXTRA_BYTES);

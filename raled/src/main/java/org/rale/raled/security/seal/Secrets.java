@@ -6,10 +6,10 @@ import java.util.List;
 /**
  * The secrets that a node has for its cluster. It prefers the first one, and accepts all.
  *
- * <p>Its text shows none of them.
+ * <p>{@link #toString} shows none of them.
  */
 public final class Secrets {
-  /** Enough for a change of the secret that begins before the last one has ended. */
+  /** Leaves room for overlapping rotations of the secret. */
   public static final int MAX = 8;
 
   public static final Secrets NONE = new Secrets(List.of());

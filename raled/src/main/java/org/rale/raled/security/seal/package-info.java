@@ -1,5 +1,5 @@
 /**
- * The shared secret of the cluster: how nodes prove it to each other, and encrypt what they say.
+ * The shared secret of the cluster: how nodes prove it to each other, and encrypt their traffic.
  *
  * <p>{@link org.rale.raled.security.seal.DialerHandshake} and {@link
  * org.rale.raled.security.seal.AcceptorHandshake} are the two sides of the handshake, without I/O.

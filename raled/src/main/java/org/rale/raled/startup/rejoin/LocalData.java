@@ -9,14 +9,16 @@ import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.Survey;
 import org.rale.raft.Membership;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 import org.rale.wire.Identity;
 
 /**
- * What is left of this node's {@code cluster.db}.
+ * The remains of this node's {@code cluster.db}.
  *
  * @param identity null if not even the header is readable
  * @param membership the last readable one, or one without members if there is none
- * @param fault what is wrong with the file, or null if the node can start with it
+ * @param fault the file's defect, or null if the node can start with it
  */
 record LocalData(
     State state, @Nullable Identity identity, Membership membership, @Nullable String fault) {
@@ -26,7 +28,7 @@ record LocalData(
     /** There is no file. */
     MISSING,
     /** The node can start with it. */
-    WHOLE,
+    INTACT,
     DAMAGED,
     /**
      * The file belongs to another node or a newer release. It is left alone, and the node refuses
@@ -37,7 +39,7 @@ record LocalData(
 
   /** Reads the file. This process must hold the lock on the directory. */
   static LocalData read(FileStorage storage, Path directory, int nodeId)
-      throws IOException, RejoinException {
+      throws IOException, StartException {
     if (!storage.exists(FILE)) {
       return new LocalData(State.MISSING, null, Membership.NONE, null);
     }
@@ -49,7 +51,7 @@ record LocalData(
       Survey.Held held = survey.held();
       ClusterDbException damage = survey.damage();
       return new LocalData(
-          damage == null ? State.WHOLE : State.DAMAGED,
+          damage == null ? State.INTACT : State.DAMAGED,
           file.identity(),
           held == null ? Membership.NONE : held.membership(),
           damage == null ? null : damage.getMessage());
@@ -58,23 +60,24 @@ record LocalData(
     }
   }
 
-  private static LocalData unreadable(ClusterDbException e) throws RejoinException {
+  private static LocalData unreadable(ClusterDbException e) throws StartException {
     return switch (e.kind()) {
       case DAMAGED -> new LocalData(State.DAMAGED, null, Membership.NONE, e.getMessage());
       case NOT_OURS ->
-          // The file may be somebody else's, or its first page may be lost. Only a person can tell.
-          throw new RejoinException(
-              RejoinException.Kind.WRONG,
+          // The file may be another program's, or its first page may be lost. Only the operator can
+          // tell.
+          throw new StartException(
+              ExitCode.USAGE,
               e.getMessage()
-                  + ", and is not thrown away. If this is the node's data directory, delete the"
+                  + ", and is not deleted. If this is the node's data directory, delete the"
                   + " file and start raled with --rejoin again");
       case FOREIGN, BACKUP, REFUSED, NEWER_VERSION, LOCKED ->
           new LocalData(State.NOT_OURS, null, Membership.NONE, e.getMessage());
     };
   }
 
-  boolean isWhole() {
-    return state == State.WHOLE;
+  boolean isIntact() {
+    return state == State.INTACT;
   }
 
   boolean inCluster() {

@@ -11,6 +11,8 @@ import java.util.SplittableRandom;
 import org.rale.bytes.Bytes;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 
@@ -49,7 +51,7 @@ final class MembershipCheck {
    * The cluster's answer.
    *
    * @param isMember true if this node's {@code cluster.db} is that of a member and can be kept;
-   *     false if no {@code cluster.db} of this node counts any more, and that is committed
+   *     false if the node's removal is committed
    * @param servers the client addresses of the other members at that moment
    */
   record Verdict(boolean isMember, long clusterId, List<MemberAddress> servers) {}
@@ -58,17 +60,17 @@ final class MembershipCheck {
    * Asks each server once, until one of them leads to the leader and the leader agrees.
    *
    * @throws IOException if none did, but a later attempt may succeed
-   * @throws RejoinException if no server is usable, so that asking again is useless
+   * @throws StartException if no server is usable, so that asking again is useless
    */
-  Verdict ask() throws IOException, RejoinException {
+  Verdict ask() throws IOException, StartException {
     List<String> reasons = new ArrayList<>();
-    List<RejoinException> unusable = new ArrayList<>();
+    List<StartException> unusable = new ArrayList<>();
     for (MemberAddress server : servers) {
       try (VerifiedMember member = VerifiedMember.connect(client, server, self.id(), clusterId)) {
         return askLeaderOf(member);
       } catch (IOException e) {
         reasons.add(server + ": " + e.getMessage());
-      } catch (RejoinException e) {
+      } catch (StartException e) {
         // Only this address may be wrong; another one may still lead to the right cluster.
         reasons.add(String.valueOf(e.getMessage()));
         unusable.add(e);
@@ -80,7 +82,7 @@ final class MembershipCheck {
     throw new IOException(String.join("; ", reasons));
   }
 
-  private Verdict askLeaderOf(VerifiedMember member) throws IOException, RejoinException {
+  private Verdict askLeaderOf(VerifiedMember member) throws IOException, StartException {
     if (member.leads()) {
       return askLeader(member);
     }
@@ -90,19 +92,19 @@ final class MembershipCheck {
             .findFirst()
             .orElseThrow(() -> new IOException("it knows no leader"));
     if (leader.id() == self.id()) {
-      throw new IOException("it takes this node for the leader still");
+      throw new IOException("it still regards this node as the leader");
     }
     MemberAddress address = new MemberAddress(leader.host(), leader.dstorePort());
     try (VerifiedMember leaderConnection =
         VerifiedMember.connect(client, address, self.id(), member.clusterId())) {
       if (!leaderConnection.leads()) {
-        throw new IOException("its leader, " + address + ", does not lead any more");
+        throw new IOException("its leader, " + address + ", is no longer the leader");
       }
       return askLeader(leaderConnection);
     }
   }
 
-  private Verdict askLeader(VerifiedMember leader) throws IOException, RejoinException {
+  private Verdict askLeader(VerifiedMember leader) throws IOException, StartException {
     // This read succeeds only if the node still leads. So its list of members is up to date.
     leader.ask(new Request.Keys(Bytes.EMPTY, 1), VerifiedMember.TIMEOUT_MS);
     List<NodeInfo> members = leader.members();
@@ -130,7 +132,7 @@ final class MembershipCheck {
   }
 
   private boolean isAccepted(NodeInfo known) {
-    return own.isWhole()
+    return own.isIntact()
         && !known.lost()
         && own.incarnation().filter(mine -> mine == known.incarnation()).isPresent();
   }
@@ -147,13 +149,13 @@ final class MembershipCheck {
         && known.dstorePort() == self.dstorePort();
   }
 
-  private RejoinException possiblyOtherNode(VerifiedMember leader, NodeInfo known) {
-    return new RejoinException(
-        RejoinException.Kind.WRONG,
+  private StartException possiblyOtherNode(VerifiedMember leader, NodeInfo known) {
+    return new StartException(
+        ExitCode.USAGE,
         String.format(
             Locale.ROOT,
             "node %d of cluster %016x is \"%s\" at %s, ports %d and %d, and this one is \"%s\" at"
-                + " %s, ports %d and %d: it may be another node, and is not taken out. Correct"
+                + " %s, ports %d and %d: it may be another node, and is not removed. Correct"
                 + " --server or the configuration; if it was this one, REMOVE %d by hand, and"
                 + " --rejoin again",
             known.id(),
@@ -175,11 +177,11 @@ final class MembershipCheck {
       throw new IOException(
           "node "
               + known.id()
-              + " is online there: another process runs under this id, or the end of this one was"
-              + " not noticed yet");
+              + " is online there: another process runs under this id, or the cluster has not yet"
+              + " noticed that this node stopped");
     }
     if (known.incarnation() == 0) {
-      throw new IOException("it does not tell members' incarnations: its release is older");
+      throw new IOException("it does not report incarnations: it runs an older release");
     }
     return known.incarnation();
   }

@@ -21,7 +21,10 @@ import org.rale.clusterdb.Storage;
 import org.rale.raft.Member;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 import org.rale.raled.security.SecurityContext;
+import org.rale.raled.security.SecuritySettings;
 import org.rale.request.Request;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>{@link #prepare} runs before the node starts. It reads what is left of {@code cluster.db}.
- *       If the file is undamaged and the cluster accepts it, nothing else is to be done.
+ *       If the file is intact and the cluster accepts it, the node starts as usual.
  *   <li>Otherwise it asks the cluster to remove the node. Nothing is changed until that is
  *       committed.
  *   <li>It writes a {@link RejoinNote} that says where the cluster is, and then deletes the old
@@ -65,8 +68,8 @@ public final class Rejoin {
   /**
    * How long to wait for the cluster's agreement.
    *
-   * @param healthy for a node whose file is undamaged. It starts with that file if nobody answers:
-   *     when all nodes start at once, none can wait for the others.
+   * @param healthy for a node whose file is undamaged. It starts with that file if no member
+   *     answers: when all nodes start at once, none can wait for the others.
    */
   public record Timeouts(Duration normal, Duration healthy) {
     public static final Timeouts DEFAULT =
@@ -76,14 +79,19 @@ public final class Rejoin {
   /**
    * @param given the members to ask; if empty, the ones that the configuration and {@code
    *     cluster.db} name
-   * @param security how they are dialled
+   * @param settings the security settings for dialling them
    */
   public Rejoin(
-      RaleConfig config, List<MemberAddress> given, Timeouts timeouts, SecurityContext security) {
+      RaleConfig config, List<MemberAddress> given, Timeouts timeouts, SecuritySettings settings) {
     this.config = config;
     this.given = List.copyOf(given);
     this.timeouts = timeouts;
-    this.security = security;
+    this.security = new SecurityContext(settings);
+  }
+
+  /** Applies reloaded settings to later connections. */
+  public void configure(SecuritySettings settings) {
+    security.configure(settings);
   }
 
   /**
@@ -98,14 +106,20 @@ public final class Rejoin {
    * Does everything that comes before the start of the node.
    *
    * @return whether {@link #enter} must be called once the node has started
+   * @throws StartException if the node does not rejoin
    */
-  public boolean prepare() throws IOException, ClusterDbException, RejoinException {
+  public boolean prepare() throws StartException {
     try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
       LocalData own = LocalData.read(storage, config.dataDirectory(), config.nodeId());
-      if (own.state() == LocalData.State.NOT_OURS) {
-        return false;
-      }
-      return prepare(storage, own);
+      return own.state() != LocalData.State.NOT_OURS && prepare(storage, own);
+    } catch (ClusterDbException e) {
+      // Only a failed lock gets here: a damaged file is a reason to rejoin, not an error.
+      throw new StartException(ExitCode.FAILED, StartException.describe(e), e);
+    } catch (IOException e) {
+      throw new StartException(
+          ExitCode.FAILED,
+          "data directory " + config.dataDirectory() + " can't be used: " + e.getMessage(),
+          e);
     }
   }
 
@@ -113,7 +127,7 @@ public final class Rejoin {
    * Like {@link #prepare()}, but with the directory already locked. Separate, so that a test can
    * make the storage fail.
    */
-  boolean prepare(Storage storage, LocalData own) throws IOException, RejoinException {
+  boolean prepare(Storage storage, LocalData own) throws IOException, StartException {
     Optional<RejoinNote> note = RejoinNote.read(storage);
     List<MemberAddress> servers = servers(own, note);
     if (servers.isEmpty()) {
@@ -150,21 +164,22 @@ public final class Rejoin {
     return new ArrayList<>(servers);
   }
 
-  private boolean noOtherMember(LocalData own) throws RejoinException {
-    if (own.isWhole() && own.inCluster()) {
+  private boolean noOtherMember(LocalData own) throws StartException {
+    if (own.isIntact() && own.inCluster()) {
       log.info("nothing to rejoin: node {} is the only member of its cluster", config.nodeId());
       return false;
     }
     if (own.membership().contains(config.nodeId())) {
-      throw new RejoinException(
-          RejoinException.Kind.REFUSED,
+      throw new StartException(
+          ExitCode.FAILED,
           "node "
               + config.nodeId()
-              + " can't rejoin: it is the only member of its cluster, so nobody else has the data."
-              + " cluster.db is as it was; \"ralectrl DB check\" says what is readable in it");
+              + " can't rejoin: it is the only member of its cluster, so no other node has the"
+              + " data. cluster.db is unchanged; \"ralectrl DB check\" says what is readable in"
+              + " it");
     }
-    throw new RejoinException(
-        RejoinException.Kind.WRONG,
+    throw new StartException(
+        ExitCode.USAGE,
         "node "
             + config.nodeId()
             + " can't rejoin: no member of its cluster is known, neither from cluster_members nor"
@@ -175,16 +190,17 @@ public final class Rejoin {
     String state =
         switch (own.state()) {
           case MISSING -> "there is no cluster.db";
-          case WHOLE -> own.inCluster() ? "cluster.db is whole" : "cluster.db is of no cluster yet";
+          case INTACT ->
+              own.inCluster() ? "cluster.db is intact" : "cluster.db belongs to no cluster yet";
           case DAMAGED -> String.valueOf(own.fault());
-          case NOT_OURS -> throw new IllegalStateException("not to be rejoined with");
+          case NOT_OURS -> throw new IllegalStateException("the file belongs to another node");
         };
     log.info("rejoin of node {}: {}; asking {}", config.nodeId(), state, servers);
   }
 
   private MembershipCheck.Verdict askUntilAgreed(MembershipCheck agreement, LocalData own)
-      throws IOException, RejoinException {
-    boolean healthy = own.isWhole() && own.inCluster();
+      throws IOException, StartException {
+    boolean healthy = own.isIntact() && own.inCluster();
     Duration time = healthy ? timeouts.healthy() : timeouts.normal();
     long end = System.nanoTime() + time.toNanos();
     String lastReason = "";
@@ -198,9 +214,8 @@ public final class Rejoin {
           lastReason = reason;
         }
         if (isStopped(PAUSE_MS)) {
-          throw new RejoinException(
-              RejoinException.Kind.STOPPED,
-              "stopped while it asked the cluster; cluster.db is as it was");
+          throw new StartException(
+              ExitCode.OK, "stopped while asking the cluster; cluster.db is unchanged");
         }
         if (System.nanoTime() >= end) {
           throw e;
@@ -218,20 +233,20 @@ public final class Rejoin {
   }
 
   private boolean startWithoutAgreement(LocalData own, @Nullable String reason)
-      throws RejoinException {
-    if (own.isWhole() && own.inCluster()) {
-      log.warn("cluster.db is whole and nobody refuses it: starting with it ({})", reason);
+      throws StartException {
+    if (own.isIntact() && own.inCluster()) {
+      log.warn("cluster.db is intact and no member has refused it: starting with it ({})", reason);
       return false;
     }
-    throw new RejoinException(
-        RejoinException.Kind.REFUSED,
+    throw new StartException(
+        ExitCode.FAILED,
         "node "
             + config.nodeId()
-            + " can't rejoin: the cluster did not agree. Its data is as it was. ("
+            + " can't rejoin: the cluster did not agree. Its data is unchanged. ("
             + reason
             + ") Bring a majority of the others up and try again; if a majority is lost for good,"
-            + " see raled --force-new-cluster. For the first start of a new cluster leave --rejoin"
-            + " away");
+            + " see raled --force-new-cluster. For the first start of a new cluster, omit"
+            + " --rejoin");
   }
 
   /**
@@ -253,14 +268,14 @@ public final class Rejoin {
         "{}",
         String.format(
             Locale.ROOT,
-            "cluster %016x does not count on this node's data any more",
+            "cluster %016x no longer relies on this node's data",
             verdict.clusterId()));
     new RejoinNote(verdict.clusterId(), verdict.servers()).write(storage);
     if (storage.exists(UNFINISHED_REWRITE)) {
       storage.delete(UNFINISHED_REWRITE);
     }
-    // A file that is in no cluster is kept: it never promised anything, and nobody knows it.
-    if (storage.exists(LocalData.FILE) && !(own.isWhole() && !own.inCluster())) {
+    // A file that is in no cluster is kept: it holds no vote, and no member knows it.
+    if (storage.exists(LocalData.FILE) && !(own.isIntact() && !own.inCluster())) {
       storage.delete(LocalData.FILE);
       log.info("file \"{}\" was deleted", storage.describe(LocalData.FILE));
     }
@@ -269,7 +284,7 @@ public final class Rejoin {
     return true;
   }
 
-  /** This node, as the cluster is to know it. */
+  /** The request that adds this node. */
   private Request.Add self() {
     return new Request.Add(
         config.nodeId(), config.nodeName(), config.host(), config.ralePort(), config.dstorePort());
@@ -289,13 +304,18 @@ public final class Rejoin {
    * Asks the cluster to add this node. Returns once it is a voting member again, or after {@link
    * #stop}.
    */
-  public void enter() throws IOException {
+  public void enter() {
     MembershipCheck.Verdict cluster = Objects.requireNonNull(toEnter, "the node need not be added");
-    if (addUntilStopped(cluster)) {
-      log.info("node {} is a voting member again: rejoined", config.nodeId());
-      // By now the node has the lock on the directory. If the deletion is lost in a power failure,
-      // the note that comes back does no harm.
+    if (!addUntilStopped(cluster)) {
+      return;
+    }
+    log.info("node {} is a voting member again: rejoined", config.nodeId());
+    try {
+      // The node holds the directory's lock by now. A note that survives a power failure does no
+      // harm.
       Files.deleteIfExists(config.dataDirectory().resolve(RejoinNote.FILE));
+    } catch (IOException e) {
+      log.warn("could not delete {} from the data directory: {}", RejoinNote.FILE, e.toString());
     }
   }
 
@@ -312,10 +332,10 @@ public final class Rejoin {
             log.info("asking {} to ADD node {}", server, id);
             member.ask(self(), ADD_TIMEOUT_MS);
             return true;
-          } catch (RejoinException | IOException e) {
+          } catch (StartException | IOException e) {
             String failure = server + ": " + e.getMessage();
             if (!failure.equals(lastFailure)) {
-              log.warn("node {} is not taken in yet, and asks again: {}", id, failure);
+              log.warn("node {} has not been added yet, retrying: {}", id, failure);
               lastFailure = failure;
             }
           }

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import org.rale.clusterdb.Storage;
 import org.rale.raled.members.MemberAddress;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 
 /**
  * Remembers the node's cluster and the addresses of its members while the node has no usable {@code
@@ -27,7 +29,7 @@ record RejoinNote(long clusterId, List<MemberAddress> servers) {
     servers = List.copyOf(servers);
   }
 
-  static Optional<RejoinNote> read(Storage storage) throws IOException, RejoinException {
+  static Optional<RejoinNote> read(Storage storage) throws IOException, StartException {
     if (!storage.exists(FILE)) {
       return Optional.empty();
     }
@@ -36,11 +38,11 @@ record RejoinNote(long clusterId, List<MemberAddress> servers) {
       file.read(0, bytes);
       return Optional.of(parse(new String(bytes.array(), 0, bytes.position(), UTF_8)));
     } catch (IllegalArgumentException e) {
-      throw new RejoinException(
-          RejoinException.Kind.WRONG,
+      throw new StartException(
+          ExitCode.USAGE,
           "file \""
               + storage.describe(FILE)
-              + "\" does not say what --rejoin wrote into it. Delete it, and name the members with"
+              + "\" is damaged. Delete it, and name the members with"
               + " --server");
     }
   }

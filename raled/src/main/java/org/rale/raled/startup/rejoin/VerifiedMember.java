@@ -7,6 +7,8 @@ import org.rale.raled.members.MemberAddress;
 import org.rale.raled.members.MemberClient;
 import org.rale.raled.members.MemberConnection;
 import org.rale.raled.members.NodeReport;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
@@ -21,12 +23,12 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
   /**
    * @param nodeId this node's id
    * @param clusterId this node's former cluster, or 0 if it is unknown
-   * @throws RejoinException if the server is in another cluster
+   * @throws StartException if the server is in another cluster
    * @throws IOException if the server is unusable for now
    */
   static VerifiedMember connect(
       MemberClient client, MemberAddress server, int nodeId, long clusterId)
-      throws IOException, RejoinException {
+      throws IOException, StartException {
     MemberConnection connection = MemberConnection.await(client.connect(server, TIMEOUT_MS));
     try {
       NodeReport status =
@@ -37,8 +39,8 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
       }
       long actual = clusterId(status);
       if (clusterId != 0 && clusterId != actual) {
-        throw new RejoinException(
-            RejoinException.Kind.WRONG,
+        throw new StartException(
+            ExitCode.USAGE,
             ("%s is in cluster %016x, and this node was in cluster %016x. Correct --server,"
                     + " cluster_members or path; to give up the old cluster, empty the data"
                     + " directory by hand")

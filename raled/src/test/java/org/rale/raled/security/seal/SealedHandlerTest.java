@@ -361,7 +361,8 @@ final class SealedHandlerTest {
     dialling.writeInbound(
         Unpooled.buffer().writeZero(2).writeBytes(proofs, 0, SealHandshake.PROOF_BYTES));
     proofs.release();
-    assertThat(failure(dialling)).hasMessageContaining("does not");
+    assertThat(failure(dialling))
+        .hasMessageContaining("its proof of this node's shared_secret is wrong");
     assertThat(session(dialling)).isNull();
   }
 

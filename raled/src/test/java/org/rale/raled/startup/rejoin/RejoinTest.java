@@ -28,7 +28,8 @@ import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.Payload;
 import org.rale.raled.members.MemberAddress;
-import org.rale.raled.security.SecurityContext;
+import org.rale.raled.process.ExitCode;
+import org.rale.raled.process.StartException;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
@@ -38,7 +39,7 @@ import org.rale.request.Response.Failed;
 /** Node 3 of three comes back; node 1 leads. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RejoinTest {
-  private static final SecurityContext OPEN = new SecurityContext(SecuritySettings.OFF);
+  private static final SecuritySettings OPEN = SecuritySettings.OFF;
 
   private static final Rejoin.Timeouts SHORT =
       new Rejoin.Timeouts(Duration.ofMillis(50), Duration.ofMillis(50));
@@ -137,10 +138,11 @@ class RejoinTest {
     Files.write(file(), bytes);
   }
 
-  private void refused(Rejoin rejoin, RejoinException.Kind kind, String... words) throws Exception {
+  private void refused(Rejoin rejoin, int exitCode, String... words) throws Exception {
     byte[] before = Files.exists(file()) ? Files.readAllBytes(file()) : new byte[0];
     assertThatThrownBy(rejoin::prepare)
-        .isInstanceOfSatisfying(RejoinException.class, e -> assertThat(e.kind()).isEqualTo(kind))
+        .isInstanceOfSatisfying(
+            StartException.class, e -> assertThat(e.exitCode()).isEqualTo(exitCode))
         .satisfies(e -> assertThat(e.getMessage()).contains(words));
     byte[] after = Files.exists(file()) ? Files.readAllBytes(file()) : new byte[0];
     assertThat(after).isEqualTo(before);
@@ -168,7 +170,7 @@ class RejoinTest {
   void aFileWithoutAHeaderIsThrownAwayWhenTheServerIsNamed() throws Exception {
     makeMember();
     Files.write(file(), new byte[0]);
-    refused(rejoin(), RejoinException.Kind.WRONG, "no member of its cluster is known", "--server");
+    refused(rejoin(), ExitCode.USAGE, "no member of its cluster is known", "--server");
     assertThat(rejoin(leader.server()).prepare()).isTrue();
     assertThat(file()).doesNotExist();
   }
@@ -193,7 +195,7 @@ class RejoinTest {
             new NodeInfo(3, "n3", "127.0.0.1", 5, 4, "unknown", false, 77, false),
             new NodeInfo(3, "n3", "127.0.0.1", 3, 5, "unknown", false, 77, false))) {
       leader.members.put(3, other);
-      refused(rejoin(leader.server()), RejoinException.Kind.WRONG, "is not taken out", "REMOVE 3");
+      refused(rejoin(leader.server()), ExitCode.USAGE, "is not removed", "REMOVE 3");
     }
     assertThat(leader.asked(Request.Remove.class)).isEmpty();
 
@@ -250,7 +252,7 @@ class RejoinTest {
     assertThat(rejoin().prepare()).isFalse();
 
     damage();
-    refused(rejoin(), RejoinException.Kind.REFUSED, "it is the only member of its cluster");
+    refused(rejoin(), ExitCode.FAILED, "it is the only member of its cluster");
     assertThat(leader.asked).isEmpty();
   }
 
@@ -269,7 +271,7 @@ class RejoinTest {
     leader.member(3, 77, "follower", true, false);
     assertThat(rejoin().prepare()).isFalse();
     damage();
-    refused(rejoin(), RejoinException.Kind.REFUSED, "node 3 is online there");
+    refused(rejoin(), ExitCode.FAILED, "node 3 is online there");
     assertThat(leader.asked(Request.Remove.class)).isEmpty();
   }
 
@@ -278,18 +280,18 @@ class RejoinTest {
     makeMember();
     damage();
     leader.noRead = Optional.of(Failed.of(ErrorCode.NO_LEADER, "no leader (1 of 3)"));
-    refused(rejoin(), RejoinException.Kind.REFUSED, "no leader (1 of 3)", "--force-new-cluster");
+    refused(rejoin(), ExitCode.FAILED, "no leader (1 of 3)", "--force-new-cluster");
     assertThat(leader.asked(Request.Remove.class)).isEmpty();
 
     leader.noRead = Optional.empty();
     leader.noRemove = Optional.of(Failed.of(ErrorCode.MEMBERSHIP_REFUSED, "only 1 of 2"));
-    refused(rejoin(), RejoinException.Kind.REFUSED, "only 1 of 2", "Its data is as it was");
+    refused(rejoin(), ExitCode.FAILED, "only 1 of 2", "Its data is unchanged");
 
     leader.noRemove = Optional.of(Failed.of(ErrorCode.UNKNOWN_OUTCOME, "who knows"));
-    refused(rejoin(), RejoinException.Kind.REFUSED, "who knows");
+    refused(rejoin(), ExitCode.FAILED, "who knows");
 
     leader.close();
-    refused(rejoin(), RejoinException.Kind.REFUSED, "connection refused");
+    refused(rejoin(), ExitCode.FAILED, "connection refused");
   }
 
   @Test
@@ -299,7 +301,7 @@ class RejoinTest {
     leader.clusterId = 0xc2;
     refused(
         rejoin(),
-        RejoinException.Kind.WRONG,
+        ExitCode.USAGE,
         "is in cluster 00000000000000c2, and this node was in cluster 00000000000000c1");
   }
 
@@ -327,7 +329,7 @@ class RejoinTest {
   @Test
   void aServerInNoClusterIsNoCluster() throws Exception {
     leader.clusterId = 0;
-    refused(rejoin(leader.server()), RejoinException.Kind.REFUSED, "it is in no cluster");
+    refused(rejoin(leader.server()), ExitCode.FAILED, "it is in no cluster");
   }
 
   @Test
@@ -336,7 +338,7 @@ class RejoinTest {
         Optional.of(Failed.of(ErrorCode.FORBIDDEN, "only users may do this", "log in first"));
     refused(
         rejoin(leader.server()),
-        RejoinException.Kind.REFUSED,
+        ExitCode.FAILED,
         "only users may do this; log in first; --rejoin needs the shared_secret");
   }
 
@@ -351,10 +353,7 @@ class RejoinTest {
   @Test
   void whatIsNoClusterDbIsNotThrownAway() throws Exception {
     Files.writeString(file(), "SQLite format 3");
-    refused(
-        rejoin(leader.server()),
-        RejoinException.Kind.WRONG,
-        "is not a cluster.db, and is not thrown away");
+    refused(rejoin(leader.server()), ExitCode.USAGE, "is not a cluster.db, and is not deleted");
     assertThat(leader.asked).isEmpty();
   }
 
@@ -374,7 +373,7 @@ class RejoinTest {
     Duration hour = Duration.ofHours(1);
     Rejoin rejoin = new Rejoin(config(), List.of(), new Rejoin.Timeouts(hour, hour), OPEN);
     rejoin.stop();
-    refused(rejoin, RejoinException.Kind.STOPPED, "cluster.db is as it was");
+    refused(rejoin, ExitCode.OK, "cluster.db is unchanged");
   }
 
   @Test
@@ -433,7 +432,7 @@ class RejoinTest {
   void aNoteThatIsNoneIsRefused() throws Exception {
     Files.writeString(note(), "hello\nworld\n");
     assertThatThrownBy(() -> rejoin().prepare())
-        .isInstanceOf(RejoinException.class)
+        .isInstanceOf(StartException.class)
         .hasMessageContaining("Delete it, and name the members with --server");
   }
 
