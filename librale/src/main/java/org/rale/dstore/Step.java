@@ -60,6 +60,20 @@ public sealed interface Step {
       this(List.of(), steps, List.of());
     }
 
+    /** Returns whether a step reads or deletes more than a single key. */
+    public boolean coversRange() {
+      for (List<Step> steps : List.of(then, otherwise)) {
+        for (Step step : steps) {
+          if ((step instanceof Read read && !read.range().isSingle())
+              || (step instanceof Delete delete && !delete.range().isSingle())
+              || (step instanceof Branch branch && branch.coversRange())) {
+            return true;
+          }
+        }
+      }
+      return false;
+    }
+
     /** Returns the size of all keys and values, with a bound for everything around them. */
     public long payloadBytes() {
       return StepRules.payloadBytes(this);

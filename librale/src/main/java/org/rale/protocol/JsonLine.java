@@ -1,20 +1,29 @@
 package org.rale.protocol;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
 
 /**
  * Writes JSON on one line. Characters for which {@link Utf8#isUnprintable} is true are escaped, so
- * that no program takes one of them for the end of the line.
+ * that no program takes one of them for the end of the line. Long strings and lists are rendered
+ * only when their {@link #pieces} are fetched.
  */
 public final class JsonLine {
   private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
   private final ByteWriter out;
   private boolean comma;
+
+  /** The parts of the line before {@link #out}; null unless one of them is deferred. */
+  private @Nullable List<Pieces> parts;
 
   /**
    * @param capacity the expected length in bytes
@@ -61,7 +70,7 @@ public final class JsonLine {
 
   /** Writes the bytes as {@code name} if they are UTF-8, and otherwise as {@code name_base64}. */
   public JsonLine field(String name, Bytes value) {
-    byte[] bytes = value.toByteArray();
+    byte[] bytes = value.shared();
     return Utf8.firstMalformed(bytes, 0, bytes.length) < 0
         ? name(name).utf8(bytes)
         : base64(name, bytes);
@@ -72,7 +81,7 @@ public final class JsonLine {
    * longer with its escapes.
    */
   public JsonLine shortField(String name, Bytes value) {
-    byte[] bytes = value.toByteArray();
+    byte[] bytes = value.shared();
     boolean text = Utf8.firstMalformed(bytes, 0, bytes.length) < 0;
     return text && escapedLength(bytes) <= base64Length(bytes.length)
         ? name(name).utf8(bytes)
@@ -84,7 +93,7 @@ public final class JsonLine {
    * not UTF-8.
    */
   public JsonLine element(String name, Bytes value) {
-    byte[] bytes = value.toByteArray();
+    byte[] bytes = value.shared();
     return Utf8.firstMalformed(bytes, 0, bytes.length) < 0
         ? utf8(bytes)
         : open('{').base64(name, bytes).close('}');
@@ -102,29 +111,123 @@ public final class JsonLine {
     return this;
   }
 
-  public byte[] toByteArray() {
+  /** Writes an array with one element for each item. */
+  <T> JsonLine array(List<T> items, BiConsumer<JsonLine, T> element) {
+    open('[');
+    Iterator<T> left = items.iterator();
+    // The first element stands here, so that every later batch begins with a comma.
+    if (left.hasNext()) {
+      element.accept(this, left.next());
+    }
+    if (!fill(left, element)) {
+      defer(
+          new Pieces() {
+            private Pieces batch = () -> null;
+
+            @Override
+            public byte @Nullable [] next() {
+              byte[] piece = batch.next();
+              if (piece != null || !left.hasNext()) {
+                return piece;
+              }
+              JsonLine more = new JsonLine(Pieces.DATA_BYTES);
+              more.comma = true;
+              more.fill(left, element);
+              batch = more.pieces();
+              return batch.next();
+            }
+          });
+    }
+    return close(']');
+  }
+
+  /** Writes elements until a piece is full. Returns whether they were the last ones. */
+  private <T> boolean fill(Iterator<T> items, BiConsumer<JsonLine, T> element) {
+    while (items.hasNext() && parts == null && out.size() < Pieces.DATA_BYTES) {
+      element.accept(this, items.next());
+    }
+    return !items.hasNext();
+  }
+
+  private void defer(Pieces later) {
+    if (parts == null) {
+      parts = new ArrayList<>();
+    }
+    parts.add(Pieces.of(written()));
+    parts.add(later);
+    out.clear();
+  }
+
+  private byte[] written() {
     return Arrays.copyOf(out.array(), out.size());
+  }
+
+  /** Returns the finished line. */
+  Pieces pieces() {
+    Pieces last = Pieces.of(written());
+    if (parts == null) {
+      return last;
+    }
+    parts.add(last);
+    return Pieces.concat(parts);
+  }
+
+  /** Returns the finished line as a whole. */
+  public byte[] toByteArray() {
+    return parts == null ? written() : pieces().toByteArray();
   }
 
   /** Writes the bytes as {@code name_base64}, whatever they are. */
   public JsonLine base64(String name, Bytes value) {
-    return base64(name, value.toByteArray());
+    return base64(name, value.shared());
   }
 
   private JsonLine base64(String name, byte[] bytes) {
-    byte[] encoded = Base64.getEncoder().encode(bytes);
-    name(name + "_base64");
-    out.u8('"').raw(encoded, 0, encoded.length).u8('"');
+    return name(name + "_base64").quoted(bytes, /* base64= */ true);
+  }
+
+  private JsonLine utf8(byte[] bytes) {
+    return quoted(bytes, /* base64= */ false);
+  }
+
+  private JsonLine quoted(byte[] bytes, boolean base64) {
+    separate();
+    out.u8('"');
+    if (bytes.length <= Pieces.DATA_BYTES) {
+      append(bytes, 0, base64);
+    } else {
+      defer(
+          new Pieces() {
+            private int at;
+
+            @Override
+            public byte @Nullable [] next() {
+              if (at == bytes.length) {
+                return null;
+              }
+              JsonLine piece = new JsonLine(Pieces.DATA_BYTES);
+              at = piece.append(bytes, at, base64);
+              return piece.written();
+            }
+          });
+    }
+    out.u8('"');
     comma = true;
     return this;
   }
 
-  private JsonLine utf8(byte[] bytes) {
-    separate();
-    out.u8('"');
-    int plain = 0;
-    int i = 0;
-    while (i < bytes.length) {
+  /** Writes a piece of a string, and returns where the next one begins. */
+  private int append(byte[] bytes, int from, boolean base64) {
+    int to = Math.min(bytes.length, from + Pieces.DATA_BYTES);
+    if (base64) {
+      // A piece is a multiple of three bytes, so only the last one is padded.
+      byte[] encoded = Base64.getEncoder().encode(Arrays.copyOfRange(bytes, from, to));
+      out.raw(encoded, 0, encoded.length);
+      return to;
+    }
+    int plain = from;
+    int i = from;
+    while (i < to) {
       int codePoint = Utf8.codePoint(bytes, i, bytes.length);
       int length = Utf8.length(codePoint);
       if (codePoint == '"' || codePoint == '\\' || Utf8.isUnprintable(codePoint)) {
@@ -134,9 +237,8 @@ public final class JsonLine {
       }
       i += length;
     }
-    out.raw(bytes, plain, bytes.length - plain).u8('"');
-    comma = true;
-    return this;
+    out.raw(bytes, plain, i - plain);
+    return i;
   }
 
   private void escape(int codePoint) {

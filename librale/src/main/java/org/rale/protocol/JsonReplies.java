@@ -25,7 +25,7 @@ final class JsonReplies {
 
   private JsonReplies() {}
 
-  static byte[] render(Form.Json form, Response response) {
+  static Pieces render(Form.Json form, Response response) {
     JsonLine line = begin(form, response);
     Request request = form.request();
     if (response instanceof Response.Pong) {
@@ -55,9 +55,7 @@ final class JsonReplies {
           .field("ttl_ms", time.ttlMs())
           .field("left_ms", time.leftMs())
           .name("keys")
-          .open('[');
-      time.keys().forEach(key -> line.element("key", key));
-      line.close(']');
+          .array(time.keys(), JsonReplies::keyElement);
     } else if (response instanceof Response.NestedTxn read) {
       range(line, read);
     } else if (response instanceof Response.Compacted compacted) {
@@ -92,7 +90,7 @@ final class JsonReplies {
     } else {
       throw new IllegalStateException("no JSON for " + response);
     }
-    return line.close('}').toByteArray();
+    return line.close('}').pieces();
   }
 
   /** Returns a reply without any content. */
@@ -112,26 +110,12 @@ final class JsonReplies {
 
   private static JsonLine begin(Form.Json form, Response response) {
     return begin(
-        form, response instanceof Response.Failed ? "error" : "ok", BRIEF + size(response));
-  }
-
-  private static int size(Response response) {
-    if (response instanceof Response.BackupPart part) {
-      return part.data().length() / 3 * 4;
-    }
-    return response instanceof Response.Value value
-        ? value.value().length()
-        : response instanceof Response.Events events ? size(events) : 0;
-  }
-
-  /** Returns the approximate length of a reply to WATCH. */
-  static int size(Response.Events events) {
-    int size = 0;
-    for (KeyChange change : events.changes()) {
-      Item item = change.item();
-      size += BRIEF + change.key().length() + (item == null ? 0 : item.value().length());
-    }
-    return size;
+        form,
+        response instanceof Response.Failed ? "error" : "ok",
+        BRIEF
+            + (response instanceof Response.Value value
+                ? Math.min(value.value().length(), Pieces.DATA_BYTES)
+                : 0));
   }
 
   static JsonLine begin(Form.Json form, String status, int capacity) {
@@ -156,11 +140,14 @@ final class JsonReplies {
     line.field("revision", revision).field("created_revision", created).field("version", version);
   }
 
+  private static void keyElement(JsonLine line, Bytes key) {
+    line.element("key", key);
+  }
+
   /** Writes the members of a reply to KEYS. The text protocol uses them, too. */
   static void keys(JsonLine line, Response.KeyList keys) {
-    line.name("keys").open('[');
-    keys.keys().forEach(key -> line.element("key", key));
-    line.close(']').field("count", keys.keys().size()).field("truncated", keys.truncated());
+    line.name("keys").array(keys.keys(), JsonReplies::keyElement);
+    line.field("count", keys.keys().size()).field("truncated", keys.truncated());
     if (keys.revision() != 0) {
       line.field("revision", keys.revision());
     }
@@ -174,47 +161,50 @@ final class JsonReplies {
     if (!(read.result().results().get(0) instanceof StepResult.Found found)) {
       throw new IllegalStateException("no JSON for " + read);
     }
-    line.name("items").open('[');
-    for (StepResult.KeyItem each : found.items()) {
-      Item item = each.item();
-      line.open('{').field("key", each.key()).field("value", item.value());
-      revisions(line, item.revision(), item.createdRevision(), item.version());
-      if (item.lease() != 0) {
-        line.field("lease", item.lease());
-      }
-      line.close('}');
+    line.name("items").array(found.items(), JsonReplies::item);
+    line.field("count", found.count()).field("revision", read.revision());
+  }
+
+  private static void item(JsonLine line, StepResult.KeyItem each) {
+    Item item = each.item();
+    line.open('{').field("key", each.key()).field("value", item.value());
+    revisions(line, item.revision(), item.createdRevision(), item.version());
+    if (item.lease() != 0) {
+      line.field("lease", item.lease());
     }
-    line.close(']').field("count", found.count()).field("revision", read.revision());
+    line.close('}');
   }
 
   /** Writes the members of a reply to WATCH. The text protocol uses them, too. */
   static void events(JsonLine line, Response.Events events) {
-    line.name("events").open('[');
-    for (KeyChange change : events.changes()) {
-      Item item = change.item();
-      line.open('{').field("event", item == null ? "DELETE" : "PUT").field("key", change.key());
-      if (item == null) {
-        line.field("revision", change.revision());
-      } else {
-        line.field("value", item.value());
-        revisions(line, item.revision(), item.createdRevision(), item.version());
-      }
-      line.close('}');
+    line.name("events").array(events.changes(), JsonReplies::event);
+    line.field("revision", events.revision());
+  }
+
+  private static void event(JsonLine line, KeyChange change) {
+    Item item = change.item();
+    line.open('{').field("event", item == null ? "DELETE" : "PUT").field("key", change.key());
+    if (item == null) {
+      line.field("revision", change.revision());
+    } else {
+      line.field("value", item.value());
+      revisions(line, item.revision(), item.createdRevision(), item.version());
     }
-    line.close(']').field("revision", events.revision());
+    line.close('}');
   }
 
   /** Writes the members of a reply to LEASE LIST. The text protocol uses them, too. */
   static void leases(JsonLine line, Response.LeaseList list) {
-    line.name("leases").open('[');
-    for (LeaseItem lease : list.leases()) {
-      line.open('{')
-          .field("lease", lease.id())
-          .field("ttl_ms", lease.ttlMs())
-          .field("keys", lease.keys())
-          .close('}');
-    }
-    line.close(']').field("count", list.leases().size());
+    line.name("leases").array(list.leases(), JsonReplies::lease);
+    line.field("count", list.leases().size());
+  }
+
+  private static void lease(JsonLine line, LeaseItem lease) {
+    line.open('{')
+        .field("lease", lease.id())
+        .field("ttl_ms", lease.ttlMs())
+        .field("keys", lease.keys())
+        .close('}');
   }
 
   private static void txn(JsonLine line, @Nullable Request request, Response.Txn txn) {

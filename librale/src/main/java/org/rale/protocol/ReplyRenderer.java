@@ -13,6 +13,13 @@ public final class ReplyRenderer {
 
   /** Returns the reply to a request of this form. */
   public static byte[] render(Form form, Response response) {
+    return pieces(form, response).toByteArray();
+  }
+
+  /**
+   * Returns the same reply, to be rendered as its client reads it. Its pieces must not be changed.
+   */
+  public static Pieces pieces(Form form, Response response) {
     return form instanceof Form.Json json
         ? JsonReplies.render(json, response)
         : TextReplies.render(form.request(), response);

@@ -3,8 +3,8 @@ package org.rale.protocol;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.StoreCommand;
 import org.rale.request.ErrorCode;
@@ -16,51 +16,41 @@ import org.rale.request.Response.Field;
 final class TextReplies {
   private static final String OUTCOME_UNKNOWN = "outcome unknown: ";
 
+  private static final byte[] OK = {'O', 'K', ':', ' '};
+
   private TextReplies() {}
 
-  static byte[] render(@Nullable Request request, Response response) {
+  static Pieces render(@Nullable Request request, Response response) {
     if (response instanceof Response.Value value) {
       return value(request, value.value());
-    }
-    if (response instanceof Response.Stored stored) {
+    } else if (response instanceof Response.Stored stored) {
       return stored(request, stored);
+    } else if (response instanceof Response.KeyList keys) {
+      return json(line -> JsonReplies.keys(line, keys));
+    } else if (response instanceof Response.Events events) {
+      return json(line -> JsonReplies.events(line, events));
+    } else if (response instanceof Response.Nodes nodes) {
+      return json(line -> JsonReplies.nodes(line, nodes, (text, node) -> {}));
+    } else if (response instanceof Response.NestedTxn read) {
+      return json(line -> JsonReplies.range(line, read));
+    } else if (response instanceof Response.LeaseList leases) {
+      return json(line -> JsonReplies.leases(line, leases));
+    } else if (response instanceof Response.BackupBegun begun) {
+      return json(line -> JsonReplies.backup(line, begun));
+    } else if (response instanceof Response.BackupPart part) {
+      return json(line -> JsonReplies.backup(line, part));
     }
-    if (response instanceof Response.KeyList keys) {
-      JsonLine line = new JsonLine(1024).open('{');
-      JsonReplies.keys(line, keys);
-      return line.close('}').toByteArray();
-    }
-    if (response instanceof Response.Events events) {
-      JsonLine line = new JsonLine(128 + JsonReplies.size(events)).open('{');
-      JsonReplies.events(line, events);
-      return line.close('}').toByteArray();
-    }
-    if (response instanceof Response.Nodes nodes) {
-      JsonLine line = new JsonLine(1024).open('{');
-      JsonReplies.nodes(line, nodes, (text, node) -> {});
-      return line.close('}').toByteArray();
-    }
-    if (response instanceof Response.NestedTxn read) {
-      JsonLine line = new JsonLine(1024).open('{');
-      JsonReplies.range(line, read);
-      return line.close('}').toByteArray();
-    }
-    if (response instanceof Response.LeaseList leases) {
-      JsonLine line = new JsonLine(1024).open('{');
-      JsonReplies.leases(line, leases);
-      return line.close('}').toByteArray();
-    }
-    if (response instanceof Response.BackupBegun begun) {
-      JsonLine line = new JsonLine(256).open('{');
-      JsonReplies.backup(line, begun);
-      return line.close('}').toByteArray();
-    }
-    if (response instanceof Response.BackupPart part) {
-      JsonLine line = new JsonLine(128 + part.data().length() / 3 * 4).open('{');
-      JsonReplies.backup(line, part);
-      return line.close('}').toByteArray();
-    }
-    return Utf8.oneLine(words(response)).getBytes(StandardCharsets.UTF_8);
+    return text(words(response));
+  }
+
+  private static Pieces json(Consumer<JsonLine> members) {
+    JsonLine line = new JsonLine(1024).open('{');
+    members.accept(line);
+    return line.close('}').pieces();
+  }
+
+  private static Pieces text(String reply) {
+    return Pieces.of(Utf8.oneLine(reply).getBytes(StandardCharsets.UTF_8));
   }
 
   private static String words(Response response) {
@@ -140,28 +130,38 @@ final class TextReplies {
   }
 
   /** Writes the reply to a change: the value for a PUT, the new revision for a CAS. */
-  private static byte[] stored(@Nullable Request request, Response.Stored stored) {
+  private static Pieces stored(@Nullable Request request, Response.Stored stored) {
     if (request instanceof Request.Change change
         && change.command() instanceof StoreCommand.Put put) {
       return value(request, put.value());
     }
-    return ("OK: " + stored.revision()).getBytes(StandardCharsets.UTF_8);
+    return text("OK: " + stored.revision());
   }
 
-  private static byte[] value(@Nullable Request request, Bytes value) {
-    ByteWriter line = new ByteWriter(4 + value.length());
-    line.u8('O').u8('K').u8(':').u8(' ').raw(value);
-    if (Utf8.firstNotOneLine(line.array(), 4, line.size()) < 0) {
-      return line.size() == line.array().length
-          ? line.array()
-          : Arrays.copyOf(line.array(), line.size());
+  private static Pieces value(@Nullable Request request, Bytes value) {
+    byte[] bytes = value.shared();
+    if (Utf8.firstNotOneLine(bytes, 0, bytes.length) < 0) {
+      return new Pieces() {
+        private int at = -OK.length;
+
+        @Override
+        public byte @Nullable [] next() {
+          if (at == bytes.length) {
+            return null;
+          }
+          int prefix = Math.max(0, -at);
+          int from = at + prefix;
+          at = Math.min(bytes.length, from + Pieces.DATA_BYTES);
+          byte[] piece = Arrays.copyOf(OK, prefix + at - from);
+          System.arraycopy(bytes, from, piece, prefix, at - from);
+          return piece;
+        }
+      };
     }
     String key =
         request instanceof Request.Get get
             ? get.key().toText()
             : request instanceof Request.Wait wait ? wait.key().toText() : "the key";
-    return Utf8.oneLine(
-            "ERROR: value of " + key + " is not one line of text: read it with the JSON form")
-        .getBytes(StandardCharsets.UTF_8);
+    return text("ERROR: value of " + key + " is not one line of text: read it with the JSON form");
   }
 }

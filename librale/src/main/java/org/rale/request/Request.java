@@ -52,11 +52,42 @@ public sealed interface Request {
   }
 
   /**
-   * Returns whether the node keeps the request in order with others of its connection while they
-   * run at the same time. These are changes and linearizable reads of keys.
+   * Says which requests of a connection may run at the same time: those of the same kind, unless
+   * that is {@link #ALONE}. So a client that pipelines gets the same replies as a client that waits
+   * for each.
    */
-  default boolean isOrdered() {
-    return this instanceof Change || (this instanceof Get get && !get.local());
+  enum Ordering {
+    /** Changes and linearizable reads of one key. The node makes them take effect in order. */
+    SEQUENCED,
+    /** All other reads. */
+    READ,
+    /** Changes of the membership, the end of the node, and the pieces of a backup. */
+    ALONE
+  }
+
+  /** Returns how this request runs among the others of its connection. */
+  default Ordering ordering() {
+    if (this instanceof Change || (this instanceof Get get && !get.local())) {
+      return Ordering.SEQUENCED;
+    }
+    boolean alone =
+        this instanceof Add
+            || this instanceof Remove
+            || this instanceof Transfer
+            || this instanceof Stop
+            || this instanceof Backup
+            || this instanceof BackupPiece;
+    return alone ? Ordering.ALONE : Ordering.READ;
+  }
+
+  /** Returns whether the request covers a range of keys, so that its reply may be a long list. */
+  default boolean coversRange() {
+    return this instanceof Keys
+        || this instanceof Leases
+        || (this instanceof Read read && read.txn().coversRange())
+        || (this instanceof Change change
+            && change.command() instanceof StoreCommand.NestedTxn nested
+            && nested.txn().coversRange());
   }
 
   /** Returns whether the request may wait for something new, until its time runs out. */

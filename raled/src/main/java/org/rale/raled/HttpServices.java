@@ -2,20 +2,17 @@ package org.rale.raled;
 
 import io.netty.channel.Channel;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.Rale;
 import org.rale.access.Need;
 import org.rale.dstore.KeyRange;
 import org.rale.raled.auth.Access;
-import org.rale.raled.auth.Caller;
+import org.rale.raled.auth.Permissions;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.etcd.EtcdServer;
-import org.rale.raled.etcd.service.CallerContext;
 import org.rale.raled.etcd.service.ClientUrls;
 import org.rale.raled.http.AllowedHosts;
-import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpGate;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
@@ -31,9 +28,6 @@ import org.rale.request.AccessRight;
 
 /** All that {@code http_port} serves. */
 final class HttpServices {
-  /** What load balancers ask, and clients of etcd before they log in. */
-  private static final Set<String> OPEN = Set.of("/ready", "/leader", "/health", "/version");
-
   /** The page shows what is in the store. */
   private static final Need READS_ALL =
       new Need.Keys(List.of(new Need.Part(AccessRight.Kind.READ, KeyRange.ALL)));
@@ -85,31 +79,19 @@ final class HttpServices {
   /** What is behind a path, or null. No two of them have the same one. */
   private @Nullable Route route(String path) {
     Route found = monitoring.route(path);
-    if (found != null) {
-      return OPEN.contains(path)
-          ? found
-          : gate.guard(found, new Need.Login(), monitoring.management(path));
+    Need need = new Need.Login();
+    if (found == null) {
+      found = page.route(path);
+      need = READS_ALL;
     }
-    found = page.route(path);
-    if (found != null) {
-      return gate.guard(found, READS_ALL);
+    if (found == null) {
+      found = etcd.route(path);
+      // etcd's services refuse a caller with the errors that their clients know.
+      need = new Need.Nothing();
     }
-    Route ofEtcd = etcd.route(path);
-    return ofEtcd == null || OPEN.contains(path)
-        ? ofEtcd
-        : gate.identify(
-            ofEtcd,
-            (caller, request, answer) ->
-                ofCaller(caller, answer, () -> ofEtcd.endpoint().serve(request, answer)));
-  }
-
-  /** The services of etcd have their own errors for clients that may not do something. */
-  private static void ofCaller(Caller caller, Answer answer, Runnable work) {
-    if (caller.equals(Caller.NOBODY)) {
-      work.run();
-    } else {
-      CallerContext.run(caller, answer.connection().remoteAddress(), work);
-    }
+    return found == null || Permissions.isOpen(path)
+        ? found
+        : gate.guard(found, need, monitoring.management(path));
   }
 
   /** Serves a connection. Called on its event loop, with an empty pipeline. */

@@ -14,19 +14,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rale.HeapBudget;
 import org.rale.Rale;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.LackException;
 import org.rale.raled.auth.Access;
-import org.rale.raled.auth.Caller;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.hooks.Hooks;
 import org.rale.raled.http.AllowedHosts;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.io.PortException;
 import org.rale.raled.io.RequestHandler;
-import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.listen.Network;
 import org.rale.raled.members.MemberAddress;
@@ -37,6 +36,7 @@ import org.rale.raled.process.StartException;
 import org.rale.raled.process.Warmup;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.seal.SealWarmup;
+import org.rale.raled.session.Sessions;
 import org.rale.raled.startup.MemberEntryCheck;
 import org.rale.raled.startup.MemberListCheck;
 import org.rale.raled.startup.StartProgress;
@@ -79,7 +79,7 @@ public final class RaleNode implements Node {
   private final StartProgress progress;
   private final Hooks hooks;
   private final CountDownLatch stopAsked = new CountDownLatch(1);
-  private final AtomicLong connections = new AtomicLong();
+
   private final LeaderAge leaderAge = new LeaderAge();
   private final AtomicLong turns = new AtomicLong();
   private final Access access;
@@ -97,7 +97,7 @@ public final class RaleNode implements Node {
     this.hooks = new Hooks(config.nodeName(), config.clusterName(), config.hooks());
     this.access =
         new Access(
-            (request, timeoutMs, reply) -> submit(0, request, timeoutMs, reply),
+            handler(0),
             this::appliedIndex,
             config.security().requireAuth(),
             "ralectrl --socket " + config.controlSocket() + " USER add NAME --role admin");
@@ -114,7 +114,7 @@ public final class RaleNode implements Node {
     }
     Network net = bind();
     network = net;
-    net.open(channel -> connection(channel, net));
+    net.open(new Sessions(access, this::handler, HeapBudget.clientBytes()));
     if (config.httpPort() != 0) {
       HttpPort starting = StartupRoutes.port(progress::refusal, () -> http != null);
       net.openHttp(connection -> httpConnection(connection, starting));
@@ -127,15 +127,7 @@ public final class RaleNode implements Node {
       MemberEntryCheck.warning(ownEntry(), node.view().membership()).ifPresent(log::warn);
       MemberListCheck.warning(config.founders(), node.view().membership()).ifPresent(log::warn);
       if (config.httpPort() != 0) {
-        http =
-            HttpServices.start(
-                (request, timeoutMs, reply) -> submit(0, request, timeoutMs, reply),
-                access,
-                node,
-                net,
-                config,
-                security,
-                names);
+        http = HttpServices.start(handler(0), access, node, net, config, security, names);
       }
       node.runOn(net.scheduler(this::turnFailed));
 
@@ -274,14 +266,8 @@ public final class RaleNode implements Node {
         .toString();
   }
 
-  private RequestHandler connection(Channel channel, Network net) {
-    long connection = connections.incrementAndGet();
-    return access.session(
-        (request, timeoutMs, reply) -> submit(connection, request, timeoutMs, reply),
-        Caller.of(channel),
-        channel.remoteAddress(),
-        proof -> net.callers().withSecret(channel, proof),
-        () -> AnonymousConnections.recognise(channel));
+  private RequestHandler handler(long connection) {
+    return (request, timeoutMs, reply) -> submit(connection, request, timeoutMs, reply);
   }
 
   private void submit(long connection, Request request, int timeoutMs, Consumer<Response> reply) {

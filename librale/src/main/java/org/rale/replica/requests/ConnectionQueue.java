@@ -14,10 +14,10 @@ import org.rale.request.Request;
 /**
  * Keeps the requests of one connection in order, although they run at the same time.
  *
- * <p>The queue contains the requests under way that are {@link Request#isOrdered ordered}: changes
- * and reads of keys. The changes are made in the order in which they were sent. Each read sees what
- * it would see if the requests ran one by one: all changes sent before it, none sent after it, and
- * no older table than the read before it.
+ * <p>The queue contains the requests under way that are {@link Request.Ordering#SEQUENCED
+ * sequenced}: changes and reads of keys. The changes are made in the order in which they were sent.
+ * Each read sees what it would see if the requests ran one by one: all changes sent before it, none
+ * sent after it, and no older table than the read before it.
  *
  * <p>No request begins while an earlier one is <i>idle</i>, which means that it is held here, or
  * parked until it can be tried again. What else a request waits for depends on the node:

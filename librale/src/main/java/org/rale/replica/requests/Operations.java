@@ -114,7 +114,7 @@ public final class Operations {
     quota.take(operation.bytes);
     byDeadline.add(operation);
     boolean alone = connection == ReplicaInput.Submit.ALONE;
-    if (!alone && request.isOrdered()) {
+    if (!alone && request.ordering() == Request.Ordering.SEQUENCED) {
       int nodeId = requester instanceof Requester.Node node ? node.nodeId() : 0;
       queues
           .computeIfAbsent(

@@ -1,6 +1,5 @@
 package org.rale.raled.auth;
 
-import io.netty.channel.local.LocalAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
 import java.security.SecureRandom;
@@ -9,7 +8,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.Need;
@@ -22,16 +20,14 @@ import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
-import org.rale.request.Request;
-import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands between all clients and the node. It lets a request through if its caller may make it, and
- * carries out the requests about users, roles and logging in by itself.
+ * The users and roles of a node: checks their passwords and tokens, says whether a caller has a
+ * right, and carries out the requests that change them.
  */
 public final class Access implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Access.class);
@@ -62,7 +58,7 @@ public final class Access implements AutoCloseable {
   private final Logins logins;
   private final UserAdministration administration;
   private final AccessCounters counters = new AccessCounters();
-  private final Guard guard = new Guard(this);
+
   private final Tokens tokens = new Tokens(System::currentTimeMillis);
 
   /** Reads the document, and delays the refusals of wrong passwords. */
@@ -163,91 +159,27 @@ public final class Access implements AutoCloseable {
     return known == null ? 0 : known.revision();
   }
 
-  /**
-   * Creates the handler for the requests of one connection.
-   *
-   * @param node carries out what is allowed
-   * @param caller who is at its other end at first. A login changes that
-   * @param from its address; null if it has none
-   * @param withSecret returns who the client is if a text proves the shared secret, else nothing
-   * @param loggedIn runs after each login, on any thread
-   */
-  public RequestHandler session(
-      RequestHandler node,
-      Caller caller,
-      @Nullable SocketAddress from,
-      Function<String, Optional<Caller>> withSecret,
-      Runnable loggedIn) {
-    return new ClientSession(
-        this, node, caller, from == null ? LocalAddress.ANY : from, withSecret, loggedIn);
-  }
-
-  /** What came of a login. */
-  public sealed interface Login {
-    /** The password is right. */
-    record In(Caller.User caller) implements Login {}
-
-    /** Nobody is logged in. */
-    record Refused(Failed failure) implements Login {}
-  }
-
-  /**
-   * Checks a password. That of a node is its token.
-   *
-   * @param from where the client is
-   * @param reply gets the outcome, on any thread
-   */
-  public void login(AccessRequest.Login login, SocketAddress from, Consumer<Login> reply) {
+  /** Checks a password. A node's password is its token. */
+  void login(AccessRequest.Login login, SocketAddress from, Consumer<LoginResult> reply) {
+    String password = login.password().text();
     if (AccessNames.fault(login.user()) != null
-        || login.password().text().isEmpty()
-        || login.password().text().length() > Limits.MAX_PASSWORD_CHARS) {
-      reply.accept(new Login.Refused(wrong("of this name")));
-      return;
-    }
-    if (login.user().equals(AccessRequest.NODE)) {
-      Caller.User node = caller(login.password().text());
+        || password.isEmpty()
+        || password.length() > Limits.MAX_PASSWORD_CHARS) {
+      reply.accept(new LoginResult.Refused(Logins.wrongPassword("of this name")));
+    } else if (login.user().equals(AccessRequest.NODE)) {
+      Caller.User node = userOfToken(password, /* evenIfExpired= */ false);
       reply.accept(
           node != null && node.name().equals(AccessRequest.NODE)
-              ? new Login.In(node)
-              : new Login.Refused(wrong(login.user())));
-      return;
+              ? new LoginResult.Accepted(node)
+              : new LoginResult.Refused(Logins.wrongPassword(login.user())));
+    } else {
+      logins.login(login, from, reply);
     }
-    logins.login(
-        login,
-        from,
-        outcome ->
-            reply.accept(
-                outcome instanceof Logins.Outcome.In in
-                    ? new Login.In(in.caller())
-                    : new Login.Refused(refusal(login.user(), outcome))));
   }
 
-  private static Failed refusal(String user, Logins.Outcome outcome) {
-    if (outcome instanceof Logins.Outcome.Unknown unknown) {
-      return new Failed(
-          unknown.why().code(),
-          "this node can't tell now whether there is a user " + user + " with this password",
-          unknown.why().message(),
-          "ask another node, or try again",
-          0);
-    }
-    return outcome instanceof Logins.Outcome.Busy ? BUSY : wrong(user);
-  }
-
-  private static Failed wrong(String user) {
-    return Permissions.forbidden(
-        "there is no user " + user + " with this password",
-        "check both; an administrator can set a new one: USER PASSWORD " + user + " ...");
-  }
-
-  /** Returns whom a token stands for, or null if it is not valid. */
-  public Caller.@Nullable User caller(String token) {
-    return tokens.caller(token, users(), /* ended= */ false);
-  }
-
-  /** Returns whom a token stands for, or stood for before it ended; null if it is not valid. */
-  public Caller.@Nullable User callerOnce(String token) {
-    return tokens.caller(token, users(), /* ended= */ true);
+  /** Returns the user of a token, or null if it is not valid. */
+  Caller.@Nullable User userOfToken(String token, boolean evenIfExpired) {
+    return tokens.caller(token, users(), evenIfExpired);
   }
 
   /** Creates a token for a login. It is valid on all nodes, for a day. */
@@ -316,7 +248,7 @@ public final class Access implements AutoCloseable {
     if (nobody && !(need instanceof Need.Nothing)) {
       counters.withoutLogin.increment();
     }
-    if (caller instanceof Caller.User login) {
+    if (caller instanceof Caller.User login && !(need instanceof Need.Nothing)) {
       counters.requestOf(login, users());
     }
     Failed refusal = Permissions.refusal(caller, need, users());
@@ -332,20 +264,6 @@ public final class Access implements AutoCloseable {
       counters.forbidden.increment();
     }
     return required ? refusal : null;
-  }
-
-  /**
-   * Passes a request on if the caller may make it.
-   *
-   * @param node carries it out
-   */
-  public void submit(
-      Caller caller,
-      RequestHandler node,
-      Request request,
-      int timeoutMs,
-      Consumer<Response> reply) {
-    guard.submit(caller, node, request, timeoutMs, reply);
   }
 
   /** Whether the value in the key of the users can't be read. */

@@ -1,7 +1,5 @@
 package org.rale.raled.auth;
 
-import io.netty.channel.Channel;
-import io.netty.util.AttributeKey;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -9,9 +7,6 @@ import org.rale.request.Request;
 
 /** Who sends a request. */
 public sealed interface Caller {
-  /** The attribute of a connection that says who is at its other end. */
-  AttributeKey<Caller> ATTRIBUTE = AttributeKey.valueOf(Caller.class, "caller");
-
   /** Somebody who has not shown who he is. */
   Caller NOBODY = new Nobody();
 
@@ -69,18 +64,4 @@ public sealed interface Caller {
 
   /** Nobody in particular. */
   record Nobody() implements Caller {}
-
-  /**
-   * Says who is at the other end of a connection. Called on its event loop by the layers that find
-   * it out, before the first request is read.
-   */
-  static void set(Channel connection, Caller caller) {
-    connection.attr(ATTRIBUTE).set(caller);
-  }
-
-  /** Returns who is at the other end of a connection, as far as its layers know. */
-  static Caller of(Channel connection) {
-    Caller caller = connection.attr(ATTRIBUTE).get();
-    return caller == null ? NOBODY : caller;
-  }
 }

@@ -51,25 +51,6 @@ final class Logins implements AutoCloseable {
   private static final int REFRESH_MS = 2_000;
   private static final int IDLE_S = 60;
 
-  /** What came of a login. */
-  sealed interface Outcome {
-    record In(Caller.User caller) implements Outcome {}
-
-    /** There is no such user, or it has another password. */
-    record Wrong() implements Outcome {}
-
-    /** Too many want to log in at once. */
-    record Busy() implements Outcome {}
-
-    /**
-     * This node knows no such user or password, but can't ask the others whether there is one by
-     * now.
-     *
-     * @param why what went wrong
-     */
-    record Unknown(Failed why) implements Outcome {}
-  }
-
   private final ConnectionFailureLog strangers = new ConnectionFailureLog(log);
   private final CurrentUsers users;
   private final ScheduledExecutorService timer;
@@ -111,10 +92,10 @@ final class Logins implements AutoCloseable {
    * @param from where the client is
    * @param reply gets the outcome, at once if it is remembered, otherwise on another thread
    */
-  void login(Login login, SocketAddress from, Consumer<Outcome> reply) {
+  void login(Login login, SocketAddress from, Consumer<LoginResult> reply) {
     Caller.User known = remembered(login);
     if (known != null) {
-      reply.accept(new Outcome.In(known));
+      reply.accept(new LoginResult.Accepted(known));
       return;
     }
     if (wrong.has(wrongMark(login))) {
@@ -125,25 +106,26 @@ final class Logins implements AutoCloseable {
     check(login, from, reply, () -> refreshed(login, from, reply));
   }
 
-  private void check(Login login, SocketAddress from, Consumer<Outcome> reply, Runnable ifWrong) {
+  private void check(
+      Login login, SocketAddress from, Consumer<LoginResult> reply, Runnable ifWrong) {
     Runnable work =
         () -> {
           Caller.User caller = hashed(login);
           if (caller == null) {
             ifWrong.run();
           } else {
-            reply.accept(new Outcome.In(caller));
+            reply.accept(new LoginResult.Accepted(caller));
           }
         };
     if (!waiting.offer(from, FatalErrors.guarded(work))) {
-      refuse(new Outcome.Busy(), reply);
+      refuse(Access.BUSY, reply);
     }
   }
 
   /** Another node may have learnt of this password a moment ago. */
-  private void refreshed(Login login, SocketAddress from, Consumer<Outcome> reply) {
+  private void refreshed(Login login, SocketAddress from, Consumer<LoginResult> reply) {
     if (!refreshes.tryAcquire()) {
-      refuse(new Outcome.Busy(), reply);
+      refuse(Access.BUSY, reply);
       return;
     }
     long before = revision();
@@ -152,7 +134,7 @@ final class Logins implements AutoCloseable {
         response -> {
           refreshes.release();
           if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
-            refuse(new Outcome.Unknown(failed), reply);
+            refuse(cannotCheck(login.user(), failed), reply);
           } else if (revision() == before) {
             fail(login, from, reply);
           } else {
@@ -161,7 +143,7 @@ final class Logins implements AutoCloseable {
         });
   }
 
-  private void fail(Login login, SocketAddress from, Consumer<Outcome> reply) {
+  private void fail(Login login, SocketAddress from, Consumer<LoginResult> reply) {
     counters.loginsFailed.increment();
     strangers.warn(
         from,
@@ -169,11 +151,28 @@ final class Logins implements AutoCloseable {
             + " could not log in as \""
             + login.user()
             + "\": there is no such user, or it has another password");
-    refuse(new Outcome.Wrong(), reply);
+    refuse(wrongPassword(login.user()), reply);
   }
 
-  private void refuse(Outcome why, Consumer<Outcome> reply) {
-    timer.schedule(FatalErrors.guarded(() -> reply.accept(why)), REFUSAL_MS, TimeUnit.MILLISECONDS);
+  static Failed wrongPassword(String user) {
+    return Permissions.forbidden(
+        "there is no user " + user + " with this password",
+        "check both; an administrator can set a new one: USER PASSWORD " + user + " ...");
+  }
+
+  private static Failed cannotCheck(String user, Failed cause) {
+    return new Failed(
+        cause.code(),
+        "this node can't tell now whether there is a user " + user + " with this password",
+        cause.message(),
+        "ask another node, or try again",
+        0);
+  }
+
+  private void refuse(Failed failure, Consumer<LoginResult> reply) {
+    LoginResult refused = new LoginResult.Refused(failure);
+    timer.schedule(
+        FatalErrors.guarded(() -> reply.accept(refused)), REFUSAL_MS, TimeUnit.MILLISECONDS);
   }
 
   private long revision() {

@@ -1,6 +1,7 @@
 package org.rale.raled.auth;
 
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.Need;
 import org.rale.access.StoredPassword;
@@ -13,7 +14,29 @@ import org.rale.request.Response.Failed;
 /** Judges whether a caller has what a request needs, and says what it lacks. */
 public final class Permissions {
 
+  /**
+   * The HTTP paths and gRPC methods that need no login: the probes of load balancers, the calls
+   * that clients of etcd make before they log in, and two streams that refuse each request by
+   * itself.
+   */
+  private static final Set<String> OPEN_ENDPOINTS =
+      Set.of(
+          "/ready",
+          "/leader",
+          "/health",
+          "/version",
+          "etcdserverpb.Auth/Authenticate",
+          "etcdserverpb.Auth/AuthStatus",
+          "etcdserverpb.Cluster/MemberList",
+          "etcdserverpb.Lease/LeaseKeepAlive",
+          "etcdserverpb.Watch/Watch");
+
   private Permissions() {}
+
+  /** Whether a client without a login may call this HTTP path or gRPC method. */
+  public static boolean isOpen(String endpoint) {
+    return OPEN_ENDPOINTS.contains(endpoint);
+  }
 
   /** Returns the refusal, or null if the caller may. */
   public static @Nullable Failed refusal(Caller caller, Need need, Users users) {

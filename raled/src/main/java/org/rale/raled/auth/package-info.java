@@ -1,8 +1,11 @@
 /**
- * Who asks, and what he may do.
+ * Authentication and authorization.
  *
- * <p>Each connection has a {@link org.rale.raled.auth.Caller}: the layers below set it ({@link
- * org.rale.raled.auth.Caller#set}), and a login changes it.
+ * <p>{@link org.rale.raled.auth.CallerIdentifier} finds out whom a connection's certificate and
+ * secret prove. The connection's {@link org.rale.raled.auth.Authenticator} checks passwords and
+ * tokens. {@link org.rale.raled.auth.Authorizer} passes a request on if its {@link
+ * org.rale.raled.auth.Caller} has the rights that {@link org.rale.access.Need} names. {@link
+ * org.rale.raled.auth.Access} has the users and roles for all of them.
  */
 @NullMarked
 package org.rale.raled.auth;

@@ -42,6 +42,9 @@ public final class EtcdServer {
   public static final HttpPort.BodyLimit JSON_LIMIT =
       JsonRoutes.bodyLimit(MAX_REQUEST_BYTES / 3 * 4);
 
+  private static final String HEALTHY = "{\"health\":\"true\"}";
+  private static final String UNHEALTHY = "{\"health\":\"false\"}";
+
   private final OpenCalls calls;
 
   private final GrpcServer grpc;
@@ -70,7 +73,7 @@ public final class EtcdServer {
       LongSupplier appliedIndex,
       EventLoopGroup loops,
       ClientUrls urls) {
-    EtcdNode node = new EtcdNode(requests, access, view, appliedIndex, loops);
+    EtcdNode node = new EtcdNode(requests, access, view, appliedIndex);
     OpenCalls calls = new OpenCalls(node, loops.next());
 
     List<BindableService> services =
@@ -80,17 +83,10 @@ public final class EtcdServer {
             new LeaseService(node),
             new LockService(node),
             new ElectionService(node),
-            new ClusterService(node, urls)::awareOfTls,
+            new ClusterService(node, urls),
             new MaintenanceService(node),
             new AuthService(node, access));
-    Authentication authentication =
-        new Authentication(
-            access,
-            GrpcServer::caller,
-            call -> {
-              GrpcServer.recognise(call);
-              JsonRoutes.recognise(call);
-            });
+    Authentication authentication = new Authentication(access);
     List<ServerServiceDefinition> guarded =
         services.stream()
             .map(
@@ -108,13 +104,14 @@ public final class EtcdServer {
 
   /** The node is healthy if it can serve a linearizable read. */
   private static void askHealth(EtcdNode node, Answer answer) {
-    node.probeForCaller(
+    node.probe(
         response -> {
           boolean healthy = !(response instanceof Failed);
-          answer.whole(
-              healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
-              Answer.JSON,
-              "{\"health\":\"" + healthy + "\"}");
+          HttpResponseStatus status =
+              healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE;
+          answer
+              .session()
+              .execute(() -> answer.whole(status, Answer.JSON, healthy ? HEALTHY : UNHEALTHY));
         });
   }
 

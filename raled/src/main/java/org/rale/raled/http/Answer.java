@@ -2,11 +2,10 @@ package org.rale.raled.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -20,59 +19,76 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.EventExecutor;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.Pieces;
+import org.rale.raled.auth.Caller;
+import org.rale.raled.session.ClientSession;
 
-/** Writes the answer to one HTTP request. Confined to the connection's event loop. */
+/**
+ * Writes the response to one HTTP request, and counts it in the session's memory until the client
+ * has read it. Confined to the connection's event loop.
+ */
 public final class Answer {
   public static final String JSON = "application/json";
   public static final String TEXT = "text/plain; charset=utf-8";
 
-  /** Hears of the client while an answer is under way. */
-  public interface Client {
-    /** The client takes more, after {@link #isWritable} was false. */
+  /** Is told about the client while a response is under way. */
+  public interface Listener {
+    /** The client reads again, after {@link #isWritable} was false. */
     void writable();
 
-    /** The client has gone. */
-    void gone();
+    /** The client has closed the connection. */
+    void closed();
   }
 
   private final ChannelHandlerContext ctx;
-  private final boolean chunks;
+  private final ClientSession session;
+  private final boolean chunked;
   private final boolean toPatroni;
   private final Runnable done;
-  private @Nullable Client client;
+  private Caller caller;
+  private @Nullable Listener listener;
   private boolean keepAlive;
   private boolean begun;
 
   /**
-   * @param done called when the answer is complete and the connection takes another request
+   * @param done called when the response is complete and the connection takes another request
    */
   Answer(ChannelHandlerContext ctx, HttpRequest request, Runnable done) {
     this.ctx = ctx;
-    this.chunks = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
+    this.session = ClientSession.of(ctx.channel());
+    this.caller = session.authenticator().caller();
+    this.chunked = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
     this.keepAlive = HttpUtil.isKeepAlive(request);
     this.toPatroni =
         request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith(Unavailable.PATRONI);
     this.done = done;
   }
 
-  /** Who is told of the client from now on. */
-  public void watch(Client watcher) {
-    client = watcher;
+  public void listen(Listener newListener) {
+    listener = newListener;
   }
 
-  @Nullable Client client() {
-    return client;
+  @Nullable Listener listener() {
+    return listener;
   }
 
-  /** The thread that this answer belongs to. */
   public EventExecutor loop() {
     return ctx.executor();
   }
 
-  /** The connection that the request came on. */
-  public Channel connection() {
-    return ctx.channel();
+  public ClientSession session() {
+    return session;
+  }
+
+  /** The sender of the request, once {@link HttpGate} has checked its credentials. */
+  public Caller caller() {
+    return caller;
+  }
+
+  void setCaller(Caller proved) {
+    caller = proved;
   }
 
   /** Whether the client keeps up with what is written. */
@@ -80,39 +96,75 @@ public final class Answer {
     return ctx.channel().isWritable();
   }
 
-  /** Whether a part of the answer was written. */
+  /** Whether a part of the response was written. */
   public boolean hasBegun() {
     return begun;
   }
 
-  /** Gives the whole answer. */
+  /** Sends the whole response. */
   public void whole(HttpResponseStatus status, String type, String body) {
-    whole(status, type, bytes(body));
+    whole(status, contentType(type), body);
   }
 
   /**
-   * Gives the whole answer.
+   * Sends the whole response.
    *
    * @param headers the content type among them
    */
   public void whole(HttpResponseStatus status, HttpHeaders headers, String body) {
-    whole(status, headers, bytes(body));
+    whole(status, headers, Unpooled.wrappedBuffer(body.getBytes(StandardCharsets.UTF_8)));
   }
 
   /**
-   * Gives the whole answer.
+   * Sends the whole response.
    *
    * @param body released here
    */
   public void whole(HttpResponseStatus status, String type, ByteBuf body) {
-    whole(status, new DefaultHttpHeaders().set(HttpHeaderNames.CONTENT_TYPE, type), body);
+    whole(status, contentType(type), body);
   }
 
   private void whole(HttpResponseStatus status, HttpHeaders headers, ByteBuf body) {
-    HttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
-    response.headers().set(headers);
-    HttpUtil.setContentLength(response, body.readableBytes());
-    finish(response, keepAlive);
+    int length = body.readableBytes();
+    if (hold(length)) {
+      finish(
+          head(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body), headers, length),
+          length,
+          keepAlive);
+    } else {
+      body.release();
+    }
+  }
+
+  /** Sends a whole response in JSON of this length, and renders it as the client reads. */
+  public void whole(Pieces json, long length) {
+    if (length <= Pieces.DATA_BYTES) {
+      whole(HttpResponseStatus.OK, JSON, Unpooled.wrappedBuffer(json.toByteArray()));
+    } else if (hold(length)) {
+      HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+      setKeepAlive(response, keepAlive);
+      ctx.write(head(response, contentType(JSON), length));
+      ctx.write(new PiecesInput(json));
+      finish(LastHttpContent.EMPTY_LAST_CONTENT, length, keepAlive);
+    }
+  }
+
+  private boolean hold(long bytes) {
+    boolean held = session.holdReply(bytes);
+    if (!held) {
+      unavailable(Unavailable.MAYBE_DONE, Unavailable.json(ClientSession.NO_ROOM_FOR_REPLY));
+    }
+    return held;
+  }
+
+  private static HttpHeaders contentType(String type) {
+    return new DefaultHttpHeaders().set(HttpHeaderNames.CONTENT_TYPE, type);
+  }
+
+  private static HttpResponse head(HttpResponse response, HttpHeaders headers, long length) {
+    response.headers().setAll(headers);
+    HttpUtil.setContentLength(response, length);
+    return response;
   }
 
   /**
@@ -120,59 +172,73 @@ public final class Answer {
    * balancer can choose another node. See {@link Unavailable#response} for the parameters.
    */
   public void unavailable(HttpResponseStatus status, String json) {
-    finish(Unavailable.response(status, json, toPatroni), /* stay= */ false);
+    finish(Unavailable.response(status, json, toPatroni), 0, /* stay= */ false);
   }
 
-  /** Makes this the last answer of its connection, and tells the client so if it still can. */
+  /** Makes this the last response of its connection, and tells the client so if it still can. */
   void last() {
     keepAlive = false;
   }
 
-  /** Sends the next line of a stream, at once. */
-  public void line(HttpResponseStatus status, String json) {
-    begin(status);
-    ctx.writeAndFlush(new DefaultHttpContent(bytes(json + "\n")));
+  /**
+   * Sends the next line of a stream. Some clients parse each HTTP chunk by itself, so a line is one
+   * chunk, however many pieces it has.
+   *
+   * @param length of the line, without its end
+   */
+  public void line(HttpResponseStatus status, Pieces json, long length) {
+    beginStream(status);
+    Pieces framed =
+        Pieces.concat(
+            List.of(
+                ascii(chunked ? Long.toHexString(length + 1) + "\r\n" : ""),
+                json,
+                ascii(chunked ? "\n\r\n" : "\n")));
+    session.replyMemory().add(length);
+    send(
+        new PiecesInput(length <= Pieces.DATA_BYTES ? Pieces.of(framed.toByteArray()) : framed),
+        length);
   }
 
-  /** In a buffer of their own length; Netty would reserve three bytes for each character. */
-  private static ByteBuf bytes(String text) {
-    return Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.UTF_8));
+  private static Pieces ascii(String text) {
+    return Pieces.of(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  private void begin(HttpResponseStatus status) {
+  private void beginStream(HttpResponseStatus status) {
     if (begun) {
       return;
     }
     begun = true;
-    HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, status);
-    response.headers().set(HttpHeaderNames.CONTENT_TYPE, JSON);
-    HttpUtil.setTransferEncodingChunked(response, chunks);
-    setKeepAlive(response, keepAlive && chunks);
+    HttpResponse response =
+        new DefaultHttpResponse(HttpVersion.HTTP_1_1, status, contentType(JSON));
+    HttpUtil.setTransferEncodingChunked(response, chunked);
+    setKeepAlive(response, keepAlive && chunked);
     ctx.write(response);
   }
 
   /** Ends a stream. */
   public void end() {
-    begin(HttpResponseStatus.OK);
-    finish(LastHttpContent.EMPTY_LAST_CONTENT, keepAlive && chunks);
+    beginStream(HttpResponseStatus.OK);
+    finish(LastHttpContent.EMPTY_LAST_CONTENT, 0, keepAlive && chunked);
   }
 
-  /** Closes the connection without an answer. Clients may then repeat the request. */
+  /** Closes the connection without a response. Clients may then repeat the request. */
   public void close() {
     ctx.close();
   }
 
-  private void finish(Object last, boolean stay) {
+  private void finish(Object last, long heldBytes, boolean stay) {
     begun = true;
     if (last instanceof HttpResponse response) {
       setKeepAlive(response, stay);
     }
-    if (stay) {
-      ctx.writeAndFlush(last);
-      done.run();
-    } else {
-      ctx.writeAndFlush(last).addListener(ChannelFutureListener.CLOSE);
-    }
+    // The next request waits for this write, so a client that does not read holds one response.
+    ChannelFutureListener next = written -> done.run();
+    send(last, heldBytes).addListener(stay ? next : ChannelFutureListener.CLOSE);
+  }
+
+  private ChannelFuture send(Object message, long heldBytes) {
+    return ctx.writeAndFlush(message).addListener(written -> session.replyMemory().add(-heldBytes));
   }
 
   private static void setKeepAlive(HttpResponse response, boolean stay) {

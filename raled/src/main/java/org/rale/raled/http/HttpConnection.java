@@ -17,7 +17,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
    * The most requests that a client may send ahead of the answers. Once there is one, no more are
    * read, but one read may bring many.
    */
-  private static final int MAX_WAITING = 1_000;
+  static final int MAX_WAITING = 1_000;
 
   private final HttpPort port;
   private final PartialRequest partial;
@@ -25,9 +25,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   private @Nullable Answer current;
   private boolean busy;
   private boolean stopping;
-
-  /** Whether the next request waits until the client has read more of the answers. */
-  private boolean paused;
 
   /**
    * @param partial sees the input before this handler
@@ -81,13 +78,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   private void next(ChannelHandlerContext ctx) {
     current = null;
-    if (stopping) {
+    if (stopping || !ctx.channel().isActive()) {
       ctx.close();
-      return;
-    }
-    paused = !ctx.channel().isWritable();
-    if (paused) {
-      ctx.channel().config().setAutoRead(false);
       return;
     }
     busy = false;
@@ -112,9 +104,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
   }
 
-  private Answer.@Nullable Client client() {
+  private Answer.@Nullable Listener listener() {
     Answer answer = current;
-    return answer == null ? null : answer.client();
+    return answer == null ? null : answer.listener();
   }
 
   /** Closes the connection, after the answer that is under way. */
@@ -138,21 +130,19 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    Answer.Client client = client();
-    if (paused && ctx.channel().isWritable()) {
-      next(ctx);
-    } else if (client != null && ctx.channel().isWritable()) {
-      client.writable();
+    Answer.Listener listener = listener();
+    if (listener != null && ctx.channel().isWritable()) {
+      listener.writable();
     }
     ctx.fireChannelWritabilityChanged();
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    Answer.Client client = client();
+    Answer.Listener listener = listener();
     current = null;
-    if (client != null) {
-      client.gone();
+    if (listener != null) {
+      listener.closed();
     }
     waiting.forEach(FullHttpRequest::release);
     waiting.clear();

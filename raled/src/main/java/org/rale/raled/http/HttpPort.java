@@ -7,6 +7,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMessage;
@@ -15,6 +16,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.handler.timeout.WriteTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.nio.charset.StandardCharsets;
@@ -24,9 +26,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.rale.MemoryShare;
 import org.rale.raled.io.Linger;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.session.ClientSession;
 
 /** Serves the connections of {@code http_port}, which somebody else has accepted. */
 public final class HttpPort {
@@ -59,12 +60,6 @@ public final class HttpPort {
   final Predicate<String> isOwnName;
   private final BodyLimit limit;
   private final Http2 http2;
-
-  /** For long requests that are not answered yet, of all connections together. */
-  private final MemoryBudget requests = new MemoryBudget(MemoryShare.bytes());
-
-  /** The same for long answers that are not read yet. */
-  private final MemoryBudget answers = new MemoryBudget(MemoryShare.bytes());
 
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -99,14 +94,19 @@ public final class HttpPort {
 
   private void http1(Channel connection, ByteBuf received) {
     connections.add(connection);
-    PartialRequest first = new PartialRequest(requests.shareOf(connection));
+    PartialRequest first = new PartialRequest(ClientSession.of(connection).requestMemory());
     connection
         .pipeline()
         .addLast(
             first,
             new WriteTimeoutHandler(WRITE_TIMEOUT_S),
-            new HttpServerCodec(MAX_FIRST_LINE, MAX_HEADERS, MAX_PIECE),
-            new UnreadAnswers(answers.shareOf(connection)),
+            new ChunkedWriteHandler(),
+            new HttpServerCodec(
+                new HttpDecoderConfig()
+                    .setMaxInitialLineLength(MAX_FIRST_LINE)
+                    .setMaxHeaderSize(MAX_HEADERS)
+                    .setMaxChunkSize(MAX_PIECE),
+                HttpConnection.MAX_WAITING + 1),
             new Bodies(limit),
             new HttpConnection(this, first));
     first.channelRead(connection.pipeline().context(first), received);

@@ -5,7 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.limits.ClientLimits;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.limits.MemoryPool;
 
 /**
  * Watches over a request until it is complete. The connection is closed if the request stands
@@ -13,12 +13,16 @@ import org.rale.raled.limits.MemoryBudget;
  * time and costs nothing.
  */
 final class PartialRequest extends ChannelInboundHandlerAdapter {
-  private final MemoryBudget.Share memory;
+  private final MemoryPool.Account memory;
+
+  /** The bytes of all requests that are not answered, and of the incomplete one among them. */
+  private long heldBytes;
+
   private long bytes;
   private boolean moved;
   private boolean scheduled;
 
-  PartialRequest(MemoryBudget.Share memory) {
+  PartialRequest(MemoryPool.Account memory) {
     this.memory = memory;
   }
 
@@ -29,7 +33,8 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
 
   /** Called when all complete requests are answered. Until then they take memory. */
   void answered() {
-    memory.hold(bytes);
+    memory.add(bytes - heldBytes);
+    heldBytes = bytes;
   }
 
   @Override
@@ -37,11 +42,12 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
     ByteBuf part = (ByteBuf) message;
     bytes += part.readableBytes();
     moved = true;
-    if (!memory.hold(memory.held() + part.readableBytes())) {
+    if (!memory.tryAdd(part.readableBytes())) {
       part.release();
       ctx.close();
       return;
     }
+    heldBytes += part.readableBytes();
     ctx.fireChannelRead(part);
     if (bytes > 0 && !scheduled) {
       schedule(ctx);
@@ -64,12 +70,5 @@ final class PartialRequest extends ChannelInboundHandlerAdapter {
     } else {
       ctx.close();
     }
-  }
-
-  @Override
-  public void channelInactive(ChannelHandlerContext ctx) {
-    completed();
-    answered();
-    ctx.fireChannelInactive();
   }
 }

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The connections on which nobody has proved who he is, while {@code require_auth} is on. Anybody
- * can open them, so they give way to new ones, and get only a part of the {@link MemoryBudget}. Any
+ * can open them, so they give way to new ones, and get only a part of the {@link MemoryPool}. Any
  * thread may use this.
  */
 public final class AnonymousConnections {
@@ -45,7 +45,7 @@ public final class AnonymousConnections {
   }
 
   /**
-   * Adds a new connection, until it is closed or {@link #recognise}d.
+   * Adds a new connection, until it is closed or has shown valid credentials.
    *
    * @param place what the gate has given it
    * @param leave gives that back; any thread may run it, and more than once
@@ -61,7 +61,7 @@ public final class AnonymousConnections {
   }
 
   /** Called when a password, token, certificate or secret on this connection was right. */
-  public static void recognise(Channel connection) {
+  public static void remove(Channel connection) {
     Stranger stranger = connection.attr(STRANGER).getAndSet(null);
     if (stranger != null) {
       stranger.all().remove(stranger);
@@ -98,7 +98,7 @@ public final class AnonymousConnections {
     Stranger stranger = removeOldestOfLargest(helps);
     if (stranger != null) {
       stranger.leave().run();
-      closed.closes(
+      closed.closing(
           stranger.connection(),
           "all places are taken, and its host has the most connections without a login",
           "if these are your clients, raise max_connections or the limit of open files");

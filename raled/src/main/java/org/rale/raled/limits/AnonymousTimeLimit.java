@@ -68,7 +68,7 @@ public final class AnonymousTimeLimit {
       long began = clock.getAsLong();
       if (bytes > FREE_BYTES && paidOffAt.get(account) - began > CREDIT_NANOS) {
         input.release();
-        closed.closes(
+        closed.closing(
             ctx.channel(),
             "its host causes too much work without a login",
             "let clients log in first");

@@ -14,8 +14,8 @@ public record ClientLimits(int maxConnections, int requestTimeoutMs, int maxValu
 
   /**
    * The most unanswered requests of one connection, including those that only wait for news. Beyond
-   * it, the connection's next lines stay unread. {@link InFlightLimit} limits the requests that
-   * keep the node busy.
+   * it, the connection's next lines stay unread. {@link FairShare} limits the requests that keep
+   * the node busy.
    */
   public static final int MAX_OUTSTANDING = 1_024;
 
@@ -30,13 +30,6 @@ public record ClientLimits(int maxConnections, int requestTimeoutMs, int maxValu
 
   /** Reading resumes when fewer bytes than this are unread. */
   public static final int RESUME_UNREAD_BYTES = 64 << 10;
-
-  /**
-   * The memory that a connection may use before it needs the shared {@link MemoryBudget}. This
-   * applies separately to an incomplete line, to the lines of requests under way, and to unread
-   * replies. So 1,000 connections may use 188 MiB.
-   */
-  public static final int OWN_BYTES = 64 << 10;
 
   /**
    * How often a connection is checked for a stall: a first line that has not arrived, an incomplete

@@ -40,7 +40,7 @@ public final class ConnectionFailureLog {
   }
 
   /** Says why this node closes a connection. Call it before that, while it has an address. */
-  void closes(Channel connection, String reason, String hint) {
+  public void closing(Channel connection, String reason, String hint) {
     SocketAddress from = connection.remoteAddress();
     if (from != null) {
       warn(from, "a connection from " + host(from) + " is closed: " + reason + "; " + hint);

@@ -19,34 +19,31 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.rale.MemoryShare;
 import org.rale.protocol.CommandParser;
 import org.rale.raled.auth.Caller;
-import org.rale.raled.auth.CallerIdentifier;
 import org.rale.raled.io.BindErrors;
 import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.PortException;
-import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.limits.AnonymousTimeLimit;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.limits.ConnectionFailureLog;
 import org.rale.raled.limits.ConnectionGate;
 import org.rale.raled.limits.ConnectionSlots;
-import org.rale.raled.limits.InFlightLimit;
-import org.rale.raled.limits.MemoryBudget;
 import org.rale.raled.limits.OpenFiles;
 import org.rale.raled.peer.NettyTransport;
 import org.rale.raled.security.Layers;
 import org.rale.raled.security.Tls;
+import org.rale.raled.session.ClientSession;
+import org.rale.raled.session.Sessions;
 import org.rale.raled.text.OverflowClient;
 import org.rale.raled.text.TextConnection;
 import org.slf4j.Logger;
@@ -79,8 +76,7 @@ final class ClientPorts {
   private final NettyTransport transport;
   private final Layers layers;
   private final CommandParser parser;
-  private final MemoryBudget budget = new MemoryBudget(MemoryShare.bytes());
-  private final InFlightLimit inFlight = new InFlightLimit();
+
   private final ConnectionGate tcpGate;
   private final ConnectionGate controlGate;
   private final ConnectionGate httpGate;
@@ -89,7 +85,7 @@ final class ClientPorts {
   private final AnonymousConnections strangers;
   private final AnonymousTimeLimit strangersTime = new AnonymousTimeLimit(System::nanoTime);
   private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-  private volatile @Nullable Function<Channel, RequestHandler> handlerSupplier;
+  private volatile @Nullable Sessions sessions;
   private volatile @Nullable Consumer<Channel> httpConnections;
 
   ClientPorts(ClientLimits limits, NettyTransport transport, Layers layers) {
@@ -176,14 +172,9 @@ final class ClientPorts {
             });
   }
 
-  /**
-   * Begins to answer requests. Must be called before the ports accept connections.
-   *
-   * @param handlers gives each connection its own handler. {@link Caller#of} says who is at the
-   *     other end
-   */
-  void open(Function<Channel, RequestHandler> handlers) {
-    handlerSupplier = handlers;
+  /** Begins to answer requests. Must be called before the ports accept connections. */
+  void open(Sessions factory) {
+    sessions = factory;
   }
 
   /**
@@ -193,15 +184,6 @@ final class ClientPorts {
    */
   void openHttp(Consumer<Channel> connections) {
     httpConnections = connections;
-  }
-
-  private TextConnection connection(Channel channel, byte @Nullable [] refusal, boolean local) {
-    Function<Channel, RequestHandler> handlers = handlerSupplier;
-    if (handlers == null) {
-      throw new IllegalStateException("a connection came before the ports were open");
-    }
-    return new TextConnection(
-        handlers.apply(channel), parser, limits, budget, inFlight, local, refusal);
   }
 
   /**
@@ -218,10 +200,6 @@ final class ClientPorts {
   /** Closes all client connections at once, which also ends a waiting {@link #finish}. */
   void drop() {
     clients.close();
-  }
-
-  CallerIdentifier callers() {
-    return transport.callers();
   }
 
   /** The number of open client connections, for STATUS. */
@@ -303,6 +281,7 @@ final class ClientPorts {
         duplex.setAllowHalfClosure(true);
       }
       if (isLocal()) {
+        openSession(channel, Caller.OWNER);
         enter(channel.pipeline());
       } else {
         strangers.add(channel, gate, verdict, this::leave);
@@ -347,13 +326,13 @@ final class ClientPorts {
         return;
       }
       if (layers.isSealed(ctx.channel()) || Tls.certificate(ctx.channel()).isPresent()) {
-        AnonymousConnections.recognise(ctx.channel());
+        AnonymousConnections.remove(ctx.channel());
       }
       // Links have limits of their own, so clients can't keep other nodes out.
       transport.acceptLink(
           ctx.channel(),
           () -> {
-            AnonymousConnections.recognise(ctx.channel());
+            AnonymousConnections.remove(ctx.channel());
             leave();
           });
     }
@@ -365,13 +344,14 @@ final class ClientPorts {
         plain.incrementAndGet();
         channel.closeFuture().addListener(closed -> plain.decrementAndGet());
       }
-      identify(channel);
+      openSession(channel, transport.callers().of(channel));
       ctx.pipeline().addLast(strangersTime.meter());
       boolean refused = layers.refusesClient(channel);
       if (gate == httpGate && refused) {
         ctx.pipeline().addLast(new PlainHttpRefusal());
       } else if (gate == httpGate) {
-        acceptHttp(channel);
+        Objects.requireNonNull(httpConnections, "a connection came before http_port was open")
+            .accept(channel);
       } else if (refused) {
         add(ctx.pipeline(), PlainTextRefusal.refusal(json));
       } else {
@@ -379,20 +359,13 @@ final class ClientPorts {
       }
     }
 
-    private void identify(Channel channel) {
-      Caller caller = transport.callers().of(channel);
-      Caller.set(channel, caller);
-      if (!caller.equals(Caller.NOBODY)) {
-        AnonymousConnections.recognise(channel);
-      }
-    }
-
-    private void acceptHttp(Channel channel) {
-      Consumer<Channel> connections = httpConnections;
-      if (connections == null) {
-        throw new IllegalStateException("a connection came before http_port was open");
-      }
-      connections.accept(channel);
+    private void openSession(Channel channel, Caller caller) {
+      Objects.requireNonNull(sessions, "a connection came before the ports were open")
+          .open(
+              channel,
+              /* pipelined= */ gate != httpGate,
+              caller,
+              proof -> transport.callers().withSecret(channel, proof));
     }
 
     private void enter(ChannelPipeline pipeline) {
@@ -416,10 +389,8 @@ final class ClientPorts {
     }
 
     private void add(ChannelPipeline pipeline, byte @Nullable [] refusal) {
-      if (isLocal()) {
-        Caller.set(pipeline.channel(), Caller.OWNER);
-      }
-      pipeline.addLast(connection(pipeline.channel(), refusal, isLocal()));
+      ClientSession session = ClientSession.of(pipeline.channel());
+      pipeline.addLast(new TextConnection(session, parser, limits.requestTimeoutMs(), refusal));
       clients.add(pipeline.channel());
     }
 

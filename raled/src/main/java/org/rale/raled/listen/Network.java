@@ -9,20 +9,18 @@ import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.Scheduler;
-import org.rale.raled.auth.CallerIdentifier;
 import org.rale.raled.io.BindAddress;
 import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.LoopScheduler;
 import org.rale.raled.io.PortException;
-import org.rale.raled.io.RequestHandler;
 import org.rale.raled.peer.NetConfig;
 import org.rale.raled.peer.NettyTransport;
 import org.rale.raled.peer.udp.DatagramPort;
 import org.rale.raled.peer.udp.TransportCounters;
 import org.rale.raled.security.Layers;
+import org.rale.raled.session.Sessions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,10 +124,6 @@ public final class Network implements AutoCloseable {
     return new LoopScheduler(loops.peerLoop(), failed);
   }
 
-  public CallerIdentifier callers() {
-    return clients.callers();
-  }
-
   public NettyTransport transport() {
     return transport;
   }
@@ -137,11 +131,9 @@ public final class Network implements AutoCloseable {
   /**
    * Begins to accept connections. Other nodes can link as soon as the transport has started; until
    * then their connections are closed, and they dial again. Called once.
-   *
-   * @param handlers gives each client connection its own handler
    */
-  public void open(Function<Channel, RequestHandler> handlers) {
-    clients.open(handlers);
+  public void open(Sessions sessions) {
+    clients.open(sessions);
     tcp.config().setAutoRead(true);
     control.config().setAutoRead(true);
   }

@@ -1,8 +1,7 @@
 package org.rale.raled.text;
 
 import io.netty.buffer.ByteBuf;
-import org.rale.raled.limits.ClientLimits;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.limits.MemoryPool;
 import org.rale.request.Limits;
 
 /**
@@ -14,6 +13,10 @@ import org.rale.request.Limits;
  */
 final class LineBuffer {
   private static final int INITIAL_BYTES = 4 << 10;
+
+  /** An empty buffer up to this size is kept for the next lines. */
+  private static final int KEPT_BYTES = 64 << 10;
+
   private static final byte[] EMPTY = new byte[0];
 
   /** The result of {@link #next}. */
@@ -23,7 +26,7 @@ final class LineBuffer {
     TOO_LONG
   }
 
-  private final MemoryBudget.Share share;
+  private final MemoryPool.Account memory;
   private byte[] array = EMPTY;
   private int start;
   private int scanned;
@@ -31,8 +34,8 @@ final class LineBuffer {
   private int lineStart;
   private int lineLength;
 
-  LineBuffer(MemoryBudget.Share share) {
-    this.share = share;
+  LineBuffer(MemoryPool.Account memory) {
+    this.memory = memory;
   }
 
   byte[] array() {
@@ -81,7 +84,7 @@ final class LineBuffer {
       start = 0;
       scanned = 0;
       end = 0;
-      if (array.length > ClientLimits.OWN_BYTES) {
+      if (array.length > KEPT_BYTES || memory.isExhausted()) {
         clear();
       }
     }
@@ -93,8 +96,8 @@ final class LineBuffer {
     start = 0;
     scanned = 0;
     end = 0;
+    memory.add(-array.length);
     array = EMPTY;
-    share.hold(0);
   }
 
   /** Releases the memory if no bytes are waiting, so that an idle connection needs no buffer. */
@@ -113,7 +116,7 @@ final class LineBuffer {
     if (needed > capacity) {
       capacity =
           Math.max(Math.max(INITIAL_BYTES, needed), Math.min(capacity * 2, capacity + (1 << 20)));
-      if (!share.hold(capacity)) {
+      if (!memory.tryAdd(capacity - array.length)) {
         return false;
       }
     }

@@ -89,7 +89,8 @@ public final class OverflowClient extends ChannelInboundHandlerAdapter {
       return false;
     }
     byte[] line = ByteBufUtil.getBytes(received, 0, end);
-    return Submission.last(parser.parse(line, 0, end)) instanceof ParsedLine.Parsed parsed
+    return TextConnection.withoutLogin(parser.parse(line, 0, end))
+            instanceof ParsedLine.Parsed parsed
         && (parsed.request() instanceof Request.Status || parsed.request() instanceof Request.Stop);
   }
 

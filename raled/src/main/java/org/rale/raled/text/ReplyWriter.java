@@ -1,48 +1,50 @@
 package org.rale.raled.text;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.protocol.Pieces;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.limits.ClientLimits;
+import org.rale.raled.limits.MemoryPool;
 
 /**
- * Writes the replies to one client: it collects short ones in one buffer, and splits long ones, so
- * that it can be seen whether a slow client reads at all. Confined to the connection's event loop.
+ * Writes the replies to one client. It collects short replies in one buffer, and renders long ones
+ * only as fast as the client reads. Confined to the connection's event loop.
  */
 final class ReplyWriter {
-  /** A buffer is passed to the channel when it has reached this size. */
-  static final int PIECE_BYTES = 64 << 10;
-
-  /** So much of a burst of replies is sent before the rest is rendered. */
-  private static final int FIRST_PART_BYTES = 24 << 10;
-
-  /** How long to wait before asking again for memory that other clients hold, in milliseconds. */
-  private static final long RETRY_MS = 50;
+  /**
+   * A buffer of this size is sent at once, so that the client can work on the first replies of a
+   * burst while the rest is rendered.
+   */
+  static final int BUFFER_BYTES = 24 << 10;
 
   private final ChannelHandlerContext ctx;
-  private final MemoryBudget.Share share;
-  private @Nullable ByteBuf pending;
-  private boolean needsMemory;
-  private boolean retryScheduled;
-  private boolean unflushed;
-  private boolean firstPartSent;
+  private final MemoryPool.Account memory;
+  private final Runnable resume;
+  private @Nullable ByteBuf buffer;
   private long startedWrites;
   private long completedWrites;
+  private long bytesSinceFlush;
+  private boolean paused;
   private @Nullable ChannelFuture lastWrite;
 
-  ReplyWriter(ChannelHandlerContext ctx, MemoryBudget.Share share) {
+  /**
+   * @param resume called in a later round of the event loop, when a pause has ended
+   */
+  ReplyWriter(ChannelHandlerContext ctx, MemoryPool.Account memory, Runnable resume) {
     this.ctx = ctx;
-    this.share = share;
+    this.memory = memory;
+    this.resume = resume;
   }
 
-  /** Whether the client reads its replies fast enough to let it send more requests. */
+  /** Whether more replies may be written, and so more lines be read. */
   boolean hasRoom() {
-    return ctx.channel().isWritable() && !needsMemory;
+    return !paused;
   }
 
   /** Whether there are replies that the client has not read. */
@@ -56,82 +58,66 @@ final class ReplyWriter {
   }
 
   /**
-   * Writes the available answers, oldest first, as long as there is room. Returns whether it wrote
-   * any.
+   * Writes the replies that have arrived, as long as there is room. Returns whether it ended any.
    */
   boolean write(ReplyQueue replies) {
     boolean any = false;
-    needsMemory = false;
-    while (ctx.channel().isWritable()) {
-      byte[] reply = replies.peek();
-      if (reply == null) {
-        break;
+    for (Pieces reply = replies.oldest(); reply != null && !paused; reply = replies.oldest()) {
+      ByteBuf out = buffer == null ? ctx.alloc().ioBuffer(1024) : buffer;
+      buffer = out;
+      byte[] piece = reply.next();
+      if (piece == null) {
+        out.writeByte('\n');
+        replies.remove();
+        any = true;
+      } else {
+        out.writeBytes(piece);
       }
-      if (!share.holdOrExceed(share.held() + reply.length + 1)) {
-        needsMemory = true;
-        break;
+      if (out.readableBytes() >= BUFFER_BYTES) {
+        send();
       }
-      replies.remove();
-      append(reply);
-      any = true;
-      sendFirstPart();
     }
     return any;
   }
 
-  /** Lets the client work on the first replies of a burst, instead of waiting for the last. */
-  private void sendFirstPart() {
-    if (!firstPartSent && pending != null && pending.readableBytes() >= FIRST_PART_BYTES) {
-      firstPartSent = true;
-      writePending();
-      ctx.flush();
+  /** Sends the rest of what was written. */
+  void flush() {
+    send();
+    bytesSinceFlush = 0;
+  }
+
+  private void send() {
+    ByteBuf bytes = buffer;
+    if (bytes == null) {
+      return;
+    }
+    buffer = null;
+    int size = bytes.readableBytes();
+    memory.add(size);
+    startedWrites++;
+    ChannelFuture write = ctx.writeAndFlush(bytes);
+    lastWrite = write;
+    write.addListener(
+        done -> {
+          completedWrites++;
+          memory.add(-size);
+        });
+    bytesSinceFlush += size;
+    // A client that reads long replies quickly must not keep the event loop to itself either.
+    if (bytesSinceFlush >= ClientLimits.MAX_UNREAD_BYTES
+        || !ctx.channel().isWritable()
+        || (hasUnreadReplies() && memory.isExhausted())) {
+      paused = true;
+      write.addListener(
+          done ->
+              ctx.executor()
+                  .schedule(FatalErrors.guarded(this::endPause), 0, TimeUnit.MILLISECONDS));
     }
   }
 
-  private void append(byte[] reply) {
-    if (reply.length >= PIECE_BYTES) {
-      writePending();
-      for (int at = 0; at < reply.length; at += PIECE_BYTES) {
-        writeBuffer(Unpooled.wrappedBuffer(reply, at, Math.min(PIECE_BYTES, reply.length - at)));
-      }
-    }
-    ByteBuf buffer = pending;
-    if (buffer == null) {
-      buffer = ctx.alloc().ioBuffer(1024);
-      pending = buffer;
-    }
-    if (reply.length < PIECE_BYTES) {
-      buffer.writeBytes(reply);
-    }
-    buffer.writeByte('\n');
-    if (buffer.readableBytes() >= PIECE_BYTES) {
-      writePending();
-    }
-  }
-
-  /**
-   * Sends what was written.
-   *
-   * @param again is called later if there was not enough memory
-   */
-  void flush(Runnable again) {
-    writePending();
-    firstPartSent = false;
-    if (unflushed) {
-      unflushed = false;
-      ctx.flush();
-    }
-    if (needsMemory && !retryScheduled) {
-      retryScheduled = true;
-      ctx.executor()
-          .schedule(
-              () -> {
-                retryScheduled = false;
-                again.run();
-              },
-              RETRY_MS,
-              TimeUnit.MILLISECONDS);
-    }
+  private void endPause() {
+    paused = false;
+    resume.run();
   }
 
   /** Calls {@code then} once the last reply was sent. */
@@ -142,26 +128,5 @@ final class ReplyWriter {
     } else {
       write.addListener(done -> then.accept(ctx.channel()));
     }
-  }
-
-  private void writePending() {
-    ByteBuf buffer = pending;
-    pending = null;
-    if (buffer != null) {
-      writeBuffer(buffer);
-    }
-  }
-
-  private void writeBuffer(ByteBuf bytes) {
-    int size = bytes.readableBytes();
-    startedWrites++;
-    unflushed = true;
-    ChannelFuture write = ctx.write(bytes);
-    write.addListener(
-        done -> {
-          completedWrites++;
-          share.hold(share.held() - size);
-        });
-    lastWrite = write;
   }
 }

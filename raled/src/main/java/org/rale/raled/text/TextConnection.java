@@ -7,25 +7,23 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
 import org.rale.protocol.Form;
 import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
+import org.rale.raled.auth.Authenticator;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.Linger;
-import org.rale.raled.io.RequestHandler;
-import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.limits.ClientLimits;
-import org.rale.raled.limits.InFlightLimit;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.session.ClientSession;
 import org.rale.raled.text.LineBuffer.Found;
+import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
+import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,37 +58,19 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     ENDED
   }
 
-  private final RequestHandler requests;
+  private static final Form PLAIN = new Form.Text(null);
+
+  private final ClientSession session;
   private final CommandParser parser;
-  private final ClientLimits limits;
-  private final boolean local;
+  private final int defaultTimeoutMs;
   private final byte @Nullable [] refusal;
   private final LineBuffer lines;
-  private final MemoryBudget budget;
   private final ReplyQueue replies;
-  private final InFlightLimit.Part inFlight;
-  private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
   private State state = State.OPEN;
-  private boolean started;
   private boolean inputEnded;
   private boolean linger;
-
-  /**
-   * Whether lines and replies wait for the next round of the event loop. No more are read until
-   * then.
-   */
-  private boolean yielding;
-
-  /**
-   * The last line that was read, if it must wait for earlier ones. Until it begins, no further line
-   * is read.
-   */
-  private @Nullable ParsedLine heldLine;
-
-  private int heldLineBytes;
   private @Nullable ReplyWriter writer;
-  private @Nullable ChannelHandlerContext context;
 
   /**
    * The number of lines taken so far. The next two fields hold what {@link #checkStall} found at
@@ -102,30 +82,20 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   private long writesAtLastCheck;
 
   /**
-   * @param local whether this is the control socket, where STOP is allowed
+   * @param defaultTimeoutMs for requests that name no timeout
    * @param refusal null for a client that is served, otherwise the only line that the client gets
    */
   public TextConnection(
-      RequestHandler requests,
+      ClientSession session,
       CommandParser parser,
-      ClientLimits limits,
-      MemoryBudget budget,
-      InFlightLimit inFlight,
-      boolean local,
+      int defaultTimeoutMs,
       byte @Nullable [] refusal) {
-    this.requests = requests;
+    this.session = session;
     this.parser = parser;
-    this.limits = limits;
-    this.budget = budget;
-    this.inFlight = inFlight.new Part();
-    this.local = local;
+    this.defaultTimeoutMs = defaultTimeoutMs;
     this.refusal = refusal;
-    this.lines = new LineBuffer(share());
-    this.replies = new ReplyQueue(this::answered, share(), requests::needsLogin);
-  }
-
-  private MemoryBudget.Share share() {
-    return new MemoryBudget.Share(budget, () -> AnonymousConnections.include(context().channel()));
+    this.lines = new LineBuffer(session.requestMemory());
+    this.replies = new ReplyQueue(session);
   }
 
   /** The error for a client that connects when {@code max} others are served. */
@@ -135,7 +105,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
             ErrorCode.OVERLOADED,
             "this node has " + max + " connections, and takes no more",
             "close some, or raise max_connections (its log says where open files are the limit)");
-    return ReplyRenderer.render(json ? new Form.Json(null, null) : new Form.Text(null), failed);
+    return ReplyRenderer.render(json ? new Form.Json(null, null) : PLAIN, failed);
   }
 
   /**
@@ -151,6 +121,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
               FatalErrors.guarded(
                   () -> {
                     connection.stopReading();
+                    connection.session.cancelWaiting(shuttingDown());
                     connection.replies.endWatches(shuttingDown());
                     connection.drain();
                   }));
@@ -159,30 +130,14 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    context = ctx;
-    writer = new ReplyWriter(ctx, share());
-    if (ctx.channel().isActive()) {
-      begin(ctx);
-    }
-  }
-
-  @Override
-  public void channelActive(ChannelHandlerContext ctx) {
-    begin(ctx);
-    ctx.fireChannelActive();
-  }
-
-  private void begin(ChannelHandlerContext ctx) {
-    if (started) {
-      return;
-    }
-    started = true;
-    if (refusal != null) {
+    writer = new ReplyWriter(ctx, session.replyMemory(), this::drain);
+    session.afterReplies(this::drain);
+    if (refusal == null) {
+      ChannelTimers.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, this::checkStall);
+    } else {
       end(refusal);
       drain();
-      return;
     }
-    ChannelTimers.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, this::checkStall);
   }
 
   @Override
@@ -195,7 +150,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
                 ErrorCode.OVERLOADED,
                 "too many long lines arrive at once, and there is no memory for this one",
                 "try again later; the connection is closed");
-        end(ReplyRenderer.render(new Form.Text(null), failed));
+        end(ReplyRenderer.render(PLAIN, failed));
       }
     } finally {
       bytes.release();
@@ -214,22 +169,22 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
       moved = takeLines();
       moved |= out.write(replies);
     }
-    out.flush(this::drain);
+    out.flush();
     if (state == State.FINISHING && replies.isEmpty()) {
       end();
     } else if (!inputEnded) {
       // After the end of the input there is nothing to read, and epoll no longer watches the
       // socket.
-      context().channel().config().setAutoRead(state != State.OPEN || (!yielding && hasRoom()));
+      session.channel().config().setAutoRead(state != State.OPEN || hasRoom());
     }
   }
 
   private boolean hasRoom() {
-    return heldLine == null && !replies.isFull() && inFlight.hasRoom() && writer().hasRoom();
+    return !session.isBacklogged() && !replies.isFull() && writer().hasRoom();
   }
 
   private boolean takeLines() {
-    boolean any = startHeldLine();
+    boolean any = false;
     while (state == State.OPEN && hasRoom()) {
       Found found = lines.next();
       if (found == Found.LINE) {
@@ -253,45 +208,63 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     int bytes = lines.lineLength();
     if (linesTaken == 1 && HttpRequestLine.matches(lines.array(), lines.lineStart(), bytes, line)) {
       end(HttpRequestLine.REFUSAL.getBytes(StandardCharsets.US_ASCII));
-    } else if (line instanceof ParsedLine.Rejected rejected) {
-      replies.answer(ReplyRenderer.render(rejected), bytes);
-    } else if (line instanceof ParsedLine.Answered answered) {
-      replies.answer(ReplyRenderer.render(answered), bytes);
     } else if (line instanceof ParsedLine.Quit) {
       stopReading();
-    } else if (Submission.last(line) instanceof ParsedLine.Parsed parsed
-        && parsed.request() instanceof Request.Stop
-        && !local) {
-      replies.answer(ReplyRenderer.render(parsed.form(), stopRefused()), bytes);
     } else {
-      heldLine = line;
-      heldLineBytes = bytes;
-      startHeldLine();
+      submit(line, replies.add(line.form(), bytes));
     }
   }
 
-  /** Starts the held line if the requests before it allow that. Returns whether it did. */
-  private boolean startHeldLine() {
-    ParsedLine line = heldLine;
+  private void submit(ParsedLine line, ReplyQueue.Entry entry) {
+    Caller caller = session.authenticator().caller();
     if (line instanceof ParsedLine.Parsed parsed) {
-      if (!replies.admits(parsed.request())) {
-        return false;
+      if (parsed.request() instanceof Request.Stop && !caller.equals(Caller.OWNER)) {
+        entry.answer(stopRefused());
+      } else {
+        session.submit(
+            caller,
+            parsed.request(),
+            parsed.timeoutMs().orElse(defaultTimeoutMs),
+            (Response reply) -> entry.answer(reply));
       }
-      heldLine = null;
-      inFlight.begin(parsed.request(), heldLineBytes);
-      requests.submit(
-          parsed.request(),
-          parsed.timeoutMs().orElse(limits.requestTimeoutMs()),
-          replies.expect(parsed, heldLineBytes));
-      return true;
+    } else if (line instanceof ParsedLine.WithLogin withLogin) {
+      logIn(withLogin, entry);
+    } else if (line instanceof ParsedLine.Access access) {
+      session.submit(
+          caller,
+          access.request(),
+          access.timeoutMs().orElse(defaultTimeoutMs),
+          reply -> entry.answer(ReplyRenderer.render(line.form(), reply)));
+    } else if (line instanceof ParsedLine.Answered answered) {
+      entry.answer(ReplyRenderer.render(answered));
+    } else {
+      entry.answer(ReplyRenderer.render((ParsedLine.Rejected) line));
     }
-    if (line == null || !replies.admitsAlone()) {
-      return false;
+  }
+
+  private void logIn(ParsedLine.WithLogin line, ReplyQueue.Entry entry) {
+    Authenticator authenticator = session.authenticator();
+    if (!authenticator.isLoginRequired()) {
+      // Without require_auth, a wrong password neither refuses nor delays the request.
+      authenticator.logIn(line.login(), ignored -> {});
+      submit(line.line(), entry);
+      return;
     }
-    heldLine = null;
-    new Submission(requests, limits.requestTimeoutMs())
-        .begin(line, replies.expectAlone(Submission.last(line), heldLineBytes));
-    return true;
+    session.submit(
+        authenticator.caller(),
+        line.login(),
+        defaultTimeoutMs,
+        reply -> {
+          if (reply instanceof AccessResponse.Refused refused) {
+            entry.answer(refused.failure());
+          } else {
+            submit(line.line(), entry);
+          }
+        });
+  }
+
+  static ParsedLine withoutLogin(ParsedLine line) {
+    return line instanceof ParsedLine.WithLogin withLogin ? withoutLogin(withLogin.line()) : line;
   }
 
   private static Failed stopRefused() {
@@ -301,34 +274,9 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
         "give it on the node's own machine: ralectrl --socket PATH STOP");
   }
 
-  /**
-   * Called on any thread when an answer has arrived. One task on the event loop handles all answers
-   * that arrive before it runs.
-   */
-  private void answered(@Nullable Request request, int lineBytes) {
-    if (request != null) {
-      inFlight.end(request, lineBytes);
-    }
-    if (drainScheduled.compareAndSet(false, true)) {
-      try {
-        context()
-            .executor()
-            .execute(
-                FatalErrors.guarded(
-                    () -> {
-                      drainScheduled.set(false);
-                      drain();
-                    }));
-      } catch (RejectedExecutionException e) {
-        // The daemon has stopped, and closed this connection.
-        log.debug("an answer came after the end");
-      }
-    }
-  }
-
   /** Ends the connection with a reply that belongs to no request. */
   private void end(byte[] lastReply) {
-    replies.answer(lastReply, 0);
+    replies.add(PLAIN, 0).answer(lastReply);
     lines.clear();
     state = State.FINISHING;
     linger = true;
@@ -339,25 +287,15 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.FINISHING;
-    refuseHeldLine();
     if (inputEnded && lines.size() > 0) {
       Failed failed =
           Failed.of(
               ErrorCode.BAD_REQUEST,
               "the last line has no line end, and was not carried out",
               "end each request with a line feed");
-      replies.answer(ReplyRenderer.render(new Form.Text(null), failed), 0);
+      replies.add(PLAIN, 0).answer(failed);
     }
     lines.clear();
-  }
-
-  /** Answers the held line with an error if the daemon stops before it could begin. */
-  private void refuseHeldLine() {
-    ParsedLine line = heldLine;
-    if (line != null) {
-      heldLine = null;
-      replies.answer(ReplyRenderer.render(line.form(), shuttingDown()), heldLineBytes);
-    }
   }
 
   private static Failed shuttingDown() {
@@ -367,22 +305,6 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   private void end() {
     state = State.ENDED;
     writer().whenWritten(linger && !inputEnded ? Linger::begin : Channel::close);
-  }
-
-  @Override
-  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    if (ctx.channel().isWritable() && !yielding) {
-      // In the loop's next round: a client that reads long replies fast must not hold up the node's
-      // turns.
-      yielding = true;
-      ctx.executor().schedule(FatalErrors.guarded(this::resume), 0, TimeUnit.MILLISECONDS);
-    }
-    ctx.fireChannelWritabilityChanged();
-  }
-
-  private void resume() {
-    yielding = false;
-    drain();
   }
 
   @Override
@@ -401,31 +323,27 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
 
   /** Closes the connection if it has stalled, see {@link ClientLimits#STALL_CHECK_MS}. */
   private void checkStall() {
-    ChannelHandlerContext ctx = context();
-    // Nothing wakes this connection when other clients free shared room. So take the lines now that
-    // waited for it: they have not stalled.
-    drain();
+    Channel channel = session.channel();
     boolean lineWaits = linesTaken == 0 || lines.size() > 0;
     // If the line waits for room, the server causes the delay, not the client.
     boolean lineStalls = lineWaits && hasRoom() && linesTaken == linesAtLastCheck;
     boolean readerStalls =
         writer().hasUnreadReplies() && writer().completedWrites() == writesAtLastCheck;
     if (lineStalls || readerStalls) {
-      log.debug("{} is closed: it stands still", ctx.channel());
-      ctx.close();
+      log.debug("{} has stalled, and is closed", channel);
+      channel.close();
       return;
     }
     linesAtLastCheck = lineWaits ? linesTaken : -1;
     writesAtLastCheck = writer().completedWrites();
     lines.releaseIfEmpty();
-    ChannelTimers.schedule(ctx.channel(), ClientLimits.STALL_CHECK_MS, this::checkStall);
+    ChannelTimers.schedule(channel, ClientLimits.STALL_CHECK_MS, this::checkStall);
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     state = State.ENDED;
     lines.clear();
-    replies.clear();
     ctx.fireChannelInactive();
   }
 
@@ -440,13 +358,5 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
       throw new IllegalStateException("the connection is in no pipeline yet");
     }
     return out;
-  }
-
-  private ChannelHandlerContext context() {
-    ChannelHandlerContext ctx = context;
-    if (ctx == null) {
-      throw new IllegalStateException("the connection is in no pipeline yet");
-    }
-    return ctx;
   }
 }

@@ -202,7 +202,8 @@ final class AccessTest {
     node.access.require(false);
     CompletableFuture<Response> watched = new CompletableFuture<>();
     Request watch = new Request.Watch(Bytes.utf8("jobs/"), node.rale.appliedIndex());
-    node.access.submit(Caller.NOBODY, node.rale::submit, watch, 20_000, watched::complete);
+    new Authorizer(node.access)
+        .submit(Caller.NOBODY, node.rale::submit, watch, 20_000, watched::complete);
     node.access.require(true);
     done("PUT jobs/2 x");
     assertThat(watched.get()).isEqualTo(Access.NOT_LOGGED_IN);
@@ -308,9 +309,9 @@ final class AccessTest {
     Failed none = Failed.of(ErrorCode.NO_LEADER, "no leader is known");
     try (Access cutOff =
         new Access((request, timeoutMs, reply) -> reply.accept(none), () -> 0, true, "")) {
-      CompletableFuture<Access.Login> login = new CompletableFuture<>();
+      CompletableFuture<LoginResult> login = new CompletableFuture<>();
       cutOff.login(new AccessRequest.Login("bob", new Secret("b1")), FROM, login::complete);
-      Failed failure = ((Access.Login.Refused) login.get(20, TimeUnit.SECONDS)).failure();
+      Failed failure = ((LoginResult.Refused) login.get(20, TimeUnit.SECONDS)).failure();
       assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
       assertThat(failure.text()).contains("can't tell now", "no leader is known");
     }
@@ -345,10 +346,10 @@ final class AccessTest {
   void noLoginIsTooOddToBeRefused() throws Exception {
     for (String user : new String[] {"", "bob", "raled", "a\nb", "x".repeat(100_000), "\ud800"}) {
       for (String password : new String[] {"", ".", "a.b.c", "..", "\0", "x".repeat(100_000)}) {
-        CompletableFuture<Access.Login> login = new CompletableFuture<>();
+        CompletableFuture<LoginResult> login = new CompletableFuture<>();
         node.access.login(
             new AccessRequest.Login(user, new Secret(password)), FROM, login::complete);
-        assertThat(login.get(20, TimeUnit.SECONDS)).isInstanceOf(Access.Login.Refused.class);
+        assertThat(login.get(20, TimeUnit.SECONDS)).isInstanceOf(LoginResult.Refused.class);
       }
     }
     succeeds(node.client("bob", "b1"), "GET jobs/1");
@@ -356,16 +357,16 @@ final class AccessTest {
 
   @Test
   void aTokenStandsForALoginUntilThePasswordChanges() throws Exception {
-    CompletableFuture<Access.Login> login = new CompletableFuture<>();
+    CompletableFuture<LoginResult> login = new CompletableFuture<>();
     node.access.login(new AccessRequest.Login("bob", new Secret("b1")), FROM, login::complete);
-    Caller.User bob = ((Access.Login.In) login.get()).caller();
+    Caller.User bob = ((LoginResult.Accepted) login.get()).caller();
     String token = node.access.token(bob);
-    assertThat(node.access.caller(token)).isEqualTo(bob);
-    assertThat(node.access.caller(token + "x")).isNull();
-    assertThat(node.access.caller("x" + token)).isNull();
+    assertThat(node.access.userOfToken(token, false)).isEqualTo(bob);
+    assertThat(node.access.userOfToken(token + "x", false)).isNull();
+    assertThat(node.access.userOfToken("x" + token, false)).isNull();
     isRefused(node.client(Caller.NOBODY), "AUTH bob " + token, "there is no user bob");
     done("USER PASSWORD bob b2");
-    assertThat(node.access.caller(token)).isNull();
+    assertThat(node.access.userOfToken(token, false)).isNull();
   }
 
   @Test

@@ -1,7 +1,11 @@
 package org.rale.raled.auth;
 
+import io.netty.channel.Channel;
+import io.netty.channel.DefaultEventLoop;
+import io.netty.channel.local.LocalAddress;
+import io.netty.channel.local.LocalChannel;
 import java.io.IOException;
-import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -13,7 +17,9 @@ import org.rale.protocol.CommandParser;
 import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
 import org.rale.raled.LoneNode;
-import org.rale.raled.io.RequestHandler;
+import org.rale.raled.session.ClientSession;
+import org.rale.raled.session.Sessions;
+import org.rale.raled.session.TestSessions;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 import org.rale.request.Request;
@@ -22,10 +28,11 @@ import org.rale.request.Response.Failed;
 /** A cluster of one node, and its clients, which send lines of text. */
 public final class GuardedNode implements AutoCloseable {
   private static final int PATIENCE_MS = 20_000;
-  private static final InetSocketAddress FROM = new InetSocketAddress("127.0.0.1", 1);
 
   public final Access access;
+  public final Sessions sessions;
   final Rale rale;
+  private final DefaultEventLoop loop = new DefaultEventLoop();
 
   /** Whether changes of users and roles end with an unknown outcome. */
   volatile boolean losesOutcomes;
@@ -51,6 +58,7 @@ public final class GuardedNode implements AutoCloseable {
             "USER ADD");
     rale = LoneNode.create(directory, this::turned);
     started.complete(rale);
+    sessions = new Sessions(access, connection -> rale::submit, TestSessions.MEMORY_BYTES);
     LoneNode.start(rale);
   }
 
@@ -67,7 +75,15 @@ public final class GuardedNode implements AutoCloseable {
 
   /** A connection on which any proof of the secret shows the second caller. */
   public Client client(Caller caller, Optional<Caller> withSecret) {
-    return new Client(access.session(rale::submit, caller, FROM, proof -> withSecret, () -> {}));
+    Channel channel =
+        new LocalChannel() {
+          @Override
+          protected SocketAddress remoteAddress0() {
+            return new LocalAddress("client");
+          }
+        };
+    loop.register(channel).syncUninterruptibly();
+    return new Client(sessions.open(channel, /* pipelined= */ false, caller, proof -> withSecret));
   }
 
   /** A connection that has logged in. */
@@ -81,9 +97,9 @@ public final class GuardedNode implements AutoCloseable {
   }
 
   public final class Client {
-    private final RequestHandler session;
+    private final ClientSession session;
 
-    private Client(RequestHandler session) {
+    private Client(ClientSession session) {
       this.session = session;
     }
 
@@ -92,11 +108,21 @@ public final class GuardedNode implements AutoCloseable {
       ParsedLine parsed = parser.parse(line.getBytes(StandardCharsets.UTF_8));
       CompletableFuture<byte[]> reply = new CompletableFuture<>();
       if (parsed instanceof ParsedLine.Access request) {
-        session.submit(
-            request.request(), PATIENCE_MS, rendered(parsed, reply, ReplyRenderer::render));
+        session.execute(
+            () ->
+                session.submit(
+                    session.authenticator().caller(),
+                    request.request(),
+                    PATIENCE_MS,
+                    rendered(parsed, reply, ReplyRenderer::render)));
       } else if (parsed instanceof ParsedLine.Parsed request) {
-        session.submit(
-            request.request(), PATIENCE_MS, rendered(parsed, reply, ReplyRenderer::render));
+        session.execute(
+            () ->
+                session.submit(
+                    session.authenticator().caller(),
+                    request.request(),
+                    PATIENCE_MS,
+                    rendered(parsed, reply, ReplyRenderer::render)));
       } else {
         throw new IllegalArgumentException(line + " is no request: " + parsed);
       }
@@ -117,5 +143,6 @@ public final class GuardedNode implements AutoCloseable {
   public void close() throws IOException {
     rale.close();
     access.close();
+    loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
   }
 }

@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.rale.MemoryShare;
 import org.rale.dstore.StepResult;
 import org.rale.raled.etcd.proto.ClusterGrpc;
 import org.rale.raled.etcd.proto.KVGrpc;
@@ -38,6 +37,7 @@ import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RangeResponse;
 import org.rale.raled.etcd.proto.Refused;
 import org.rale.raled.etcd.proto.TxnRequest;
+import org.rale.raled.limits.FairShare;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -147,7 +147,7 @@ class GrpcTest {
     PutRequest put = PutRequest.newBuilder().setValue(ByteString.copyFrom(value)).build();
     BlockingQueue<Status> ended = new LinkedBlockingQueue<>();
     List<ClientCall<PutRequest, PutResponse>> open = new ArrayList<>();
-    long most = 2 * MemoryShare.bytes() / value.length;
+    long most = 2 * ScriptedServer.MEMORY_BYTES / 2 / value.length;
     while (ended.isEmpty() && open.size() < most) {
       ClientCall<PutRequest, PutResponse> call =
           channel.newCall(KVGrpc.getPutMethod(), CallOptions.DEFAULT);
@@ -242,7 +242,7 @@ class GrpcTest {
     for (int i = 0; i < 600; i++) {
       LeaseGrpc.newFutureStub(channel).leaseGrant(LeaseGrantRequest.getDefaultInstance());
     }
-    for (int i = 0; i < 512; i++) {
+    for (int i = 0; i < FairShare.SIZE / 2; i++) {
       next();
     }
 

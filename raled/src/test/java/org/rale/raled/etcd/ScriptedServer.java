@@ -28,17 +28,21 @@ import org.rale.raled.http.HttpPort;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.raled.session.Sessions;
+import org.rale.raled.session.TestSessions;
 import org.rale.replica.ClusterView;
 import org.rale.wire.Identity;
 
 /** The server on a free port, in front of a node that answers as the test says. */
 final class ScriptedServer implements AutoCloseable {
   static final int HTTP_PORT = 2379;
+  static final long MEMORY_BYTES = 32 << 20;
   private static final int PATIENCE_MS = 10_000;
 
   private final MultiThreadIoEventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
   final Access access;
+  final Sessions sessions;
   private final EtcdServer server;
   private final HttpPort http;
   private final Channel port;
@@ -58,6 +62,7 @@ final class ScriptedServer implements AutoCloseable {
   ScriptedServer(
       RequestHandler requests, @Nullable Supplier<ClusterView> live, LongSupplier appliedIndex) {
     access = new Access(requests, appliedIndex, /* required= */ false, "");
+    sessions = new Sessions(access, connection -> requests, MEMORY_BYTES);
     server =
         EtcdServer.start(
             requests,
@@ -80,6 +85,7 @@ final class ScriptedServer implements AutoCloseable {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
+                    TestSessions.http(sessions, channel);
                     http.accept(channel);
                   }
                 })

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.MemoryShare;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RangeResponse;
@@ -56,11 +55,11 @@ class UnreadAnswersTest {
   }
 
   @Test
-  void grpcCallsBeyondTheShareEndAndTheMemoryComesBack() throws Exception {
+  void S_16_aGrpcClientThatDoesNotReadLosesItsConnectionAndTheMemoryComesBack() throws Exception {
     fill(KEYS);
     BlockingQueue<Status> ended = new LinkedBlockingQueue<>();
     List<ClientCall<RangeRequest, RangeResponse>> calls = new ArrayList<>();
-    while (calls.size() < 3 * MemoryShare.bytes() / (KEYS * VALUE_BYTES)) {
+    while (calls.size() < 3 * ScriptedServer.MEMORY_BYTES / (KEYS * VALUE_BYTES)) {
       ClientCall<RangeRequest, RangeResponse> call =
           node.channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
       call.start(
@@ -76,45 +75,34 @@ class UnreadAnswersTest {
       calls.add(call);
     }
 
-    assertThat(ended.take().toString()).contains("UNAVAILABLE", "no room for this answer");
-    KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(node.channel);
-    assertThat(keys.range(ALL.toBuilder().setCountOnly(true).build()).getCount()).isEqualTo(KEYS);
-
-    calls.forEach(call -> call.cancel("enough", null));
+    assertThat(ended.take().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(node.channel).withWaitForReady();
     for (int i = 0; i < calls.size(); i++) {
       assertThat(keys.range(ALL).getKvsCount()).isEqualTo(KEYS);
     }
   }
 
   @Test
-  void jsonAnswersBeyondTheShareAreReplacedByAnError() throws Exception {
+  void S_16_aJsonClientThatDoesNotReadGivesWayToOneThatDoes() throws Exception {
     int keys = 15;
     fill(keys);
-    byte[] request =
-        ScriptedServer.request("POST /v3/kv/range", "{\"key\":\"aw==\",\"range_end\":\"bA==\"}")
-            .getBytes(StandardCharsets.UTF_8);
-    List<Socket> clients = new ArrayList<>();
-    try {
-      String status;
-      do {
-        assertThat((long) clients.size())
-            .isLessThan(MemoryShare.bytes() / (keys * VALUE_BYTES) + 2);
-        Socket client = new Socket(InetAddress.getLoopbackAddress(), node.server.port());
-        clients.add(client);
-        client.getOutputStream().write(request);
-        status = new String(client.getInputStream().readNBytes(12), StandardCharsets.UTF_8);
-      } while (status.equals("HTTP/1.1 200"));
-
-      assertThat(status).isEqualTo("HTTP/1.1 500");
-      assertThat(clients.get(clients.size() - 1).getInputStream())
-          .asString(StandardCharsets.UTF_8)
-          .contains("no room for this answer", "\"code\":14");
-      assertThat(clients).hasSizeGreaterThan(1);
+    String range = "{\"key\":\"aw==\",\"range_end\":\"bA==\"}";
+    try (Socket stalled = new Socket(InetAddress.getLoopbackAddress(), node.server.port())) {
+      stalled
+          .getOutputStream()
+          .write(
+              ScriptedServer.request("POST /v3/kv/range", range).getBytes(StandardCharsets.UTF_8));
+      assertThat(stalled.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
       assertThat(node.server.post("/v3/lease/grant", "{\"TTL\":9}")).startsWith("200");
-    } finally {
-      for (Socket client : clients) {
-        client.close();
-      }
+
+      String answer;
+      do {
+        answer = node.server.post("/v3/kv/range", range);
+      } while (answer.startsWith("429 "));
+
+      assertThat(answer.length()).isGreaterThan(keys * VALUE_BYTES / 3 * 4);
+      assertThat(answer.endsWith("\"count\":\"15\"}")).isTrue();
+      assertThat(stalled.getInputStream().readAllBytes().length).isLessThan(keys * VALUE_BYTES);
     }
   }
 }

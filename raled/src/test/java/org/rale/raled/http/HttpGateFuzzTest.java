@@ -24,6 +24,7 @@ import org.rale.access.Need;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.auth.GuardedNode;
 import org.rale.raled.io.FatalErrors;
+import org.rale.raled.session.TestSessions;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -70,7 +71,8 @@ final class HttpGateFuzzTest {
     List<Object> passed = new ArrayList<>();
     Route guarded =
         new HttpGate(node.access)
-            .guard(Route.any((request, answer) -> passed.add(request.uri())), new Need.Login());
+            .guard(
+                Route.any((request, answer) -> passed.add(request.uri())), new Need.Login(), null);
     HttpPort port =
         new HttpPort(
             path -> guarded,
@@ -82,6 +84,7 @@ final class HttpGateFuzzTest {
     log.addAppender(failures);
     try {
       EmbeddedChannel channel = new EmbeddedChannel();
+      TestSessions.http(node.sessions, channel);
       port.accept(channel);
       int piece = input.length == 0 ? 1 : 1 + (input[0] & 0xff);
       for (int at = 1; at < input.length && channel.isOpen(); at += piece) {

@@ -50,7 +50,7 @@ class AnonymousConnectionsTest {
   @Test
   void usersKeepTheirPlacesAndLateStrangersDoNot() {
     List<Channel> users = serve(1, 1, 1);
-    users.forEach(AnonymousConnections::recognise);
+    users.forEach(AnonymousConnections::remove);
     Channel late = connect(gate, 2, Verdict.LATE);
     connect(gate, 3, Verdict.LATE);
     assertThat(late.isOpen()).isFalse();
@@ -78,12 +78,12 @@ class AnonymousConnectionsTest {
   @Test
   void S_16_halfOfTheSharedMemoryIsForUsers() {
     Channel connection = connect(gate, 1, Verdict.SERVE);
-    MemoryBudget.Share share = new MemoryBudget(100).shareOf(connection);
-    assertThat(share.hold(ClientLimits.OWN_BYTES + 50)).isTrue();
-    assertThat(share.exhausted()).isTrue();
-    assertThat(share.holdOrExceed(ClientLimits.OWN_BYTES + 51)).isFalse();
-    AnonymousConnections.recognise(connection);
-    assertThat(share.hold(ClientLimits.OWN_BYTES + 100)).isTrue();
+    MemoryPool.Account account =
+        new MemoryPool(4 << 20).open(() -> AnonymousConnections.include(connection));
+    assertThat(account.tryAdd(3 << 19)).isTrue();
+    assertThat(account.tryAdd(1)).isFalse();
+    AnonymousConnections.remove(connection);
+    assertThat(account.tryAdd(1)).isTrue();
   }
 
   /** Whether a new stranger may send so much. To parse it takes 100 ms. */

@@ -40,6 +40,7 @@ import org.rale.raled.peer.TestNode;
 import org.rale.raled.peer.TestNodeEvents;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.raled.session.TestSessions;
 import org.rale.request.Limits;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -96,7 +97,7 @@ final class NetworkTest {
   private Network network(boolean nio) throws PortException {
     Network network = Network.bind(config(0, 0), nio ? EventLoops.nio() : EventLoops.best());
     open.add(network);
-    network.open(channel -> node);
+    network.open(TestSessions.of(node));
     return network;
   }
 

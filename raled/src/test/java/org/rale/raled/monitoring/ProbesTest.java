@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.raled.http.HttpPort;
+import org.rale.raled.session.TestSessions;
 import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
@@ -33,6 +34,7 @@ class ProbesTest {
 
   private static EmbeddedChannel send(HttpPort port, String line) {
     EmbeddedChannel connection = new EmbeddedChannel();
+    TestSessions.http(connection);
     port.accept(connection);
     String request = line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n";
     connection.writeInbound(Unpooled.copiedBuffer(request, StandardCharsets.US_ASCII));

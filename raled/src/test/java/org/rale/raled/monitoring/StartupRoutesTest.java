@@ -8,6 +8,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.raled.session.TestSessions;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
@@ -17,6 +18,7 @@ class StartupRoutesTest {
   @ValueSource(ints = {2, 2_000, 100_000})
   void aClientOfEtcdGetsCode14(int length) {
     EmbeddedChannel channel = new EmbeddedChannel();
+    TestSessions.http(channel);
     StartupRoutes.port(() -> Failed.of(ErrorCode.NO_LEADER, "starting"), () -> false)
         .accept(channel);
 

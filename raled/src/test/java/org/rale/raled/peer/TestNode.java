@@ -2,16 +2,19 @@ package org.rale.raled.peer;
 
 import static org.assertj.core.api.Assertions.fail;
 
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.rale.PeerEvents;
 import org.rale.raft.Member;
@@ -19,6 +22,7 @@ import org.rale.raft.Membership;
 import org.rale.raft.Message;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.io.PortException;
+import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.listen.Network;
 import org.rale.raled.members.MemberAddress;
@@ -26,6 +30,9 @@ import org.rale.raled.members.MemberClient;
 import org.rale.raled.members.MemberConnection;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.raled.session.ClientSession;
+import org.rale.raled.session.Sessions;
+import org.rale.raled.session.TestSessions;
 import org.rale.replica.ClusterView;
 import org.rale.request.Limits;
 import org.rale.request.PathInfo;
@@ -150,10 +157,18 @@ public final class TestNode implements PeerEvents, AutoCloseable {
 
   public TestNode start(ClusterView view) {
     transport.start(this, view);
+    RequestHandler pong = (request, timeoutMs, reply) -> reply.accept(new Response.Pong());
     network.open(
-        channel -> {
-          callers.add(Caller.of(channel));
-          return (request, timeoutMs, reply) -> reply.accept(answer(request));
+        new Sessions(TestSessions.noUsers(), connection -> pong, TestSessions.MEMORY_BYTES) {
+          @Override
+          public ClientSession open(
+              Channel channel,
+              boolean pipelined,
+              Caller caller,
+              Function<String, Optional<Caller>> withSecret) {
+            callers.add(caller);
+            return super.open(channel, pipelined, caller, withSecret);
+          }
         });
     return this;
   }

@@ -18,12 +18,6 @@ final class PendingRequests implements RequestHandler {
 
   final List<Pending> pending = new ArrayList<>();
   int submitted;
-  boolean needsLogin;
-
-  @Override
-  public boolean needsLogin() {
-    return needsLogin;
-  }
 
   @Override
   public void submit(Request request, int timeoutMs, Consumer<Response> reply) {

@@ -9,17 +9,36 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
+import org.rale.raled.auth.Access;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.limits.ClientLimits;
-import org.rale.raled.limits.InFlightLimit;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.session.ClientSession;
+import org.rale.raled.session.Sessions;
+import org.rale.raled.session.TestSessions;
 import org.rale.request.Limits;
 
 /** A client on an embedded channel, whose clock stands still until {@link #pass} moves it. */
 public final class TestClient {
   static final int TIMEOUT_MS = 5_000;
+
+  /** The sessions of one node. Each connection has a scripted node of its own behind it. */
+  static final class Server {
+    final Access access = TestSessions.noUsers();
+    final Sessions sessions;
+    private PendingRequests next = new PendingRequests();
+
+    Server(long memoryBytes) {
+      sessions = new Sessions(access, connection -> next, memoryBytes);
+    }
+
+    Server() {
+      this(TestSessions.MEMORY_BYTES);
+    }
+  }
 
   public final PendingRequests node = new PendingRequests();
   public final EmbeddedChannel channel = new EmbeddedChannel();
@@ -27,30 +46,29 @@ public final class TestClient {
   private final StringBuilder replies = new StringBuilder();
 
   public TestClient() {
-    this(new InFlightLimit());
+    this(new Server());
   }
 
-  public TestClient(InFlightLimit window) {
-    this(false, null, new MemoryBudget(64 << 20), window);
+  TestClient(Server server) {
+    this(server, Caller.NOBODY, null);
   }
 
-  public TestClient(boolean local, byte @Nullable [] refusal, MemoryBudget budget) {
-    this(local, refusal, budget, new InFlightLimit());
-  }
-
-  private TestClient(
-      boolean local, byte @Nullable [] refusal, MemoryBudget budget, InFlightLimit window) {
+  TestClient(Server server, Caller caller, byte @Nullable [] refusal) {
     channel.freezeTime();
     channel
         .config()
         .setWriteBufferWaterMark(
             new WriteBufferWaterMark(
                 ClientLimits.RESUME_UNREAD_BYTES, ClientLimits.MAX_UNREAD_BYTES));
-    CommandParser parser = new CommandParser(Limits.MAX_VALUE_BYTES);
-    ClientLimits limits = new ClientLimits(10, TIMEOUT_MS, Limits.MAX_VALUE_BYTES);
+    channel.pipeline().addLast(reader);
+    server.next = node;
+    ClientSession session =
+        server.sessions.open(channel, /* pipelined= */ true, caller, proof -> Optional.empty());
     channel
         .pipeline()
-        .addLast(reader, new TextConnection(node, parser, limits, budget, window, local, refusal));
+        .addLast(
+            new TextConnection(
+                session, new CommandParser(Limits.MAX_VALUE_BYTES), TIMEOUT_MS, refusal));
     channel.runPendingTasks();
   }
 
@@ -79,7 +97,11 @@ public final class TestClient {
   }
 
   private void collect() {
-    channel.runPendingTasks();
+    // A long reply takes several rounds of the event loop.
+    for (int written = -1; written != channel.outboundMessages().size(); ) {
+      written = channel.outboundMessages().size();
+      channel.runPendingTasks();
+    }
     for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
       replies.append(out.toString(StandardCharsets.UTF_8));
       out.release();

@@ -12,15 +12,20 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
+import org.rale.protocol.Pieces;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.limits.ClientLimits;
-import org.rale.raled.limits.InFlightLimit;
-import org.rale.raled.limits.MemoryBudget;
+import org.rale.raled.limits.FairShare;
+import org.rale.request.AccessRequest;
 import org.rale.request.Limits;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class TextConnectionTest {
-  private final TestClient client = new TestClient();
+  private static final String LONG = "v".repeat(600_000);
+
+  private final TestClient.Server server = new TestClient.Server();
+  private final TestClient client = new TestClient(server);
 
   @Test
   void aLineGetsALine() {
@@ -49,17 +54,18 @@ final class TextConnectionTest {
               }
             });
     client.say("PING\n");
-    assertThat(afterOneRound).containsExactly(("OK: " + value + "\n").length(), false);
+    assertThat((int) afterOneRound.get(0)).isLessThan(value.length());
+    assertThat(afterOneRound.get(1)).isEqualTo(false);
     assertThat(client.replies()).hasSize(3);
     assertThat(client.isReadFrom()).isTrue();
   }
 
   @Test
   void aWrongLoginInTheLineRefusesItOnlyIfOneIsNeeded() {
-    String line = "{\"auth\":\"bob:wrong\",\"command\":\"PING\"}\n";
+    String line = "{\"auth\":\"" + AccessRequest.NODE + ":wrong\",\"command\":\"PING\"}\n";
     client.say(line);
     assertThat(client.replies()).singleElement().asString().startsWith("{\"status\":\"ok\"");
-    client.node.needsLogin = true;
+    server.access.require(true);
     client.say(line);
     assertThat(client.replies()).singleElement().asString().startsWith("{\"status\":\"error\"");
   }
@@ -126,7 +132,8 @@ final class TextConnectionTest {
 
   @Test
   void nothingOvertakesTheEndOfALease() {
-    client.node.needsLogin = true;
+    server.access.require(true);
+    TestClient client = new TestClient(server, Caller.NODE, null);
     client.say("LEASE REVOKE 17\nGET k\n");
     assertThat(client.node.requests()).hasSize(1);
     client.node.pending.get(0).reply().accept(Response.Failed.keyNotFound(Bytes.utf8("k")));
@@ -176,15 +183,6 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aReplyGivenTwiceIsTakenOnce() {
-    client.say("GET a\nGET b\n");
-    client.node.pending.get(0).value("1");
-    client.node.pending.get(0).value("again");
-    client.node.pending.get(1).value("2");
-    assertThat(client.replies()).containsExactly("OK: 1", "OK: 2");
-  }
-
-  @Test
   void aJsonLineGetsAJsonReplyWithItsId() {
     client.say("{\"command\":\"PING\",\"id\":7}\nPING\n");
     List<String> replies = client.replies();
@@ -223,7 +221,7 @@ final class TextConnectionTest {
 
   @Test
   void stopIsTakenOverTheControlSocket() {
-    TestClient local = new TestClient(true, null, new MemoryBudget(64 << 20));
+    TestClient local = new TestClient(server, Caller.OWNER, null);
     local.say("STOP\n");
     assertThat(local.node.requests()).containsExactly(new Request.Stop());
     local.node.pending.get(0).reply().accept(new Response.Stopping());
@@ -233,14 +231,29 @@ final class TextConnectionTest {
   @Test
   void S_16_atTheBoundOfRequestsTheLinesOfAConnectionWaitAndNoneIsLost() {
     int more = 100;
-    client.say("GET a\n".repeat(InFlightLimit.SIZE / 2 + more));
-    assertThat(client.node.submitted).isEqualTo(InFlightLimit.SIZE / 2);
+    client.say("GET a\n".repeat(FairShare.SIZE / 2 + more));
+    assertThat(client.node.submitted).isEqualTo(FairShare.SIZE / 2);
     assertThat(client.isReadFrom()).isFalse();
 
     List.copyOf(client.node.pending).forEach(each -> each.value("v"));
-    assertThat(client.replies()).hasSize(InFlightLimit.SIZE / 2);
-    assertThat(client.node.submitted).isEqualTo(InFlightLimit.SIZE / 2 + more);
+    assertThat(client.replies()).hasSize(FairShare.SIZE / 2);
+    assertThat(client.node.submitted).isEqualTo(FairShare.SIZE / 2 + more);
     assertThat(client.isReadFrom()).isTrue();
+  }
+
+  @Test
+  void S_16_aFloodLeavesRoomForAnotherClientEvenAfterItsConnectionHasClosed() {
+    TestClient light = new TestClient(server);
+    client.say("GET a\n".repeat(FairShare.SIZE));
+    client.channel.close();
+    light.say("GET b\n".repeat(FairShare.SIZE));
+    assertThat(light.node.submitted).isEqualTo(FairShare.SIZE / 4);
+
+    client.node.pending.forEach(each -> each.value("v"));
+    client.channel.runPendingTasks();
+    light.node.pending.get(0).value("v");
+    light.channel.runPendingTasks();
+    assertThat(light.node.submitted).isEqualTo(FairShare.SIZE / 2 + 1);
   }
 
   @Test
@@ -299,12 +312,12 @@ final class TextConnectionTest {
 
   @Test
   void aHalfClosedClientGetsTheRepliesOfLinesThatStillWaited() {
-    client.say("GET a\n".repeat(InFlightLimit.SIZE / 2 + 1));
+    client.say("GET a\n".repeat(FairShare.SIZE / 2 + 1));
     client.halfCloses();
     List.copyOf(client.node.pending).forEach(each -> each.value("v"));
-    assertThat(client.replies()).hasSize(InFlightLimit.SIZE / 2);
+    assertThat(client.replies()).hasSize(FairShare.SIZE / 2);
     assertThat(client.channel.isOpen()).isTrue();
-    client.node.pending.get(InFlightLimit.SIZE / 2).value("last");
+    client.node.pending.get(FairShare.SIZE / 2).value("last");
     assertThat(client.replies()).containsExactly("OK: last");
     assertThat(client.channel.isOpen()).isFalse();
   }
@@ -374,73 +387,81 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_longLinesOfAllClientsShareABoundAndWhoHasShortOnesIsUnhurt() {
-    MemoryBudget budget = new MemoryBudget(1 << 20);
-    TestClient first = new TestClient(false, null, budget);
-    TestClient second = new TestClient(false, null, budget);
-    TestClient third = new TestClient(false, null, budget);
+  void S_16_longLinesOfAllClientsShareABoundAndShortOnesAreUnaffected() {
+    TestClient.Server small = new TestClient.Server(2 << 20);
+    TestClient first = new TestClient(small);
+    TestClient second = new TestClient(small);
+    TestClient third = new TestClient(small);
     first.say("PUT a " + "x".repeat(900_000));
     second.say("PUT a " + "x".repeat(900_000));
-    third.say("PING\n");
+    third.say("PING\n".repeat(10_000));
     assertThat(second.replies()).singleElement().asString().contains("no memory");
     assertThat(second.channel.isOpen()).isFalse();
-    assertThat(third.replies()).containsExactly("OK: PONG");
+    assertThat(third.replies()).hasSize(10_000).containsOnly("OK: PONG");
 
     first.channel.close();
-    assertThat(budget.left()).isEqualTo(1 << 20);
+    third.channel.close();
+    assertThat(small.sessions.memoryUsed()).isZero();
+  }
+
+  private static TestClient stalledWithLongReplies(TestClient.Server server) {
+    TestClient stalled = new TestClient(server);
+    stalled.stopsReading();
+    stalled.say("GET a\nGET a\n");
+    stalled.node.pending.forEach(each -> each.value(LONG));
+    stalled.channel.runPendingTasks();
+    return stalled;
   }
 
   @Test
-  void S_16_unreadRepliesOfAllClientsShareABoundAndWhoReadsIsUnhurt() {
-    MemoryBudget budget = new MemoryBudget(150_000);
-    TestClient stuck = new TestClient(false, null, budget);
-    TestClient other = new TestClient(false, null, budget);
-    stuck.stopsReading();
-    stuck.say("GET a\nGET a\n");
-    stuck.node.pending.forEach(each -> each.value("v".repeat(190_000)));
-    stuck.channel.runPendingTasks();
-    other.say("GET a\n");
-    other.node.pending.get(0).value("v".repeat(190_000));
+  void S_16_aLongReplyWithoutMemoryIsReadAgainOnceAnotherClientHasReadItsOwn() {
+    TestClient.Server small = new TestClient.Server(2 << 20);
+    TestClient stalled = stalledWithLongReplies(small);
+    TestClient other = new TestClient(small);
+    other.say("GET a\nPUT a 2\n");
+    other.node.pending.remove(0).value(LONG);
     assertThat(other.replies()).isEmpty();
-    other.say("PING\n");
+    assertThat(other.node.pending).as("the PUT must not overtake the GET").isEmpty();
 
-    stuck.readsAgain();
-    stuck.pass(50);
-    assertThat(stuck.replies()).hasSize(2);
+    stalled.readsAgain();
+    assertThat(stalled.replies()).hasSize(2);
     other.pass(50);
-    assertThat(other.replies()).hasSize(2).last().isEqualTo("OK: PONG");
-    assertThat(budget.left()).isEqualTo(150_000);
+    other.node.pending.remove(0).value(LONG);
+    assertThat(other.replies()).containsExactly("OK: " + LONG);
+    assertThat(other.node.requests()).singleElement().isInstanceOf(Request.Change.class);
+    assertThat(small.sessions.memoryUsed()).isZero();
   }
 
   @Test
-  void S_16_connectionsWhoseRepliesWaitForMemoryThatTheyHoldThemselvesGetOn() {
-    MemoryBudget budget = new MemoryBudget(150_000);
-    List<TestClient> clients = new ArrayList<>();
-    for (int i = 0; i < 3; i++) {
-      TestClient client = new TestClient(false, null, budget);
-      clients.add(client);
-      // The line that has begun holds memory, and is not read on before the reply has left.
-      client.say("GET a\n");
-      client.say("PUT a " + "x".repeat(100_000));
-    }
-    assertThat(budget.left()).isLessThan(50_000);
+  void S_16_aClientThatDoesNotReadIsClosedOnlyWhenOthersNeedItsMemory() {
+    TestClient.Server small = new TestClient.Server(2 << 20);
+    TestClient stalled = stalledWithLongReplies(small);
+    stalled.pass(2_000);
+    stalled.pass(2_000);
+    assertThat(stalled.channel.isOpen()).isTrue();
 
-    for (TestClient client : clients) {
-      client.node.pending.get(0).value("v".repeat(190_000));
+    TestClient other = new TestClient(small);
+    other.say("GET a\n");
+    other.node.pending.get(0).value(LONG);
+    stalled.pass(2_000);
+    assertThat(stalled.channel.isOpen()).isFalse();
+    assertThat(small.sessions.memoryUsed()).isZero();
+  }
+
+  @Test
+  void S_16_aReplyNeverWaitsForMemoryThatLaterRepliesOfItsConnectionHold() {
+    TestClient reader = new TestClient(new TestClient.Server(2 << 20));
+    reader.say("GET a LOCAL\n".repeat(3));
+    for (int i = 2; i >= 0; i--) {
+      reader.node.pending.get(i).value(LONG);
     }
-    for (TestClient client : clients) {
-      client.pass(50);
-      assertThat(client.replies()).hasSize(1);
-    }
-    clients.forEach(client -> client.channel.close());
-    assertThat(budget.left()).isEqualTo(150_000);
+    assertThat(reader.replies()).hasSize(3).containsOnly("OK: " + LONG);
   }
 
   @Test
   void whoIsRefusedIsToldWhyWithoutAsking() {
     TestClient refused =
-        new TestClient(
-            false, TextConnection.tooManyConnections(3, false), new MemoryBudget(64 << 20));
+        new TestClient(server, Caller.NOBODY, TextConnection.tooManyConnections(3, false));
     assertThat(refused.replies()).singleElement().asString().contains("max_connections");
     assertThat(refused.channel.isOpen()).isFalse();
   }
@@ -518,10 +539,10 @@ final class TextConnectionTest {
   void longAndShortRepliesKeepTheirBytes() {
     client.say("GET a\nGET b\nGET c\n");
     String text = "ä".repeat(70_000);
-    assertThat(text.getBytes(StandardCharsets.UTF_8).length).isGreaterThan(ReplyWriter.PIECE_BYTES);
+    assertThat(text.getBytes(StandardCharsets.UTF_8).length).isGreaterThan(Pieces.DATA_BYTES);
     client.node.pending.get(0).value("short");
     client.node.pending.get(1).value(text);
     client.node.pending.get(2).value("");
-    assertThat(client.replies().get(0)).isEqualTo("OK: short");
+    assertThat(client.replies()).containsExactly("OK: short", "OK: " + text, "OK: ");
   }
 }

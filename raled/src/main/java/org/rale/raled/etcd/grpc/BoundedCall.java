@@ -7,11 +7,12 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import java.util.Objects;
+import org.rale.raled.etcd.service.CurrentClient;
+import org.rale.raled.session.ClientSession;
 
 /**
- * A call that counts itself and its unread answers in the memory of its {@link GrpcConnection}. It
- * takes no requests while its client doesn't read, and ends when there is no room.
+ * A call that counts itself and its unread answers in the memory of its session. It takes no
+ * requests while its client doesn't read, and ends when there is no room.
  */
 final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   /** What a client may send on a call without being asked. */
@@ -26,12 +27,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   /** The same for the unread answers of a stream, which counts as not ready from here on. */
   private static final int READY_BYTES = 4 << 10;
 
-  private static final Status UNREAD =
-      Status.UNAVAILABLE.withDescription(
-          "the node has no room for this answer until clients have read others; a change may have"
-              + " been made");
-
-  private final GrpcConnection connection;
+  private final ClientSession session;
   private final boolean streams;
   private ServerCall.Listener<Q> service = new ServerCall.Listener<>() {};
   private long ownBytes;
@@ -50,7 +46,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   private BoundedCall(ServerCall<Q, A> call) {
     super(call);
-    this.connection = Objects.requireNonNull(call.getAttributes().get(GrpcConnection.KEY));
+    this.session = CurrentClient.of(call.getAttributes()).session();
     this.streams = call.getMethodDescriptor().getType() != MethodType.UNARY;
   }
 
@@ -84,7 +80,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   /** Holds the memory of the call, and so much of input that grpc may keep for it. */
   private boolean hold(long inputBytes) {
     long bytes = inputBytes + CALL_BYTES + (streams ? READY_BYTES : SHORT_ANSWER_BYTES);
-    boolean hasRoom = connection.holdRequest(bytes - ownBytes);
+    boolean hasRoom = GrpcConnection.holdRequest(session, bytes - ownBytes);
     if (hasRoom) {
       ownBytes = bytes;
     }
@@ -115,9 +111,13 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       return;
     }
     int bytes = ((MessageLite) message).getSerializedSize();
-    if (bytes > SHORT_ANSWER_BYTES || (streams && !super.isReady())) {
-      if (!connection.holdAnswer(bytes)) {
-        abort(UNREAD);
+    if (streams) {
+      // A service sends on a stream only while the client reads, or for an admitted reply.
+      session.replyMemory().add(bytes);
+      unreadBytes += bytes;
+    } else if (bytes > SHORT_ANSWER_BYTES) {
+      if (!session.holdReply(bytes)) {
+        abort(Status.UNAVAILABLE.withDescription(ClientSession.NO_ROOM_FOR_REPLY));
         return;
       }
       unreadBytes += bytes;
@@ -129,7 +129,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   }
 
   private void answersRead() {
-    connection.releaseAnswers(unreadBytes);
+    session.replyMemory().add(-unreadBytes);
     unreadBytes = 0;
     int count = deferred;
     deferred = 0;
@@ -142,7 +142,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     aborted = true;
     close(status, new Metadata());
     // The service is in the midst of its work.
-    connection.channel.eventLoop().execute(() -> service.onCancel());
+    session.execute(() -> service.onCancel());
   }
 
   @Override
@@ -160,7 +160,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private void release() {
     closed = true;
     answersRead();
-    connection.holdRequest(-ownBytes);
+    GrpcConnection.holdRequest(session, -ownBytes);
     ownBytes = 0;
   }
 

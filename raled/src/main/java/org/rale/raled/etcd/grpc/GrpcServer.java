@@ -22,12 +22,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.rale.MemoryShare;
-import org.rale.raled.auth.Caller;
-import org.rale.raled.etcd.service.ClusterService;
-import org.rale.raled.limits.AnonymousConnections;
-import org.rale.raled.limits.MemoryBudget;
-import org.rale.raled.security.Tls;
+import org.rale.raled.etcd.service.CurrentClient;
+import org.rale.raled.session.Client;
+import org.rale.raled.session.ClientSession;
 
 /** Serves gRPC on connections that somebody else has accepted. */
 public final class GrpcServer {
@@ -47,12 +44,10 @@ public final class GrpcServer {
   private record Ends(@Nullable SocketAddress client, @Nullable SocketAddress own) {}
 
   private final AcceptedChannels port = new AcceptedChannels();
-  private final MemoryBudget requests = new MemoryBudget(MemoryShare.bytes());
-  private final MemoryBudget answers = new MemoryBudget(MemoryShare.bytes());
   private final Server server;
 
   /** grpc tells only the addresses of a connection. */
-  private final Map<Ends, GrpcConnection> connections = new ConcurrentHashMap<>();
+  private final Map<Ends, ClientSession> connections = new ConcurrentHashMap<>();
 
   /**
    * Starts the server.
@@ -92,23 +87,6 @@ public final class GrpcServer {
   }
 
   /**
-   * Who is behind a call with these attributes, as far as the certificate of its connection says
-   * so.
-   */
-  public static Caller caller(Attributes call) {
-    GrpcConnection connection = call.get(GrpcConnection.KEY);
-    return connection == null ? Caller.NOBODY : connection.caller;
-  }
-
-  /** Called when a call with these attributes has shown a valid token or password. */
-  public static void recognise(Attributes call) {
-    GrpcConnection connection = call.get(GrpcConnection.KEY);
-    if (connection != null) {
-      AnonymousConnections.recognise(connection.channel);
-    }
-  }
-
-  /**
    * Serves a connection. Must be called on its event loop, and its pipeline must be empty behind
    * the handler that calls this.
    *
@@ -116,10 +94,10 @@ public final class GrpcServer {
    */
   public void accept(Channel connection, ByteBuf received) {
     Ends ends = new Ends(connection.remoteAddress(), connection.localAddress());
-    GrpcConnection known = new GrpcConnection(connection, requests, answers);
-    connections.put(ends, known);
-    connection.closeFuture().addListener(closed -> connections.remove(ends, known));
-    connection.pipeline().addLast(known, new Waiting(received));
+    ClientSession session = ClientSession.of(connection);
+    connections.put(ends, session);
+    connection.closeFuture().addListener(closed -> connections.remove(ends, session));
+    connection.pipeline().addLast(new GrpcConnection(session), new Waiting(received));
     port.accept(connection);
   }
 
@@ -144,17 +122,16 @@ public final class GrpcServer {
   private final class Identifying extends ServerTransportFilter {
     @Override
     public Attributes transportReady(Attributes attributes) {
-      GrpcConnection connection =
+      ClientSession session =
           connections.get(
               new Ends(
                   attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                   attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)));
-      if (connection == null) {
+      if (session == null) {
         throw Status.UNAVAILABLE.withDescription("the connection is closed").asRuntimeException();
       }
       return attributes.toBuilder()
-          .set(GrpcConnection.KEY, connection)
-          .set(ClusterService.OVER_TLS, Tls.isUsedOn(connection.channel))
+          .set(CurrentClient.ATTRIBUTE, new Client(session, session.authenticator().caller()))
           .build();
     }
   }

@@ -5,7 +5,9 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.etcd.service.CurrentClient;
 import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.session.ClientSession;
 
 /**
  * Counts what one call has received and not passed on. A request without room ends its call, and
@@ -20,37 +22,43 @@ final class RequestMemory extends ServerStreamTracer {
         }
       };
 
-  private @Nullable GrpcConnection connection;
-  private boolean lasts;
-  private long bytes;
+  /** A message up to this length is counted with its call, so a lease renewal is never refused. */
+  private static final int SHORT_BYTES = 256;
+
+  private @Nullable ClientSession session;
+  private boolean streams;
+  private long received;
 
   @Override
   public void serverCallStarted(ServerCallInfo<?, ?> call) {
-    connection = call.getAttributes().get(GrpcConnection.KEY);
-    lasts = call.getMethodDescriptor().getType() != MethodType.UNARY;
+    session = CurrentClient.of(call.getAttributes()).session();
+    streams = call.getMethodDescriptor().getType() != MethodType.UNARY;
   }
 
   @Override
   public void inboundWireSize(long more) {
-    if (connection == null) {
+    if (session == null) {
       return;
     }
-    if (bytes + more > AnonymousConnections.MAX_MESSAGE_BYTES
-        && AnonymousConnections.include(connection.channel)) {
+    if (received + more > AnonymousConnections.MAX_MESSAGE_BYTES && session.isAnonymous()) {
       throw Status.UNAUTHENTICATED
           .withDescription("log in before a request of this length")
           .asRuntimeException();
     }
-    if (!connection.holdRequest(more)) {
+    if (!GrpcConnection.holdRequest(session, counted(received + more) - counted(received))) {
       // grpc ends a call in this way too if its message is too long.
-      throw BoundedCall.noRoom(lasts).asRuntimeException();
+      throw BoundedCall.noRoom(streams).asRuntimeException();
     }
-    bytes += more;
+    received += more;
+  }
+
+  private static long counted(long bytes) {
+    return Math.max(0, bytes - SHORT_BYTES);
   }
 
   @Override
   public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
-    if (lasts) {
+    if (streams) {
       release();
     }
   }
@@ -58,13 +66,13 @@ final class RequestMemory extends ServerStreamTracer {
   @Override
   public void streamClosed(Status status) {
     release();
-    connection = null;
+    session = null;
   }
 
   private void release() {
-    if (connection != null) {
-      connection.holdRequest(-bytes);
-      bytes = 0;
+    if (session != null) {
+      session.requestMemory().add(-counted(received));
+      received = 0;
     }
   }
 }

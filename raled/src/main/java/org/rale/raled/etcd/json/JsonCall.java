@@ -1,31 +1,31 @@
 package org.rale.raled.etcd.json;
 
+import com.google.protobuf.Message;
 import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
-import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.raled.etcd.service.ClusterService;
+import org.rale.protocol.Pieces;
+import org.rale.raled.etcd.service.CurrentClient;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.Unavailable;
-import org.rale.raled.security.Tls;
+import org.rale.raled.session.Client;
 
 /**
  * A request in JSON, as the service sees it: a call whose client sends no more. Confined to the
  * connection's event loop.
  */
-final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
-  static final Attributes.Key<Channel> CONNECTION = Attributes.Key.create("connection");
+final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
 
   /** The methods with one answer that change nothing. All streams may be repeated, too. */
   private static final Set<String> REPEATABLE =
@@ -64,7 +64,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
       ServerMethodDefinition<Q, A> method, List<?> requests, Metadata headers, Answer out) {
     JsonCall<Q, A> call =
         new JsonCall<>(method.getMethodDescriptor(), new ArrayDeque<>((List<Q>) requests), out);
-    out.watch(call);
+    out.listen(call);
     Listener<Q> service = method.getServerCallHandler().startCall(call, headers);
     call.service = service;
     service.onReady();
@@ -107,7 +107,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
     if (method.getType().serverSendsOneMessage()) {
       onlyAnswer = message;
     } else {
-      out.line(HttpResponseStatus.OK, "{\"result\":" + JsonText.of(message) + "}");
+      MessagePieces.Rendered json = MessagePieces.of((Message) message, /* inStream= */ true);
+      out.line(HttpResponseStatus.OK, json.pieces(), json.length());
     }
   }
 
@@ -123,7 +124,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
       answer(status);
     } else {
       if (!status.isOk()) {
-        out.line(JsonText.httpStatus(status), JsonText.streamError(status));
+        byte[] error = JsonText.streamError(status).getBytes(StandardCharsets.UTF_8);
+        out.line(JsonText.httpStatus(status), Pieces.of(error), error.length);
       }
       out.end();
     }
@@ -148,7 +150,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
   private void answer(Status status) {
     A answer = onlyAnswer;
     if (status.isOk() && answer != null) {
-      out.whole(HttpResponseStatus.OK, Answer.JSON, JsonText.of(answer));
+      MessagePieces.Rendered json = MessagePieces.of((Message) answer, /* inStream= */ false);
+      out.whole(json.pieces(), json.length());
     } else {
       out.whole(JsonText.httpStatus(status), Answer.JSON, JsonText.error(status));
     }
@@ -165,7 +168,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
 
   /** Tells the service that the client has gone. */
   @Override
-  public void gone() {
+  public void closed() {
     Listener<Q> listener = service;
     if (listener != null && !closed && !cancelled) {
       cancelled = true;
@@ -191,9 +194,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Client {
   @Override
   public Attributes getAttributes() {
     return Attributes.newBuilder()
-        .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, out.connection().remoteAddress())
-        .set(ClusterService.OVER_TLS, Tls.isUsedOn(out.connection()))
-        .set(CONNECTION, out.connection())
+        .set(CurrentClient.ATTRIBUTE, new Client(out.session(), out.caller()))
         .build();
   }
 }

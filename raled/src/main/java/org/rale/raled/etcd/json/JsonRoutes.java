@@ -2,7 +2,6 @@ package org.rale.raled.etcd.json;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
@@ -10,13 +9,14 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.auth.Caller;
+import org.rale.raled.etcd.service.Authentication;
 import org.rale.raled.etcd.service.EtcdError;
 import org.rale.raled.etcd.service.MaintenanceService;
 import org.rale.raled.http.Answer;
@@ -32,9 +32,6 @@ public final class JsonRoutes {
           + "\",\"etcdcluster\":\""
           + MaintenanceService.ETCD_VERSION
           + "\"}";
-
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   /** More than the longest transaction has. Each takes some hundred bytes once it is parsed. */
   private static final int MAX_VALUES = 50_000;
@@ -52,14 +49,6 @@ public final class JsonRoutes {
     return new HttpPort.BodyLimit(maxBytes, JsonText.httpStatus(status), JsonText.error(status));
   }
 
-  /** Called when a call with these attributes has shown a valid token or password. */
-  public static void recognise(Attributes call) {
-    Channel connection = call.get(JsonCall.CONNECTION);
-    if (connection != null) {
-      AnonymousConnections.recognise(connection);
-    }
-  }
-
   /** What is behind a path, or null. */
   public @Nullable Route route(String path) {
     if (path.equals("/version")) {
@@ -74,7 +63,7 @@ public final class JsonRoutes {
       ServerMethodDefinition<?, ?> method, FullHttpRequest request, Answer answer) {
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (request.content().readableBytes() > AnonymousConnections.MAX_MESSAGE_BYTES
-        && AnonymousConnections.include(answer.connection())) {
+        && answer.session().isAnonymous()) {
       refuse(answer, token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN);
       return;
     }
@@ -102,8 +91,9 @@ public final class JsonRoutes {
       return;
     }
     Metadata headers = new Metadata();
-    if (token != null) {
-      headers.put(TOKEN, token);
+    if (token != null && answer.caller().equals(Caller.NOBODY)) {
+      // The service decides whether an invalid token is an error.
+      headers.put(Authentication.TOKEN, token);
     }
     JsonCall.start(method, messages, headers, answer);
   }

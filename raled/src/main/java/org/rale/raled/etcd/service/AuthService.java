@@ -15,6 +15,7 @@ import org.rale.bytes.Bytes;
 import org.rale.protocol.AccessNames;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.auth.LoginResult;
 import org.rale.raled.etcd.proto.AuthGrpc;
 import org.rale.raled.etcd.proto.AuthRequest;
 import org.rale.raled.etcd.proto.AuthResponse;
@@ -34,6 +35,8 @@ import org.rale.raled.etcd.proto.AuthUserRequest;
 import org.rale.raled.etcd.proto.AuthUserRevokeRoleRequest;
 import org.rale.raled.etcd.proto.AuthenticateRequest;
 import org.rale.raled.etcd.proto.AuthenticateResponse;
+import org.rale.raled.session.Client;
+import org.rale.raled.session.ClientSession;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;
@@ -63,26 +66,26 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       call.onError(EtcdError.AUTH_NOT_ENABLED.exception());
       return;
     }
-    access.login(
-        new AccessRequest.Login(request.getName(), new Secret(request.getPassword())),
-        CallerContext.from(),
-        node.back(
-            login -> {
-              if (login instanceof Access.Login.In in) {
-                EtcdNode.answer(
-                    AuthenticateResponse.newBuilder()
-                        .setHeader(node.header())
-                        .setToken(access.token(in.caller()))
-                        .build(),
-                    call);
-              } else if (((Access.Login.Refused) login).failure().code() != ErrorCode.FORBIDDEN) {
-                call.onError(
-                    EtcdError.of(((Access.Login.Refused) login).failure()).asRuntimeException());
-              } else {
-                call.onError(
-                    (required ? EtcdError.AUTH_FAILED : EtcdError.AUTH_NOT_ENABLED).exception());
-              }
-            }));
+    ClientSession session = CurrentClient.get().session();
+    session
+        .authenticator()
+        .checkPassword(
+            new AccessRequest.Login(request.getName(), new Secret(request.getPassword())),
+            result -> session.execute(() -> loggedIn(result, required, call)));
+  }
+
+  private void loggedIn(
+      LoginResult result, boolean required, StreamObserver<AuthenticateResponse> call) {
+    if (result instanceof LoginResult.Accepted accepted) {
+      String token = access.token(accepted.caller());
+      EtcdNode.answer(
+          AuthenticateResponse.newBuilder().setHeader(node.header()).setToken(token).build(), call);
+      return;
+    }
+    Failed failure = ((LoginResult.Refused) result).failure();
+    EtcdError wrong = required ? EtcdError.AUTH_FAILED : EtcdError.AUTH_NOT_ENABLED;
+    Status status = failure.code() == ErrorCode.FORBIDDEN ? wrong.status() : EtcdError.of(failure);
+    call.onError(status.asRuntimeException());
   }
 
   @Override
@@ -285,7 +288,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   private @Nullable User self() {
-    return CallerContext.caller() instanceof Caller.User caller
+    return CurrentClient.get().caller() instanceof Caller.User caller
         ? access.users().user(caller.name())
         : null;
   }
@@ -334,19 +337,21 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   /** Ends the call if the request is refused. */
   private void submit(
       AccessRequest request, StreamObserver<?> call, Consumer<AccessResponse> then) {
-    access.administer(
-        CallerContext.caller(),
-        CallerContext.from(),
-        request,
-        EtcdNode.timeLeftMs(),
-        node.back(
-            response -> {
-              if (response instanceof AccessResponse.Refused refused) {
-                call.onError(error(request, refused.failure()).asRuntimeException());
-              } else {
-                then.accept(response);
-              }
-            }));
+    Client client = CurrentClient.get();
+    client
+        .session()
+        .submit(
+            client.caller(),
+            request,
+            EtcdNode.timeLeftMs(),
+            EtcdNode.<AccessResponse>inContext(
+                response -> {
+                  if (response instanceof AccessResponse.Refused refused) {
+                    call.onError(error(request, refused.failure()).asRuntimeException());
+                  } else {
+                    then.accept(response);
+                  }
+                }));
   }
 
   /** Says in etcd's words why a change was refused. */

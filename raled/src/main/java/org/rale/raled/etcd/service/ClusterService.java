@@ -1,13 +1,5 @@
 package org.rale.raled.etcd.service;
 
-import io.grpc.Attributes;
-import io.grpc.Context;
-import io.grpc.Contexts;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import org.rale.bytes.Bytes;
 import org.rale.raft.Member;
@@ -16,36 +8,19 @@ import org.rale.raled.etcd.proto.ClusterGrpc;
 import org.rale.raled.etcd.proto.MemberListRequest;
 import org.rale.raled.etcd.proto.MemberListResponse;
 import org.rale.raled.members.MemberAddress;
+import org.rale.raled.security.Tls;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
 /** etcd's Cluster service: lists the members and their URLs. */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  /** Whether the connection of a call uses TLS. */
-  public static final Attributes.Key<Boolean> OVER_TLS = Attributes.Key.create("over TLS");
-
-  private static final Context.Key<Boolean> CALLED_OVER_TLS =
-      Context.keyWithDefault("over TLS", false);
-
   private final EtcdNode node;
   private final ClientUrls urls;
 
   public ClusterService(EtcdNode node, ClientUrls urls) {
     this.node = node;
     this.urls = urls;
-  }
-
-  /** Returns this service, with each call's {@link #OVER_TLS} passed on to it. */
-  public ServerServiceDefinition awareOfTls() {
-    return ServerInterceptors.intercept(this, ClusterService::noteTls);
-  }
-
-  private static <Q, A> ServerCall.Listener<Q> noteTls(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    boolean overTls = Boolean.TRUE.equals(call.getAttributes().get(OVER_TLS));
-    return Contexts.interceptCall(
-        Context.current().withValue(CALLED_OVER_TLS, overTls), call, headers, next);
   }
 
   @Override
@@ -77,7 +52,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
               .setID(member.id())
               .setName(member.name())
               .addPeerURLs("http://" + MemberAddress.of(member))
-              .addClientURLs(urls.of(member, CALLED_OVER_TLS.get()))
+              .addClientURLs(urls.of(member, Tls.isUsedOn(CurrentClient.get().session().channel())))
               .setIsLearner(!member.voter()));
     }
     return answer.build();

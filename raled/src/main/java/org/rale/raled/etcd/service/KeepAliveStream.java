@@ -55,7 +55,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.call = call;
     call.setOnCancelHandler(() -> ended = true);
     call.disableAutoRequest();
-    call.request(node.callerLacksLogin() ? 1 : MAX_UNDER_WAY);
+    call.request(CurrentClient.get().session().isAnonymous() ? 1 : MAX_UNDER_WAY);
   }
 
   @Override
@@ -76,7 +76,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
       return;
     }
     node.submit(
-        new Request.LeaseKeepAlive(pending.lease), leftMs, response -> replied(pending, response));
+        node.renewingCaller(),
+        new Request.LeaseKeepAlive(pending.lease),
+        leftMs,
+        response -> replied(pending, response));
   }
 
   private void replied(Pending pending, Response response) {
@@ -87,7 +90,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     } else if (response instanceof Failed failed && failed.code() == ErrorCode.LEASE_NOT_FOUND) {
       pending.answer = answer.build();
     } else if (response instanceof Failed failed && failed.code() == ErrorCode.OVERLOADED) {
-      node.later(TRY_AGAIN_MS, () -> ask(pending));
+      EtcdNode.later(TRY_AGAIN_MS, () -> ask(pending));
       return;
     } else {
       boolean stopped =

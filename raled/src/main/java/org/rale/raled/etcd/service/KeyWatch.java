@@ -3,7 +3,6 @@ package org.rale.raled.etcd.service;
 import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
@@ -11,6 +10,7 @@ import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.Event;
 import org.rale.raled.etcd.proto.KeyValue;
 import org.rale.raled.etcd.proto.ResponseHeader;
@@ -30,9 +30,6 @@ final class KeyWatch {
   /** The length from which a client that asked for fragments gets another one. */
   private static final int FRAGMENT_BYTES = 1 << 20;
 
-  /** How long changes are kept for a client that does not read. */
-  private static final int UNTOLD_MS = 1_000;
-
   /** When a client that asked for it is told that there was no change. */
   private static final long PROGRESS_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -48,9 +45,6 @@ final class KeyWatch {
 
   /** The revision up to which the client was told everything. */
   private long position;
-
-  /** Changes that wait until the client has read those of other watches. */
-  private Response.@Nullable Events untold;
 
   private long lastMessage = System.nanoTime();
   private boolean asking;
@@ -95,15 +89,9 @@ final class KeyWatch {
     return new Request.Watch(prefix, position, wish.getPrevKv(), range);
   }
 
-  /** Tells what there is and asks for more, unless that is under way or the client doesn't read. */
+  /** Asks for further changes, unless that is under way or the client does not read. */
   void proceed() {
-    Response.Events events = untold;
-    if (events != null && !ended && stream.isReady()) {
-      untold = null;
-      tell(events);
-      stream.advanced();
-    }
-    if (untold == null && !asking && !ended && stream.isReady()) {
+    if (!asking && !ended && stream.isReady()) {
       asking = true;
       node.watches.await(request(), this::answered);
     }
@@ -115,20 +103,16 @@ final class KeyWatch {
 
   private void answered(Response response) {
     asking = false;
+    if (ended) {
+      return;
+    }
     if (response instanceof Response.Events events) {
-      untold = events;
+      tell(events);
+      stream.advanced();
       proceed();
-      if (untold != null) {
-        node.currentLoop().schedule(this::forget, UNTOLD_MS, TimeUnit.MILLISECONDS);
-      }
-    } else if (!ended) {
+    } else {
       failed((Failed) response);
     }
-  }
-
-  /** The changes are looked up again once the client reads, if the node still has them. */
-  private void forget() {
-    untold = null;
   }
 
   private void failed(Failed failed) {
@@ -151,8 +135,11 @@ final class KeyWatch {
       // would refuse that one again and again, so it makes a newer one.
       asking = true;
       StoreCommand nothing = new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of()));
-      node.submitAsNode(
-          new Request.Change(nothing), Freshness.LIMIT_MS, done -> compacted(failed.revision()));
+      node.submit(
+          Caller.NODE,
+          new Request.Change(nothing),
+          Freshness.LIMIT_MS,
+          done -> compacted(failed.revision()));
     }
   }
 

@@ -17,6 +17,7 @@ import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StepResult.KeyItem;
 import org.rale.dstore.StoreCommand;
+import org.rale.raled.auth.Caller;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -146,14 +147,15 @@ final class LockContender {
    * node deletes it in its own name, because the caller's login may be what has ended.
    */
   private void withdraw(Step.Branch deletion, int attemptsLeft) {
-    node.submitAsNode(
+    node.submit(
+        Caller.NODE,
         change(deletion),
         EtcdNode.PATIENCE_MS,
         response -> {
           if (attemptsLeft > 1
               && response instanceof Failed failed
               && PASSING.contains(failed.code())) {
-            node.later(WITHDRAWAL_PAUSE_MS, () -> withdraw(deletion, attemptsLeft - 1));
+            EtcdNode.later(WITHDRAWAL_PAUSE_MS, () -> withdraw(deletion, attemptsLeft - 1));
           }
         });
   }

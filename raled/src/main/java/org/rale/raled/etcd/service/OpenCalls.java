@@ -80,7 +80,11 @@ public final class OpenCalls implements ServerInterceptor {
     if (!lasts(call.getMethodDescriptor())) {
       return next.startCall(call, headers);
     }
-    LastingCall<Q, A> open = new LastingCall<>(call, needsLeader, node.currentLoop());
+    LastingCall<Q, A> open =
+        new LastingCall<>(
+            call,
+            needsLeader,
+            CurrentClient.of(call.getAttributes()).session().channel().eventLoop());
     lasting.add(open);
     ServerCall.Listener<Q> listener = open.listen(next.startCall(open, headers));
     if (stopping) {

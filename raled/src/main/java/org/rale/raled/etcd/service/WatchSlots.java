@@ -1,9 +1,12 @@
 package org.rale.raled.etcd.service;
 
+import io.grpc.Context;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
-import org.rale.MemoryShare;
+import org.rale.raled.session.ClientSession;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -26,7 +29,11 @@ final class WatchSlots {
 
   private final EtcdNode node;
   private final Semaphore places = new Semaphore(PLACES);
-  private final UnderWay looks = new UnderWay(LOOKS, MemoryShare.bytes() / 16);
+
+  /** Each watch, lock and election has at most two entries here. Guarded by this object. */
+  private final Deque<Runnable> waitingLooks = new ArrayDeque<>();
+
+  private int looks;
 
   WatchSlots(EtcdNode node) {
     this.node = node;
@@ -56,7 +63,7 @@ final class WatchSlots {
   }
 
   private void poll(Request.Watch request, Consumer<Response> reply) {
-    node.later(POLL_MS, () -> look(request, reply));
+    EtcdNode.later(POLL_MS, () -> look(request, reply));
   }
 
   /** Like {@link #await}, for the changes that are there already. */
@@ -67,7 +74,7 @@ final class WatchSlots {
                 request,
                 1,
                 response -> {
-                  looks.end();
+                  endLook();
                   // So short a time may not do for a revision that this node has yet to apply.
                   boolean unseen =
                       failsWith(response, ErrorCode.OVERLOADED)
@@ -76,9 +83,28 @@ final class WatchSlots {
                   reply.accept(
                       unseen ? noChanges(request, ((Failed) response).revision()) : response);
                 });
-    Consumer<Runnable> later = node.back(Runnable::run);
-    if (!looks.begin(request, start, () -> later.accept(start))) {
-      later.accept(() -> reply.accept(noChanges(request, 0)));
+    ClientSession session = CurrentClient.get().session();
+    Runnable inContext = Context.current().wrap(start);
+    if (beginLook(() -> session.execute(inContext))) {
+      start.run();
+    }
+  }
+
+  /** Returns whether a look may begin now. If not, {@code later} runs when it may. */
+  private synchronized boolean beginLook(Runnable later) {
+    if (looks == LOOKS) {
+      waitingLooks.add(later);
+      return false;
+    }
+    looks++;
+    return true;
+  }
+
+  private synchronized void endLook() {
+    if (waitingLooks.isEmpty()) {
+      looks--;
+    } else {
+      waitingLooks.remove().run();
     }
   }
 

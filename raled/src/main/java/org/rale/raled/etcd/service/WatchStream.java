@@ -4,7 +4,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.net.SocketAddress;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import org.rale.dstore.KeyRange;
 import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
+import org.rale.raled.session.ClientSession;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
@@ -28,10 +30,18 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private final EtcdNode node;
   private final WatchCount count;
-  private final SocketAddress client = CallerContext.from();
+  private final ClientSession client = CurrentClient.get().session();
   private final ServerCallStreamObserver<WatchResponse> call;
   private final Map<Long, KeyWatch> watches = new HashMap<>();
   private final WatchProgress progress;
+
+  /**
+   * Messages that wait until the client has read the earlier ones. They share their values with the
+   * history, and are encoded one at a time. No other message may come between the fragments of an
+   * event.
+   */
+  private final Deque<WatchResponse> unsent = new ArrayDeque<>();
+
   private long nextId;
   private boolean clientIsDone;
   private boolean ended;
@@ -42,7 +52,12 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     this.call = call;
     this.progress = new WatchProgress(node, this);
     call.setOnCancelHandler(this::end);
-    call.setOnReadyHandler(() -> List.copyOf(watches.values()).forEach(KeyWatch::proceed));
+    call.setOnReadyHandler(
+        () -> {
+          flush();
+          List.copyOf(watches.values()).forEach(KeyWatch::proceed);
+          endIfIdle();
+        });
   }
 
   @Override
@@ -69,7 +84,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       refusal = EtcdError.TOO_MANY_REQUESTS.status().getDescription();
     }
     if (refusal != null) {
-      call.onNext(
+      send(
           WatchResponse.newBuilder()
               .setHeader(node.header())
               .setWatchId(NONE)
@@ -83,7 +98,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     long revision = node.revision();
     KeyWatch watch = new KeyWatch(node, this, id, request, revision);
     watches.put(id, watch);
-    call.onNext(
+    send(
         WatchResponse.newBuilder()
             .setHeader(node.header(revision))
             .setWatchId(id)
@@ -126,7 +141,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   /** Whether the client reads what it gets. Until then, nothing is looked up for it. */
   boolean isReady() {
-    return !ended && call.isReady();
+    return !ended && unsent.isEmpty() && call.isReady();
   }
 
   void send(WatchResponse message) {
@@ -134,6 +149,16 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       if (message.getEventsCount() > 0) {
         progress.told(message.getEvents(message.getEventsCount() - 1).getKv().getModRevision());
       }
+      client.replyMemory().add(message.getSerializedSize());
+      unsent.add(message);
+      flush();
+    }
+  }
+
+  private void flush() {
+    while (!unsent.isEmpty() && call.isReady()) {
+      WatchResponse message = unsent.remove();
+      client.replyMemory().add(-message.getSerializedSize());
       call.onNext(message);
     }
   }
@@ -151,7 +176,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   void cancel(KeyWatch watch, WatchResponse.Builder message) {
     if (!ended && watches.remove(watch.id(), watch)) {
       drop(watch);
-      call.onNext(message.setWatchId(watch.id()).setCanceled(true).build());
+      send(message.setWatchId(watch.id()).setCanceled(true).build());
       endIfIdle();
     }
   }
@@ -162,7 +187,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   private void endIfIdle() {
-    if (clientIsDone && watches.isEmpty() && !ended) {
+    if (clientIsDone && watches.isEmpty() && unsent.isEmpty() && !ended) {
       end();
       call.onCompleted();
     }
@@ -180,6 +205,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     ended = true;
     watches.values().forEach(this::drop);
     watches.clear();
+    unsent.forEach(message -> client.replyMemory().add(-message.getSerializedSize()));
+    unsent.clear();
   }
 
   @Override

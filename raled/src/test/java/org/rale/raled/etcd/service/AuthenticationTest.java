@@ -2,11 +2,12 @@ package org.rale.raled.etcd.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import java.net.InetSocketAddress;
+import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,8 +22,13 @@ import org.rale.access.UsersFormat;
 import org.rale.bytes.Bytes;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.auth.LoginResult;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
+import org.rale.raled.session.Client;
+import org.rale.raled.session.ClientSession;
+import org.rale.raled.session.Sessions;
+import org.rale.raled.session.TestSessions;
 import org.rale.request.AccessRequest;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response;
@@ -53,11 +59,19 @@ class AuthenticationTest {
     return new Response.Value(UsersFormat.write(users), 1, 1, 1);
   }
 
+  private ClientSession session() {
+    return TestSessions.http(
+        new Sessions(
+            access, connection -> (request, timeoutMs, reply) -> {}, TestSessions.MEMORY_BYTES),
+        new EmbeddedChannel());
+  }
+
   private Caller.User bob() throws Exception {
-    CompletableFuture<Access.Login> login = new CompletableFuture<>();
-    access.login(
-        new AccessRequest.Login("bob", PASSWORD), new InetSocketAddress(1), login::complete);
-    return ((Access.Login.In) login.get(20, TimeUnit.SECONDS)).caller();
+    CompletableFuture<LoginResult> login = new CompletableFuture<>();
+    session()
+        .authenticator()
+        .checkPassword(new AccessRequest.Login("bob", PASSWORD), login::complete);
+    return ((LoginResult.Accepted) login.get(20, TimeUnit.SECONDS)).caller();
   }
 
   /** Returns the caller that the service sees, or the code that ends the call before. */
@@ -65,12 +79,12 @@ class AuthenticationTest {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
     CompletableFuture<Object> outcome = new CompletableFuture<>();
-    new Authentication(access, call -> certificate, call -> {})
+    new Authentication(access)
         .interceptCall(
-            new Call<Q, A>(method, outcome),
+            new Call<Q, A>(method, new Client(session(), certificate), outcome),
             headers,
             (call, ignored) -> {
-              outcome.complete(CallerContext.caller());
+              outcome.complete(CurrentClient.get().caller());
               return new ServerCall.Listener<Q>() {};
             });
     return outcome.join();
@@ -80,9 +94,17 @@ class AuthenticationTest {
     private final MethodDescriptor<Q, A> method;
     private final CompletableFuture<Object> outcome;
 
-    Call(MethodDescriptor<Q, A> method, CompletableFuture<Object> outcome) {
+    private final Client client;
+
+    Call(MethodDescriptor<Q, A> method, Client client, CompletableFuture<Object> outcome) {
+      this.client = client;
       this.method = method;
       this.outcome = outcome;
+    }
+
+    @Override
+    public Attributes getAttributes() {
+      return Attributes.newBuilder().set(CurrentClient.ATTRIBUTE, client).build();
     }
 
     @Override

@@ -15,13 +15,13 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /** Lets requests through whose callers may make them, and keeps the users out of all. */
-final class Guard {
+public final class Authorizer {
   /** The read by which {@code --rejoin} learns that a node still leads. It ignores the result. */
   private static final Request LEADER_CHECK = new Request.Keys(Bytes.EMPTY, 1);
 
   private final Access access;
 
-  Guard(Access access) {
+  public Authorizer(Access access) {
     this.access = access;
   }
 
@@ -30,7 +30,7 @@ final class Guard {
    *
    * @param node carries it out
    */
-  void submit(
+  public void submit(
       Caller caller,
       RequestHandler node,
       Request request,

@@ -1,0 +1,265 @@
+package org.rale.raled.session;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.util.AttributeKey;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.rale.raled.auth.Authenticator;
+import org.rale.raled.auth.Caller;
+import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.limits.MemoryPool;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.Request;
+import org.rale.request.Request.Ordering;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection of a client: its caller, its requests and its memory. All methods but {@link
+ * #execute} are called on the connection's event loop, and none of them blocks.
+ */
+public final class ClientSession {
+  /** The message for a client when {@link #holdReply} has failed. */
+  public static final String NO_ROOM_FOR_REPLY =
+      "the node has no memory for this reply until other clients have read theirs; a change may"
+          + " have been made";
+
+  private static final Logger log = LoggerFactory.getLogger(ClientSession.class);
+
+  private static final AttributeKey<ClientSession> KEY =
+      AttributeKey.valueOf(ClientSession.class, "session");
+
+  final Sessions shared;
+  final Channel channel;
+  final boolean pipelined;
+  private final Authenticator authenticator;
+  final RequestHandler node;
+  final RequestQueue requests;
+  final RequestQueue renewals;
+  final MemoryPool.Account requestMemory;
+  final MemoryPool.Account replyMemory;
+  private final StalledReader stalledReader;
+  private final ChannelHandlerContext stalledReaderContext;
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private Runnable afterReplies = () -> {};
+
+  /** Whether each reply starts a waiting call, so that the work of this session never runs out. */
+  private volatile boolean flooding;
+
+  /** Whether a callback is running whose reply has been admitted to the memory. */
+  private boolean deliveringReply;
+
+  ClientSession(
+      Sessions shared,
+      Channel channel,
+      boolean pipelined,
+      Authenticator authenticator,
+      RequestHandler node) {
+    this.shared = shared;
+    this.channel = channel;
+    this.pipelined = pipelined;
+    this.authenticator = authenticator;
+    this.node = node;
+    this.requests = new RequestQueue(shared.requests);
+    this.renewals = new RequestQueue(shared.renewals);
+    this.requestMemory = shared.requestMemory.open(this::isAnonymous);
+    this.replyMemory = shared.replyMemory.open(this::isAnonymous);
+    this.stalledReader = new StalledReader(requestMemory, replyMemory);
+    this.stalledReaderContext = channel.pipeline().addLast(stalledReader).lastContext();
+    channel.attr(KEY).set(this);
+    channel.closeFuture().addListener(closed -> close());
+  }
+
+  /** Returns the session of a client's connection. */
+  public static ClientSession of(Channel channel) {
+    return Objects.requireNonNull(channel.attr(KEY).get(), "the connection has no session");
+  }
+
+  public Channel channel() {
+    return channel;
+  }
+
+  public Authenticator authenticator() {
+    return authenticator;
+  }
+
+  /** Whether logins are required, and the connection has shown no valid credentials yet. */
+  public boolean isAnonymous() {
+    return AnonymousConnections.include(channel);
+  }
+
+  /** The memory for the connection's input, until its requests are answered. */
+  public MemoryPool.Account requestMemory() {
+    return requestMemory;
+  }
+
+  /** The memory for replies that the client has not read. */
+  public MemoryPool.Account replyMemory() {
+    return replyMemory;
+  }
+
+  /**
+   * Adds the bytes of an encoded reply to {@link #replyMemory}, or returns false if there is no
+   * room. A reply of the node has been admitted already, so this never fails in its callback.
+   */
+  public boolean holdReply(long bytes) {
+    if (deliveringReply) {
+      replyMemory.add(bytes);
+      return true;
+    }
+    boolean held = replyMemory.tryAdd(bytes);
+    stalledReader.watch(stalledReaderContext);
+    return held;
+  }
+
+  /** Sets a task that runs after each batch of replies, so that one write can send them all. */
+  public void afterReplies(Runnable task) {
+    afterReplies = task;
+  }
+
+  /**
+   * Whether a further request would have to wait. A protocol that can stop reading does so then.
+   */
+  public boolean isBacklogged() {
+    return requests.isBacklogged();
+  }
+
+  /**
+   * Passes a request to the node, once its turn has come and if the caller may make it.
+   *
+   * @param timeoutMs counts from now; for a pipelined request, from its turn
+   * @param reply called once, later, on the event loop. To keep the response beyond that call, add
+   *     its {@link ReplySize} to {@link #replyMemory}
+   */
+  public void submit(Caller caller, Request request, int timeoutMs, Consumer<Response> reply) {
+    new NodeRequest(this, caller, request, timeoutMs, reply).submit();
+  }
+
+  /** Does the same for a login, or for a request about users and roles. */
+  public void submit(
+      Caller caller, AccessRequest request, int timeoutMs, Consumer<AccessResponse> reply) {
+    UserRequest job = new UserRequest(caller, request, timeoutMs, reply);
+    if (!pipelined) {
+      job.start();
+    } else if (!requests.tryStart(job)) {
+      requests.add(job);
+    }
+  }
+
+  void deliver(Consumer<Response> reply, Response response, long heldBytes) {
+    deliveringReply = true;
+    try {
+      reply.accept(response);
+    } finally {
+      deliveringReply = false;
+      replyMemory.add(-heldBytes);
+    }
+  }
+
+  /** Answers all requests that have not begun with this failure. */
+  public void cancelWaiting(Failed reason) {
+    requests.cancelWaiting(reason);
+    renewals.cancelWaiting(reason);
+  }
+
+  private void close() {
+    cancelWaiting(NodeRequest.QUEUE_FULL);
+    requestMemory.close();
+    replyMemory.close();
+  }
+
+  /** Runs the task on the event loop, later, unless the daemon stops. Any thread may call this. */
+  public void execute(Runnable task) {
+    tasks.add(task);
+    if (scheduled.compareAndSet(false, true)) {
+      try {
+        Runnable batch = FatalErrors.guarded(this::runTasks);
+        if (flooding) {
+          // Netty runs tasks for up to a second before it reads again; a timer waits for the next
+          // round.
+          channel.eventLoop().schedule(batch, 0, TimeUnit.MILLISECONDS);
+        } else {
+          channel.eventLoop().execute(batch);
+        }
+      } catch (RejectedExecutionException e) {
+        log.debug("a reply arrived after the daemon had stopped");
+      }
+    }
+  }
+
+  private void runTasks() {
+    scheduled.set(false);
+    for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        log.error("{}: a reply could not be delivered", channel, e);
+      }
+    }
+    requests.advance();
+    renewals.advance();
+    afterReplies.run();
+    stalledReader.watch(stalledReaderContext);
+    flooding = !pipelined && (requests.isBacklogged() || renewals.isBacklogged());
+  }
+
+  /** A login changes the rights of the requests after it, so these requests run alone. */
+  private final class UserRequest implements RequestQueue.Job {
+    private final Caller caller;
+    private final AccessRequest request;
+    private final int timeoutMs;
+    private final Consumer<AccessResponse> reply;
+
+    UserRequest(
+        Caller caller, AccessRequest request, int timeoutMs, Consumer<AccessResponse> reply) {
+      this.caller = caller;
+      this.request = request;
+      this.timeoutMs = timeoutMs;
+      this.reply = reply;
+    }
+
+    @Override
+    public Ordering ordering() {
+      return Ordering.ALONE;
+    }
+
+    @Override
+    public int weight() {
+      return 0;
+    }
+
+    @Override
+    public void start() {
+      Consumer<AccessResponse> answered = response -> execute(() -> finish(response));
+      if (request instanceof AccessRequest.Login login) {
+        authenticator.logIn(login, answered);
+      } else {
+        shared.access.administer(caller, authenticator.address(), request, timeoutMs, answered);
+      }
+    }
+
+    private void finish(AccessResponse response) {
+      if (pipelined) {
+        requests.end(this);
+      }
+      reply.accept(response);
+    }
+
+    @Override
+    public void cancel(Failed reason) {
+      execute(() -> reply.accept(new AccessResponse.Refused(reason)));
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package org.rale.raled.session;
+
+import io.netty.channel.Channel;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.rale.raled.auth.Access;
+import org.rale.raled.auth.Authenticator;
+import org.rale.raled.auth.Authorizer;
+import org.rale.raled.auth.Caller;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.limits.FairShare;
+import org.rale.raled.limits.MemoryPool;
+
+/** Opens the sessions of a node, and owns the limits that they share. */
+public class Sessions {
+  /** More would only lengthen the batches that a short request waits for. */
+  private static final long MAX_BYTES_IN_FLIGHT = 8 << 20;
+
+  final Access access;
+  final Authorizer authorizer;
+  final FairShare requests;
+
+  /** Renewals of leases have a share of their own, so that they wait behind no flood. */
+  final FairShare renewals;
+
+  /** Requests and replies have half of the memory each, so a client that stalls blocks no write. */
+  final MemoryPool requestMemory;
+
+  final MemoryPool replyMemory;
+  private final LongFunction<RequestHandler> node;
+  private final AtomicLong connections = new AtomicLong();
+
+  /**
+   * @param node carries out the requests of a connection number, as {@link
+   *     org.rale.Rale#submit(long, org.rale.request.Request, int, java.util.function.Consumer)}
+   *     does
+   * @param memoryBytes for the requests and replies of all clients
+   */
+  public Sessions(Access access, LongFunction<RequestHandler> node, long memoryBytes) {
+    this.access = access;
+    this.authorizer = new Authorizer(access);
+    this.node = node;
+    this.requests = new FairShare(Math.min(MAX_BYTES_IN_FLIGHT, memoryBytes / 4));
+    this.renewals = new FairShare(MAX_BYTES_IN_FLIGHT);
+    this.requestMemory = new MemoryPool(memoryBytes / 2);
+    this.replyMemory = new MemoryPool(memoryBytes / 2);
+  }
+
+  /**
+   * Opens the session of a connection, which {@link ClientSession#of} then finds. Called on its
+   * event loop, before the handlers of a protocol are added.
+   *
+   * @param pipelined whether requests take effect in the order in which they were sent, as the text
+   *     protocol promises. Calls over gRPC and HTTP are independent of each other
+   * @param caller whom the connection itself has proved, by a certificate or a secret
+   * @param withSecret returns the caller if a text proves the shared secret
+   */
+  public ClientSession open(
+      Channel channel,
+      boolean pipelined,
+      Caller caller,
+      Function<String, Optional<Caller>> withSecret) {
+    return new ClientSession(
+        this,
+        channel,
+        pipelined,
+        new Authenticator(access, channel, caller, withSecret),
+        node.apply(pipelined ? connections.incrementAndGet() : 0));
+  }
+
+  /** The bytes that clients hold in the shared memory. */
+  public long memoryUsed() {
+    return requestMemory.used() + replyMemory.used();
+  }
+}
