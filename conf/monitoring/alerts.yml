@@ -41,7 +41,7 @@ groups:
           runbook: "Read the log of raled on that machine, and start it; if its disk is gone, replace the node as docs/OPERATIONS.md says."
 
       - alert: RaleNodeBroken
-        expr: rale_state{state=~"diverged|disk_full|no_link|removed"} == 1
+        expr: rale_state{state=~"diverged|disk_full|heap_full|no_link|removed"} == 1
         for: 1m
         labels:
           severity: critical
@@ -66,6 +66,15 @@ groups:
         annotations:
           summary: "the data of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of max_size"
           runbook: "Delete keys that nobody needs (ralectrl KEYS lists them), or raise max_size on all nodes and restart them one by one."
+
+      - alert: RaleMemoryNearlyFull
+        expr: rale_data_memory_bytes / rale_data_memory_limit_bytes > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the data of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of the memory that the smallest voter has for it"
+          runbook: "Delete unneeded keys (ralectrl KEYS lists them), or restart the node that STATUS names in memory_limit_node with a larger heap (RALE_JAVA_OPTS=-Xmx...)."
 
       - alert: RaleLeaderChanges
         expr: increase(rale_leader_changes_total[15m]) >= 4

@@ -13,6 +13,8 @@ tests:
       - {series: 'rale_voters{instance="a"}', values: "3x60"}
       - {series: 'rale_voters_online{instance="a"}', values: "3x60"}
       - {series: 'rale_state{instance="a",state="ok"}', values: "1x60"}
+      - {series: 'rale_data_memory_bytes{instance="a"}', values: "50x60"}
+      - {series: 'rale_data_memory_limit_bytes{instance="a"}', values: "100x60"}
       - {series: 'rale_live_bytes{instance="a"}', values: "50x60"}
       - {series: 'rale_max_size_bytes{instance="a"}', values: "100x60"}
       - {series: 'rale_leader_changes_total{instance="a"}', values: "1x60"}
@@ -26,6 +28,7 @@ tests:
       - {eval_time: 50m, alertname: RaleNodeBroken}
       - {eval_time: 50m, alertname: RaleDiskSlow}
       - {eval_time: 50m, alertname: RaleStoreNearlyFull}
+      - {eval_time: 50m, alertname: RaleMemoryNearlyFull}
       - {eval_time: 50m, alertname: RaleLeaderChanges}
 
   - name: each fault raises its alert
@@ -38,6 +41,8 @@ tests:
       - {series: 'rale_voters{instance="a"}', values: "3x60"}
       - {series: 'rale_voters_online{instance="a"}', values: "2x60"}
       - {series: 'rale_state{instance="a",state="disk_full"}', values: "1x60"}
+      - {series: 'rale_data_memory_bytes{instance="a"}', values: "90x60"}
+      - {series: 'rale_data_memory_limit_bytes{instance="a"}', values: "100x60"}
       - {series: 'rale_live_bytes{instance="a"}', values: "90x60"}
       - {series: 'rale_max_size_bytes{instance="a"}', values: "100x60"}
       - {series: 'rale_leader_changes_total{instance="a"}', values: "0+1x60"}
@@ -54,6 +59,7 @@ tests:
           - {labels: '{alertname="RaleNodeBroken"}', value: 1}
           - {labels: '{alertname="RaleDiskSlow"}', value: 1}
           - {labels: '{alertname="RaleStoreNearlyFull"}', value: 1}
+          - {labels: '{alertname="RaleMemoryNearlyFull"}', value: 1}
           - {labels: '{alertname="RaleLeaderChanges"}', value: 1}
 
   - name: it is critical when no node answers

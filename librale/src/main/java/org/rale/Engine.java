@@ -45,7 +45,8 @@ final class Engine {
   /** More than there are monitors. They pile up only while the node's loop stands still. */
   private static final int MAX_METRICS_ASKED = 64;
 
-  private final Inbox inbox = new Inbox(MemoryShare.bytes());
+  private final Inbox inbox =
+      new Inbox(HeapBudget.ofProcess().queueBytes(), HeapBudget.ofProcess().messageBytes());
   final InboxEvents events = new InboxEvents(inbox);
   private final ReentrantLock turn = new ReentrantLock();
   private final Condition turnEnded = turn.newCondition();

@@ -1,5 +1,8 @@
 package org.rale;
 
+import org.rale.dstore.HistoryLimits;
+import org.rale.replica.HeapLimits;
+
 /**
  * Divides the Java heap among the parts of a node (S-16). Every limit on memory derives from this
  * class, and from 64 MiB on, the parts add up to the heap. All sizes are in bytes.
@@ -38,7 +41,7 @@ public record HeapBudget(long heapBytes) {
 
   /** The limit for requests that wait for a turn, and for entries that no majority has yet. */
   long queueBytes() {
-    return clamp(heapBytes / 32, 3 * MIB, 64 * MIB);
+    return clamp(2 * MIB + heapBytes / 64, 3 * MIB, 64 * MIB);
   }
 
   /**
@@ -51,7 +54,7 @@ public record HeapBudget(long heapBytes) {
 
   /** The limit for applied entries that stay in memory for peers that lag. */
   long trailingLogBytes() {
-    return clamp(heapBytes / 128, MIB, 32 * MIB);
+    return clamp(heapBytes / 256, MIB, 32 * MIB);
   }
 
   /**
@@ -70,7 +73,7 @@ public record HeapBudget(long heapBytes) {
 
   /** The free regions that the garbage collector needs to move objects. */
   long collectorBytes() {
-    return heapBytes / 16;
+    return Math.max(4 * MIB, heapBytes / 32);
   }
 
   /**
@@ -82,6 +85,33 @@ public record HeapBudget(long heapBytes) {
     long others =
         RUNTIME_BYTES + clientBufferBytes() + queuesPartBytes() + historyBytes() + collectorBytes();
     return Math.max(heapBytes / 16, (heapBytes - others) / 2);
+  }
+
+  /**
+   * The limit for messages of other nodes that wait for a turn. They have no part of their own,
+   * because the next turn makes them log entries or requests in progress.
+   */
+  long messageBytes() {
+    return Math.min(64 * MIB, 2 * queueBytes());
+  }
+
+  /** The most data with which a node starts: every reserve is given up, so that DELETE can run. */
+  long openingBytes() {
+    return Math.max(
+        2 * tableBytes(), heapBytes - RUNTIME_BYTES - historyBytes() - collectorBytes());
+  }
+
+  HistoryLimits historyLimits() {
+    HistoryLimits most = HistoryLimits.DEFAULT;
+    long sparse = Math.min(most.sparseBytes(), historyBytes() / 3);
+    return new HistoryLimits(
+        most.recentBytes(), sparse, tableBytes() + historyBytes() - 2 * sparse);
+  }
+
+  HeapLimits heapLimits() {
+    // A follower stops early enough to start again with the entries that it has taken.
+    long ceiling = Math.max(2 * tableBytes(), openingBytes() - 2 * queueBytes());
+    return new HeapLimits(heapBytes, tableBytes(), queueBytes(), ceiling);
   }
 
   private static long clamp(long value, long min, long max) {

@@ -1,7 +1,6 @@
 package org.rale;
 
 import java.util.List;
-import org.rale.dstore.HistoryLimits;
 import org.rale.dstore.StoreLimits;
 import org.rale.raft.Member;
 import org.rale.raft.RaftSettings;
@@ -43,11 +42,11 @@ record NodeSettings(int tickMs, ReplicaConfig replica) {
     int minTicks = Math.max(2, config.electionTimeoutMinMs() / tickMs);
     int maxTicks = Math.max(minTicks + 1, config.electionTimeoutMaxMs() / tickMs);
     int heartbeatTicks = Math.min(minTicks - 1, Math.max(1, config.heartbeatIntervalMs() / tickMs));
-    long share = MemoryShare.bytes();
+    HeapBudget budget = HeapBudget.ofProcess();
     RaftSettings raft =
         RaftSettings.of(
                 tickMs, config.nodeId(), config.priority(), minTicks, maxTicks, heartbeatTicks)
-            .withMemory(share, share / 2);
+            .withMemory(budget.queueBytes(), budget.trailingLogBytes());
     Member self =
         new Member(
             config.nodeId(),
@@ -77,14 +76,15 @@ record NodeSettings(int tickMs, ReplicaConfig replica) {
             tickMs,
             config.maxSizeBytes(),
             MAX_OPERATIONS,
-            share * 7 / 8,
+            budget.operationBytes(),
             config.rewrite(),
-            HistoryLimits.DEFAULT,
+            budget.historyLimits(),
             APPLY_BYTES_A_TURN,
             READ_BYTES_A_TURN,
             FairnessLimits.DEFAULT,
             PIECE_BYTES,
-            founders);
+            founders,
+            budget.heapLimits());
     return new NodeSettings(tickMs, replica);
   }
 }

@@ -70,7 +70,12 @@ public final class Rale implements AutoCloseable {
     NodeSettings settings = NodeSettings.of(config);
     FileStorage storage = FileStorage.open(config.dataDirectory());
     try {
-      Opening opening = new Opening(settings.replica().raft().trailingBytes(), progress);
+      Opening opening =
+          new Opening(
+              settings.replica().raft().trailingBytes(),
+              HeapBudget.ofProcess().openingBytes(),
+              settings.replica().history(),
+              progress);
       ClusterDb.Opened opened = ClusterDb.open(storage, config.nodeId(), seed, opening);
       Engine engine =
           new Engine(settings, opened, new SplittableRandom(seed.nextLong()), transport);

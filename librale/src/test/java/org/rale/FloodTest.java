@@ -151,7 +151,7 @@ final class FloodTest {
       thread.join();
     }
     assertThat(submitted).hasValue(CLIENTS * PIPELINED);
-    assertThat(waitingBytes()).isLessThanOrEqualTo(MemoryShare.bytes());
+    assertThat(waitingBytes()).isLessThanOrEqualTo(HeapBudget.ofProcess().queueBytes());
     assertThat(refusals).containsOnly(ErrorCode.OVERLOADED).hasSizeGreaterThan(1_000);
 
     lines.sent.clear();
@@ -173,7 +173,7 @@ final class FloodTest {
       assertThat(lines.sent(Message.HeartbeatResponse.class))
           .contains(new Message.HeartbeatResponse(1, round, -1));
       // The inbox at most while the threads run, and what is under way.
-      assertThat(waitingBytes()).isLessThan(2 * MemoryShare.bytes());
+      assertThat(waitingBytes()).isLessThan(2 * HeapBudget.ofProcess().queueBytes());
     }
 
     assertThat(lines.sent(Message.PreVoteRequest.class)).isEmpty();
@@ -191,7 +191,7 @@ final class FloodTest {
     List<Thread> threads = flood();
     while (threads.stream().anyMatch(Thread::isAlive) || answered.get() < submitted.get()) {
       turn();
-      assertThat(waitingBytes()).isLessThan(2 * MemoryShare.bytes());
+      assertThat(waitingBytes()).isLessThan(2 * HeapBudget.ofProcess().queueBytes());
     }
 
     assertThat(lines.sent(Message.PreVoteRequest.class)).isNotEmpty();

@@ -23,6 +23,15 @@ class HeapBudgetTest {
   }
 
   @Test
+  void aFullNodeCanReceiveASnapshotAndStartAgain() {
+    for (long heap = 16 * MIB; heap < 1L << 38; heap += heap / 50) {
+      HeapBudget budget = new HeapBudget(heap);
+      assertThat(budget.heapLimits().ceilingBytes())
+          .isBetween(2 * budget.tableBytes(), budget.openingBytes());
+    }
+  }
+
+  @Test
   void clientsGetAnEighthOfTheHeapUpTo256MiB() {
     assertThat(new HeapBudget(64 * MIB).clientBufferBytes()).isEqualTo(8 * MIB);
     assertThat(new HeapBudget(8_192 * MIB).clientBufferBytes()).isEqualTo(256 * MIB);

@@ -90,6 +90,33 @@ public final class ClusterDbException extends Exception {
         offset);
   }
 
+  /**
+   * Returns the exception for a file whose data does not fit into memory.
+   *
+   * @param dataBytes about how much memory the data takes
+   * @param roomBytes how much memory there is for it
+   */
+  static ClusterDbException heapTooSmall(String file, long dataBytes, long roomBytes) {
+    long dataMib = (dataBytes >> 20) + 1;
+    // A node accepts writes until its data takes about a third of its heap.
+    long heapMib = (3 * dataMib / 64 + 2) * 64;
+    return new ClusterDbException(
+        Kind.REFUSED,
+        file,
+        "the Java heap is too small for the data in file \"" + file + "\"",
+        "The data needs about "
+            + dataMib
+            + " MiB of memory, and this heap has room for "
+            + (roomBytes >> 20)
+            + " MiB. The file is unchanged.",
+        "Start the node with a heap of "
+            + heapMib
+            + " MiB, which leaves room for snapshots and writes: set RALE_JAVA_OPTS=-Xmx"
+            + heapMib
+            + "m in its environment.",
+        -1);
+  }
+
   static ClusterDbException notOurs(String file) {
     return new ClusterDbException(
         Kind.NOT_OURS,

@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.HistoryLimits;
 import org.rale.raft.Entry;
 import org.rale.raft.Payload;
 import org.rale.wire.Identity;
@@ -88,7 +89,7 @@ public final class ClusterDbFile implements Closeable {
    *     table of the snapshot
    */
   public Survey survey(boolean applyLog) throws IOException {
-    Replay replay = new Replay(/* applies= */ false);
+    Replay replay = new Replay(/* applies= */ false, HistoryLimits.DEFAULT);
     Recovery recovery = new Recovery(file, name, header, replay, Opening.WHOLE.progress());
     long cutBytes = 0;
     @Nullable ClusterDbException damage = null;

@@ -27,4 +27,9 @@ interface FrameSink {
    * first batch.
    */
   void dropBatch();
+
+  /** Returns about how much memory the frames so far take, in bytes. */
+  default long heapBytes() {
+    return 0;
+  }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.HeapCost;
 import org.rale.raft.Entry;
 import org.rale.raft.Membership;
 import org.rale.raft.Payload;
@@ -28,6 +29,7 @@ final class LogTail {
   private final TreeMap<Long, Membership> memberships = new TreeMap<>();
 
   private final ArrayDeque<Entry> open = new ArrayDeque<>();
+  private long openHeapBytes;
 
   /**
    * @param store the table of the snapshot
@@ -45,6 +47,11 @@ final class LogTail {
   /** Returns the entries that are not applied to the table. */
   List<Entry> open() {
     return List.copyOf(open);
+  }
+
+  /** Returns about how much memory the entries take that are not applied, in bytes. */
+  long openHeapBytes() {
+    return openHeapBytes;
   }
 
   long last() {
@@ -72,7 +79,7 @@ final class LogTail {
           "entry " + index + " again, though all up to " + committed + " are committed");
     }
     while (last() >= index) {
-      open.removeLast();
+      openHeapBytes -= HeapCost.ofArray(open.removeLast().memoryBytes());
     }
   }
 
@@ -86,6 +93,7 @@ final class LogTail {
           "entry " + entry.index() + " of term " + entry.term() + " behind term " + lastTerm);
     }
     open.add(entry);
+    openHeapBytes += HeapCost.ofArray(entry.memoryBytes());
   }
 
   /** Notes that the log is committed up to this index, and applies it that far. */
@@ -104,6 +112,7 @@ final class LogTail {
   }
 
   private void apply(Entry entry) throws MalformedException {
+    openHeapBytes -= HeapCost.ofArray(entry.memoryBytes());
     if (entry.payload() instanceof Payload.Command command) {
       store.apply(entry.index(), command.bytes());
     } else {

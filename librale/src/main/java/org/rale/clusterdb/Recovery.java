@@ -80,6 +80,9 @@ final class Recovery {
 
   private long reportedAt;
 
+  /** See {@link Opening#maxHeapBytes}. */
+  private long maxHeapBytes = Long.MAX_VALUE;
+
   /** Why there is no good frame of the next batch at the expected position. */
   private String fault = "";
 
@@ -122,12 +125,12 @@ final class Recovery {
   static Result run(Storage.StorageFile file, String name, int nodeId, Opening opening)
       throws IOException, ClusterDbException {
     Header header = Header.read(file, name, nodeId);
-    Replay replay = new Replay(/* applies= */ true);
-    return new Recovery(file, name, header, replay, opening.progress())
-        .run(replay, opening.trailingBytes());
+    Replay replay = new Replay(/* applies= */ true, opening.history());
+    return new Recovery(file, name, header, replay, opening.progress()).run(replay, opening);
   }
 
-  private Result run(Replay replay, long trailingBytes) throws IOException, ClusterDbException {
+  private Result run(Replay replay, Opening opening) throws IOException, ClusterDbException {
+    maxHeapBytes = opening.maxHeapBytes();
     long size = file.size();
     long cut = judge(size, /* inUse= */ false);
     if (cut > 0) {
@@ -135,7 +138,7 @@ final class Recovery {
       size = batchEnd;
     }
     makeDurable(size);
-    Trailing trailing = trailing(replay, trailingBytes);
+    Trailing trailing = trailing(replay, opening.trailingBytes());
     Recovered.FileUse use =
         new Recovered.FileUse(snapshotEnd - Layout.HEADER_BYTES, batchEnd - snapshotEnd);
     return new Result(header, replay, trailing, use, batch, batchEnd, size, cut);
@@ -282,6 +285,11 @@ final class Recovery {
             "The checksums are good, but batch " + (batch + 1) + " holds " + e.getMessage() + ".");
       }
       position += reader.frameBytes();
+      if (sink.heapBytes() > maxHeapBytes) {
+        // The rest of the file is assumed to be like the part that was read.
+        long expected = (long) ((double) sink.heapBytes() * size / position);
+        throw ClusterDbException.heapTooSmall(name, expected, maxHeapBytes);
+      }
       if (position - reportedAt >= PROGRESS_BYTES) {
         reportedAt = position;
         progress.read(position, size);

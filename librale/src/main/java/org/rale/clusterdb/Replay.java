@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.HistoryLimits;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.SnapshotMeta;
@@ -21,6 +22,7 @@ import org.rale.wire.EntryCodec;
  */
 final class Replay implements FrameSink {
   private final boolean applies;
+  private final HistoryLimits history;
   private SnapshotMeta snapshot = SnapshotMeta.NONE;
   private HardState hardState = HardState.INITIAL;
   private final DStore.Loader loader = DStore.loaderAtOnce();
@@ -38,8 +40,14 @@ final class Replay implements FrameSink {
    * @param applies whether committed entries are applied to the table and not kept; see {@link
    *     LogTail}
    */
-  Replay(boolean applies) {
+  Replay(boolean applies, HistoryLimits history) {
     this.applies = applies;
+    this.history = history;
+  }
+
+  @Override
+  public long heapBytes() {
+    return store == null ? loader.heapBytes() : store.heapBytes() + log().openHeapBytes();
   }
 
   @Override
@@ -106,6 +114,7 @@ final class Replay implements FrameSink {
       throw new MalformedException("no snapshot in the first batch");
     }
     DStore loaded = loadStore();
+    loaded.limitHistory(history);
     LogTail tail = new LogTail(snapshot, loaded, applies);
     store = loaded;
     log = tail;

@@ -145,8 +145,7 @@ public final class DStore {
 
   /** Sets how much is remembered of past changes, from the next change on. */
   public void limitHistory(HistoryLimits limits) {
-    table.history.limitTo(limits.recentBytes());
-    table.sparseHistory.limitTo(limits.sparseBytes());
+    table.limitHistory(limits);
   }
 
   /** Returns how many changes a read at this revision has to undo. */
@@ -262,11 +261,28 @@ public final class DStore {
    * <p>An item counts its key, its value and 30 bytes. A lease counts 20 bytes, and each of its
    * keys counts there again, with 2 more bytes. A client counts 44 bytes, and each of its
    * remembered outcomes 17 to 33, or more for a transaction's. This is the size of the image
-   * without the first piece, the last piece and the 6-byte headers of the others. In memory, an
-   * item takes some 120 bytes more than its key and value.
+   * without the first piece, the last piece and the 6-byte headers of the others.
    */
   public long liveBytes() {
     return table.liveBytes() + sessions.liveBytes();
+  }
+
+  /** Returns the {@link HeapCost} of keys, leases and client sessions, in bytes. */
+  public long heapBytes() {
+    return table.heapBytes() + sessionsHeapBytes();
+  }
+
+  /** Returns the part of {@link #heapBytes} that client sessions take. */
+  public long sessionsHeapBytes() {
+    return HeapCost.ofSessions(sessions.size(), sessions.liveBytes());
+  }
+
+  /**
+   * Returns the total {@link HeapCost} of the rows that were overwritten or deleted while they were
+   * part of the latest image. An image keeps such rows in memory for as long as it is in use.
+   */
+  public long retiredHeapBytes() {
+    return table.retiredHeapBytes();
   }
 
   /**
@@ -317,7 +333,7 @@ public final class DStore {
         sessions.forgottenThrough(),
         compactedRevision,
         table.leases.lastId(),
-        table.freeze(),
+        table.freeze(appliedIndex),
         sessions.freeze(),
         withHistory ? List.copyOf(table.sparseHistory.entries()) : null);
   }
@@ -360,6 +376,11 @@ public final class DStore {
     /** Adds the next piece: all that the reader has left. */
     public void add(ByteReader piece) throws MalformedException {
       reader.add(piece);
+    }
+
+    /** Returns the {@link DStore#heapBytes} of the pieces so far. */
+    public long heapBytes() {
+      return reader.heapBytes();
     }
 
     /**

@@ -87,7 +87,8 @@ final class History {
     if (end - first == rows.length) {
       grow();
     }
-    int cost = CHANGE_BYTES + row.key().length + (old == null ? 0 : old.value().length);
+    int replaced = old == null ? 0 : (int) HeapCost.ofArray(old.value().length);
+    int cost = CHANGE_BYTES + row.key().length + replaced;
     int at = position(end);
     rows[at] = row;
     former[at] = old;

@@ -8,8 +8,19 @@ package org.rale.dstore;
  * @param recentBytes the size of the {@link History}, which has all of the latest changes
  * @param sparseBytes the size of the {@link SparseHistory} after it was thinned out; it grows to
  *     twice as much in between
+ * @param sharedBytes the memory that the table and the {@link History} may occupy together. As the
+ *     table grows, the history shrinks, but not below {@code sparseBytes}
  */
-public record HistoryLimits(long recentBytes, long sparseBytes) {
+public record HistoryLimits(long recentBytes, long sparseBytes, long sharedBytes) {
   /** 16 MiB and 1 MiB. */
   public static final HistoryLimits DEFAULT = new HistoryLimits(16L << 20, 1L << 20);
+
+  /** Creates limits that don't depend on the size of the table. */
+  public HistoryLimits(long recentBytes, long sparseBytes) {
+    this(recentBytes, sparseBytes, Long.MAX_VALUE);
+  }
+
+  long recentBytesBeside(long tableHeapBytes) {
+    return Math.min(recentBytes, Math.max(sparseBytes, sharedBytes - tableHeapBytes));
+  }
 }

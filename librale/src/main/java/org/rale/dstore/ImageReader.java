@@ -72,6 +72,10 @@ final class ImageReader {
     failed = false;
   }
 
+  long heapBytes() {
+    return store.heapBytes();
+  }
+
   DStore finish() throws MalformedException {
     check(!failed, "an image that was found damaged before");
     check(lastKind == ImageFormat.END, "an image that ends after " + pieces + " pieces");

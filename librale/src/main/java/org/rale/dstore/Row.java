@@ -148,6 +148,10 @@ final class Row {
     return HEADER_BYTES + key.length + value.length;
   }
 
+  long heapBytes() {
+    return HeapCost.ofRow(key.length, value.length, lease != 0);
+  }
+
   /**
    * Returns the row's part of the state hash, without the lease, which has a part of its own. It is
    * stored, because it is needed again when the row is replaced, and its value is no longer in the

@@ -20,7 +20,7 @@ final class Session {
   /** The size of the sequence that precedes each outcome in an image. */
   static final int SEQUENCE_BYTES = 8;
 
-  private static final int FIRST_CAPACITY = 4;
+  private static final int FIRST_CAPACITY = 1;
 
   private final long epoch;
   private final ClientId client;
@@ -177,6 +177,10 @@ final class Session {
     }
     floor = Math.max(floor, sequence);
     digest = 0;
+    // The limits count outcomes, so the arrays must not keep the size of an earlier burst.
+    if (sequences.length > 8 * (size + 1)) {
+      resize(2 * size + 1);
+    }
   }
 
   /** Returns the size of the session in an image, in bytes. */
@@ -218,7 +222,10 @@ final class Session {
     if (head + size < sequences.length) {
       return;
     }
-    int capacity = head > size ? sequences.length : sequences.length * 2;
+    resize(head > size ? sequences.length : sequences.length * 2);
+  }
+
+  private void resize(int capacity) {
     long[] newSequences = new long[capacity];
     @Nullable Outcome[] newOutcomes = new Outcome[capacity];
     long[] newDigests = new long[capacity];

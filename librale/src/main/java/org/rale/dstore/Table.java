@@ -22,6 +22,14 @@ final class Table implements Rows, NestedRun.Past {
   private long rowsDigest;
 
   private long rowsBytes;
+  private long rowsHeapBytes;
+  private HistoryLimits historyLimits = HistoryLimits.DEFAULT;
+
+  /** The index at which the table was last frozen. */
+  private long frozenAt;
+
+  /** See {@link DStore#retiredHeapBytes}. */
+  private long retiredHeapBytes;
 
   @Nullable Row get(Bytes key) {
     return get(key.shared());
@@ -97,6 +105,27 @@ final class Table implements Rows, NestedRun.Past {
     return rowsBytes + leases.liveBytes();
   }
 
+  long heapBytes() {
+    return rowsHeapBytes + HeapCost.LEASE_BYTES * leases.size();
+  }
+
+  long retiredHeapBytes() {
+    return retiredHeapBytes;
+  }
+
+  void limitHistory(HistoryLimits limits) {
+    historyLimits = limits;
+    sparseHistory.limitTo(limits.sparseBytes());
+  }
+
+  /** Accounts for a change that is about to enter the history. */
+  private void changed(@Nullable Row old) {
+    if (old != null && old.revision() <= frozenAt) {
+      retiredHeapBytes += old.heapBytes();
+    }
+    history.limitTo(historyLimits.recentBytesBeside(rowsHeapBytes));
+  }
+
   void prefetch(List<Bytes> commands) {
     prefetch.of(commands);
   }
@@ -133,6 +162,7 @@ final class Table implements Rows, NestedRun.Past {
     }
     addToTotals(row);
     leases.move(row.key(), old == null ? 0 : old.lease(), row.lease());
+    changed(old);
     history.put(row, old);
   }
 
@@ -149,6 +179,7 @@ final class Table implements Rows, NestedRun.Past {
     rows.remove(number);
     subtractFromTotals(old);
     leases.move(old.key(), old.lease(), 0);
+    changed(old);
     history.deleted(index, old);
     sparseHistory.replaced(old, index, /* deleted= */ true);
     return 1;
@@ -186,7 +217,8 @@ final class Table implements Rows, NestedRun.Past {
         : null;
   }
 
-  FrozenTable freeze() {
+  FrozenTable freeze(long index) {
+    frozenAt = index;
     return new FrozenTable(rows.size(), rowsDigest, rows.freeze(), keys.freeze(), leases.freeze());
   }
 
@@ -237,7 +269,9 @@ final class Table implements Rows, NestedRun.Past {
     if (row.lease() != 0) {
       return false;
     }
-    rows.set(number, row.withLease(lease));
+    Row leased = row.withLease(lease);
+    rows.set(number, leased);
+    rowsHeapBytes += leased.heapBytes() - row.heapBytes();
     leases.move(row.key(), 0, lease);
     return true;
   }
@@ -251,10 +285,12 @@ final class Table implements Rows, NestedRun.Past {
   private void addToTotals(Row row) {
     rowsDigest += row.digest();
     rowsBytes += row.liveBytes();
+    rowsHeapBytes += row.heapBytes();
   }
 
   private void subtractFromTotals(Row row) {
     rowsDigest -= row.digest();
     rowsBytes -= row.liveBytes();
+    rowsHeapBytes -= row.heapBytes();
   }
 }

@@ -28,12 +28,6 @@ public final class Inbox {
   /** How many messages from other nodes may wait for a turn. */
   public static final int MAX_MESSAGES = 65_536;
 
-  /**
-   * How much memory the messages may take. That is more than a leader has in flight to one peer, or
-   * seven peers to their leader, so only a process that is paused reaches it.
-   */
-  public static final long MAX_MESSAGE_BYTES = 64L << 20;
-
   /** How many client requests one turn takes. */
   public static final int MAX_REQUESTS_A_TURN = 4_096;
 
@@ -41,7 +35,8 @@ public final class Inbox {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition filled = lock.newCondition();
   private final ArrayDeque<ReplicaInput> requests = new ArrayDeque<>();
-  private Quota messageQuota = new Quota(MAX_MESSAGES, MAX_MESSAGE_BYTES);
+  private final long maxMessageBytes;
+  private Quota messageQuota;
 
   /** Messages from other nodes and events of this process, in the order of their arrival. */
   private List<ReplicaInput> others = new ArrayList<>();
@@ -51,8 +46,11 @@ public final class Inbox {
 
   /**
    * @param maxRequestBytes how much memory the waiting client requests may take
+   * @param maxMessageBytes how much memory the waiting messages may take
    */
-  public Inbox(long maxRequestBytes) {
+  public Inbox(long maxRequestBytes, long maxMessageBytes) {
+    this.maxMessageBytes = maxMessageBytes;
+    messageQuota = new Quota(MAX_MESSAGES, maxMessageBytes);
     requestQuota = new Quota(MAX_REQUESTS, maxRequestBytes);
   }
 
@@ -87,7 +85,9 @@ public final class Inbox {
     long size = MessageSize.of(message.message());
     lock.lock();
     try {
-      if (!messageQuota.admits(size)) {
+      // The longest replies exceed a small quota, so one of them at a time may go beyond it.
+      boolean oversized = size > maxMessageBytes / 2 && messageQuota.bytes() < maxMessageBytes / 2;
+      if (!messageQuota.admits(size) && !oversized) {
         return false;
       }
       messageQuota.take(size);
@@ -133,7 +133,7 @@ public final class Inbox {
     try {
       List<ReplicaInput> taken = others;
       others = new ArrayList<>();
-      messageQuota = new Quota(MAX_MESSAGES, MAX_MESSAGE_BYTES);
+      messageQuota = new Quota(MAX_MESSAGES, maxMessageBytes);
       for (int i = 0; i < MAX_REQUESTS_A_TURN && !requests.isEmpty(); i++) {
         ReplicaInput next = requests.remove();
         if (next instanceof ReplicaInput.Submit request) {

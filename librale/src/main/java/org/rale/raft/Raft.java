@@ -218,6 +218,10 @@ public final class Raft {
     return core.log.termAt(index);
   }
 
+  public long lastIndex() {
+    return core.log.lastIndex();
+  }
+
   public long appliedIndex() {
     return core.applied();
   }

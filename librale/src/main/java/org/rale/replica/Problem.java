@@ -45,6 +45,7 @@ final class Problem {
               + " differs from the leader's: compare state_hash in the STATUS of all nodes; then"
               + " REMOVE the odd one; empty its data directory; ADD it again";
       case "disk_full" -> context.disk.lack().map(lack -> cantWrite(self, lack)).orElse(null);
+      case "heap_full" -> context.heap.problem();
       case "no_cluster" -> bootstrap.notFounded().text();
       case "removed" -> Failures.removed(self).text();
       case "no_leader" ->

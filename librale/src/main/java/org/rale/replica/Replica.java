@@ -104,6 +104,7 @@ public final class Replica {
     } else if (input instanceof ReplicaInput.LinkUp up) {
       context.links.up(up.peer(), up.version());
       gossip.tell(up.peer().nodeId());
+      context.capacities.tell(up.peer().nodeId());
       leases.linkUp();
       context.ask(new Input.PeerPriority(up.peer().nodeId(), up.priority()));
     } else if (input instanceof ReplicaInput.LinkDown down) {
@@ -115,6 +116,7 @@ public final class Replica {
       context.ask(new Input.LinkBroken(broke.nodeId()));
       requests.forwarder.linkBroke(broke.nodeId());
       gossip.tell(broke.nodeId());
+      context.capacities.tell(broke.nodeId());
     } else if (input instanceof ReplicaInput.PathChanged changed) {
       context.ask(new Input.PathChanged(changed.nodeId()));
     } else if (input instanceof ReplicaInput.ForwardDropped dropped) {
@@ -147,6 +149,8 @@ public final class Replica {
     }
     requests.serveReads();
     leases.advance();
+    context.heap.limitImages();
+    context.capacities.logWarning();
     snapshots.sendWanted();
     snapshots.compactIfDue();
     if (context.isViewOld()) {
@@ -275,6 +279,11 @@ public final class Replica {
       if (!context.identity().inCluster() && !joinsClusterOf(from, raft.message())) {
         return;
       }
+      if (raft.message() instanceof Message.AppendRequest append
+          && !append.entries().isEmpty()
+          && !context.heap.admits(0)) {
+        return;
+      }
       if (raft.message() instanceof Message.PreVoteResponse answer) {
         cutOff.heard(from, answer);
       }
@@ -293,6 +302,8 @@ public final class Replica {
       leases.receive(from, aboutLeases.message());
     } else if (message instanceof PeerMessage.Members members) {
       gossip.hear(sender, members);
+    } else if (message instanceof PeerMessage.Capacities report) {
+      context.capacities.hear(sender, report);
     } else if (message instanceof PeerMessage.StateDigest digest) {
       applier.compare(from, digest);
     } else if (!(message instanceof PeerMessage.Parting

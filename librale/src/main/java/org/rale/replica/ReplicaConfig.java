@@ -25,6 +25,7 @@ import org.rale.raft.RaftSettings;
  * @param pieceBytes length of the pieces in which a snapshot is sent to another node, in bytes
  * @param founders the nodes that bootstrap the cluster together at the first start, this node among
  *     them; empty: an ADD bootstraps it
+ * @param heap how much data fits into memory
  */
 public record ReplicaConfig(
     Member self,
@@ -39,9 +40,29 @@ public record ReplicaConfig(
     long readBytesATurn,
     FairnessLimits fairness,
     int pieceBytes,
-    List<Member> founders) {
+    List<Member> founders,
+    HeapLimits heap) {
   public ReplicaConfig {
     founders = List.copyOf(founders);
+  }
+
+  /** Returns this configuration with other limits on memory. */
+  public ReplicaConfig withHeap(HeapLimits limits) {
+    return new ReplicaConfig(
+        self,
+        raft,
+        tickMs,
+        maxSizeBytes,
+        maxOperations,
+        maxOperationBytes,
+        rewrite,
+        history,
+        applyBytesATurn,
+        readBytesATurn,
+        fairness,
+        pieceBytes,
+        founders,
+        limits);
   }
 
   public int nodeId() {

@@ -9,6 +9,8 @@ import org.rale.raft.RaftStatus;
  * @param votersOnline how many voters are linked to this node, itself included
  * @param liveBytes what counts against {@code max_size}
  * @param watches the requests of this node's clients that wait for a change of a key
+ * @param memoryBytes the memory that the data takes
+ * @param memoryLimitBytes its limit, from the heap of the smallest voter; 0 if none is known
  */
 public record ReplicaMetrics(
     int nodeId,
@@ -18,4 +20,19 @@ public record ReplicaMetrics(
     int keys,
     long liveBytes,
     int leases,
-    int watches) {}
+    int watches,
+    long memoryBytes,
+    long memoryLimitBytes) {
+  /** Creates metrics without the figures on memory. */
+  public ReplicaMetrics(
+      int nodeId,
+      String state,
+      RaftStatus raft,
+      long votersOnline,
+      int keys,
+      long liveBytes,
+      int leases,
+      int watches) {
+    this(nodeId, state, raft, votersOnline, keys, liveBytes, leases, watches, 0, 0);
+  }
+}

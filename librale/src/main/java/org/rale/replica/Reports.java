@@ -17,6 +17,7 @@ import org.rale.request.NodeInfo;
 import org.rale.request.PathInfo;
 import org.rale.request.Response;
 import org.rale.request.Response.Field;
+import org.rale.wire.Capacity;
 
 /** Builds the replies to STATUS and LIST from what this node knows itself. */
 final class Reports {
@@ -63,6 +64,16 @@ final class Reports {
     fields.add(
         Field.of("election_timeout_ms", (long) raft.timeoutTicks() * context.config.tickMs()));
     list().nodes().forEach(node -> measurements(node).forEach(fields::add));
+    Capacity limit = context.capacities.smallest();
+    if (limit != null) {
+      fields.add(Field.of("memory_bytes", context.capacities.usedBytes(limit)));
+      fields.add(Field.of("memory_limit_bytes", limit.tableBytes()));
+      fields.add(Field.of("memory_limit_node", limit.nodeId()));
+    }
+    String warning = context.capacities.warning();
+    if (warning != null) {
+      fields.add(Field.of("memory_warning", warning));
+    }
     String problemText = problem.of(state);
     if (problemText != null) {
       fields.add(Field.of("problem", problemText));
@@ -76,6 +87,7 @@ final class Reports {
   ReplicaMetrics metrics(int watches) {
     RaftStatus raft = context.raft().status();
     DStore store = context.store();
+    Capacity limit = context.capacities.smallest();
     return new ReplicaMetrics(
         context.nodeId(),
         state(raft),
@@ -84,7 +96,9 @@ final class Reports {
         store.size(),
         store.liveBytes(),
         store.leaseCount(),
-        watches);
+        watches,
+        limit == null ? store.heapBytes() : context.capacities.usedBytes(limit),
+        limit == null ? 0 : limit.tableBytes());
   }
 
   /** The measurements of a node, each as a STATUS field of its own. */
@@ -105,6 +119,9 @@ final class Reports {
     }
     if (context.disk.lack().isPresent()) {
       return "disk_full";
+    }
+    if (context.heap.isFull()) {
+      return "heap_full";
     }
     if (!context.identity().inCluster()) {
       return "no_cluster";

@@ -26,7 +26,7 @@ import org.rale.wire.Handshake.Welcome;
  */
 public final class HandshakeCodec {
   /** The newest protocol version that this program speaks. */
-  public static final int VERSION = 6;
+  public static final int VERSION = 7;
 
   /**
    * From this version on, a node understands commands of format 3 ({@link

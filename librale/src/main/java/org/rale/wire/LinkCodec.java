@@ -1,10 +1,13 @@
 package org.rale.wire;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
 import org.rale.raft.Message;
 import org.rale.request.Limits;
+import org.rale.wire.PeerMessage.Capacities;
 import org.rale.wire.PeerMessage.Forward;
 import org.rale.wire.PeerMessage.ForwardLost;
 import org.rale.wire.PeerMessage.ForwardReply;
@@ -42,11 +45,15 @@ public final class LinkCodec {
   private static final int MEMBERS = 11;
   private static final int FORWARD = 13;
   private static final int LEASES = 14;
+  private static final int CAPACITIES = 15;
 
   private LinkCodec() {}
 
   /** Returns the protocol version that added the message; 0 if every release knows it. */
   public static int firstVersionOf(PeerMessage message) {
+    if (message instanceof Capacities) {
+      return 7;
+    }
     boolean ofVersion6 =
         message instanceof Raft raft
             ? raft.message() instanceof Message.Syncing || raft.message() instanceof Message.Paused
@@ -75,6 +82,12 @@ public final class LinkCodec {
     } else if (message instanceof Members members) {
       out.i64(members.index()).i64(members.term());
       EntryCodec.writeMembership(out, members.membership());
+    } else if (message instanceof Capacities capacities) {
+      out.i32(capacities.nodes().size());
+      for (Capacity node : capacities.nodes()) {
+        out.i32(node.nodeId()).i64(node.incarnation());
+        out.i64(node.heapBytes()).i64(node.tableBytes()).i64(node.logBytes());
+      }
     } else if (message instanceof Parting parting) {
       WireText.write(out.u8(HandshakeCodec.code(parting.refusal())), parting.reason());
     }
@@ -103,6 +116,9 @@ public final class LinkCodec {
     if (message instanceof Members) {
       return MEMBERS;
     }
+    if (message instanceof Capacities) {
+      return CAPACITIES;
+    }
     return message instanceof StateDigest ? STATE_DIGEST : KEEP_ALIVE;
   }
 
@@ -130,11 +146,22 @@ public final class LinkCodec {
           case STATE_DIGEST -> new StateDigest(in.position(), in.i64());
           case KEEP_ALIVE -> new KeepAlive(in.bool());
           case MEMBERS -> new Members(in.position(), in.position(), EntryCodec.readMembership(in));
+          case CAPACITIES -> readCapacities(in);
           case PARTING -> new Parting(HandshakeCodec.refusal(in), WireText.read(in));
           default -> throw new MalformedException("a frame of unknown kind " + kind);
         };
     in.finish();
     return message;
+  }
+
+  private static Capacities readCapacities(ByteReader in) throws MalformedException {
+    List<Capacity> nodes = new ArrayList<>();
+    for (int left = in.count(Capacities.MAX_NODES); left > 0; left--) {
+      nodes.add(
+          new Capacity(
+              in.count(Integer.MAX_VALUE), in.i64(), in.position(), in.position(), in.position()));
+    }
+    return new Capacities(nodes);
   }
 
   private static Forward readForward(ByteReader in) throws MalformedException {

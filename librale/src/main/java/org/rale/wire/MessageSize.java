@@ -18,6 +18,7 @@ import org.rale.request.Response;
 public final class MessageSize {
   private static final int FIXED = 128;
   private static final int PER_ENTRY = 32;
+  private static final int PER_CAPACITY = 48;
 
   /** The size of a member or node: some numbers, a name and a host. */
   private static final int PER_NODE = 384;
@@ -36,6 +37,9 @@ public final class MessageSize {
     }
     if (message instanceof PeerMessage.Leases leases) {
       return FIXED + LeaseCodec.listBytes(leases.message());
+    }
+    if (message instanceof PeerMessage.Capacities capacities) {
+      return FIXED + (long) PER_CAPACITY * capacities.nodes().size();
     }
     if (message instanceof PeerMessage.Members members) {
       return FIXED + (long) PER_NODE * members.membership().size();

@@ -1,5 +1,6 @@
 package org.rale.wire;
 
+import java.util.List;
 import org.rale.raft.Membership;
 import org.rale.raft.Message;
 import org.rale.request.Request;
@@ -65,6 +66,20 @@ public sealed interface PeerMessage {
    * @param index the index up to which the table was applied
    */
   record StateDigest(long index, long hash) implements PeerMessage {}
+
+  /**
+   * The memory limits of the sender, and of the members that it knows them for; from version 7 on.
+   *
+   * @param nodes at most {@link #MAX_NODES}
+   */
+  record Capacities(List<Capacity> nodes) implements PeerMessage {
+    /** All members, and a sender that is not one of them yet. */
+    public static final int MAX_NODES = Membership.MAX_MEMBERS + 1;
+
+    public Capacities {
+      nodes = List.copyOf(nodes);
+    }
+  }
 
   /**
    * The first message of the dialing node if it rejects the node that welcomed it. It then closes

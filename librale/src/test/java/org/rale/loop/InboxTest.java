@@ -20,7 +20,9 @@ final class InboxTest {
   private static final long MAX_REQUEST_BYTES = 64 << 20;
   private static final Bytes LONG = Bytes.wrap(new byte[1 << 20]);
 
-  private final Inbox inbox = new Inbox(MAX_REQUEST_BYTES);
+  private static final long MAX_MESSAGE_BYTES = 64L << 20;
+
+  private final Inbox inbox = new Inbox(MAX_REQUEST_BYTES, MAX_MESSAGE_BYTES);
 
   private static ReplicaInput.Submit put(Bytes value) {
     return new ReplicaInput.Submit(
@@ -91,8 +93,7 @@ final class InboxTest {
     while (inbox.offer(piece())) {
       pieces++;
     }
-    assertThat(pieces << 20)
-        .isBetween(Inbox.MAX_MESSAGE_BYTES / 2, Inbox.MAX_MESSAGE_BYTES * 7 / 8);
+    assertThat(pieces << 20).isBetween(MAX_MESSAGE_BYTES / 2, MAX_MESSAGE_BYTES * 7 / 8);
     assertThat(inbox.offer(heartbeat())).isTrue();
 
     assertThat(inbox.drain()).hasSize((int) pieces + 1);

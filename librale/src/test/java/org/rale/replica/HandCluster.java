@@ -74,7 +74,8 @@ final class HandCluster {
                   4 << 20,
                   FairnessLimits.DEFAULT,
                   128 << 10,
-                  List.of()),
+                  List.of(),
+                  HeapLimits.NONE),
               recovered,
               new SplittableRandom(id),
               this);

@@ -65,7 +65,7 @@ final class HandDriven implements Outbox {
 
   private HandDriven(
       Identity identity, SnapshotMeta meta, List<Member> founders, long maxSizeBytes) {
-    this(identity, meta, founders, maxSizeBytes, meta, 0);
+    this(identity, meta, founders, maxSizeBytes, meta, 0, HeapLimits.NONE);
   }
 
   /**
@@ -78,7 +78,8 @@ final class HandDriven implements Outbox {
       List<Member> founders,
       long maxSizeBytes,
       SnapshotMeta snapshot,
-      long logBytes) {
+      long logBytes,
+      HeapLimits heap) {
     DStore store = new DStore();
     if (meta.index() > 0) {
       store.skip(meta.index());
@@ -99,7 +100,8 @@ final class HandDriven implements Outbox {
                 READ_BYTES,
                 FairnessLimits.DEFAULT,
                 128 << 10,
-                founders),
+                founders,
+                heap),
             new Recovered(
                 identity,
                 new HardState(meta.term(), 0),
@@ -136,7 +138,14 @@ final class HandDriven implements Outbox {
         List.of(),
         0,
         new SnapshotMeta(5, 1, THREE),
-        logBytes);
+        logBytes,
+        HeapLimits.NONE);
+  }
+
+  /** A member with limits on memory. */
+  static HandDriven withHeap(Membership members, HeapLimits heap) {
+    SnapshotMeta meta = new SnapshotMeta(10, 1, members);
+    return new HandDriven(new Identity(CLUSTER, 1, 101), meta, List.of(), 0, meta, 0, heap);
   }
 
   static HandDriven inNoCluster() {

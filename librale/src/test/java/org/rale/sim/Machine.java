@@ -11,6 +11,7 @@ import org.rale.clusterdb.VirtualStorage;
 import org.rale.raft.Member;
 import org.rale.raft.RaftSettings;
 import org.rale.replica.FairnessLimits;
+import org.rale.replica.HeapLimits;
 import org.rale.replica.ReplicaConfig;
 
 /** A computer with a disk, on which lives of one node follow each other. */
@@ -27,7 +28,7 @@ final class Machine {
   final int id;
   private final World world;
   private final Dice dice;
-  private final ReplicaConfig config;
+  private ReplicaConfig config;
 
   /** Local seconds per true second: any two nodes are up to 5 % apart. */
   final double clockRate;
@@ -97,7 +98,8 @@ final class Machine {
             watchers.readBytesATurn(),
             share,
             dice.chance(0.7) ? 128 << 10 : (int) dice.between(60, 600),
-            founders.stream().anyMatch(node -> node.id() == id) ? founders : List.of());
+            founders.stream().anyMatch(node -> node.id() == id) ? founders : List.of(),
+            HeapLimits.NONE);
   }
 
   /** Another computer with a copy of the disk, as it is now. */
@@ -120,6 +122,11 @@ final class Machine {
 
   ReplicaConfig config() {
     return config;
+  }
+
+  /** Sets the limits on memory, from the next start on. */
+  void limitHeap(HeapLimits limits) {
+    config = config.withHeap(limits);
   }
 
   boolean isFounder() {

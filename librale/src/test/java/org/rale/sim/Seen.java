@@ -73,6 +73,7 @@ enum Seen {
   LOCAL_READ("local reads", 7_000),
   STALE_READ("local reads that were stale", 900),
   STORE_FULL("writes refused by a full store", 5_000),
+  SMALL_HEAPS("clusters filled up to the heap of their smallest voter", 10),
   TXN("transactions whose conditions held", 18_000),
   TXN_FAILED("transactions whose conditions did not hold", 6_500),
   TXN_NOT_YET("nested transactions refused, since a member was not seen yet", 0),

@@ -137,6 +137,7 @@ final class Simulation {
     successor.judge();
     if (!new SlowMachines(seed, world).judge() && !new AbandonedLease(seed, world).judge()) {
       farNodes.judge();
+      new SmallHeaps(seed, world).judge();
     }
     return new Result(
         world.trace.hash(),

@@ -16,6 +16,7 @@ import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.raft.Event;
 import org.rale.replica.ClusterView;
+import org.rale.replica.HeapLimits;
 import org.rale.replica.Outbox;
 import org.rale.replica.Replica;
 import org.rale.replica.ReplicaConfig;
@@ -89,7 +90,8 @@ final class Successor implements Outbox {
         former.readBytesATurn(),
         former.fairness(),
         former.pieceBytes(),
-        List.of());
+        List.of(),
+        HeapLimits.NONE);
   }
 
   private Recovered open() {

@@ -70,6 +70,11 @@ final class WireSamples {
         () -> new PeerMessage.ForwardLost(random.nextLong()),
         PeerMessage.StateDigest.class,
         () -> new PeerMessage.StateDigest(position(), random.nextLong()),
+        PeerMessage.Capacities.class,
+        () ->
+            new PeerMessage.Capacities(
+                List.of(
+                    new Capacity(count(), random.nextLong(), position(), position(), position()))),
         PeerMessage.Members.class,
         () -> new PeerMessage.Members(position(), position(), membership()),
         PeerMessage.Leases.class,

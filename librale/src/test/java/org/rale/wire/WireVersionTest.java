@@ -41,15 +41,15 @@ class WireVersionTest {
     return Stream.of(
         arguments(
             new Handshake.Hello(IDENTITY, PROCESS, 7, 9),
-            "8e52414c45 06 04 00000021 01 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 07 04 00000021 01 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 00000007 09 a9afb824"),
         arguments(
             new Handshake.Welcome(IDENTITY, PROCESS, 9),
-            "8e52414c45 06 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 07 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 09 b54f5f98"),
         arguments(
             new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "no"),
-            "8e52414c45 06 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 07 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
                 + "04 00000002 6e6f c546c83a"));
   }
 
@@ -91,6 +91,10 @@ class WireVersionTest {
         arguments(
             new PeerMessage.StateDigest(9, -1),
             "00000010 07 0000000000000009 ffffffffffffffff 2a9afcdf"),
+        arguments(
+            new PeerMessage.Capacities(List.of(new Capacity(3, 9, 64 << 20, 8 << 20, 3 << 20))),
+            "00000028 0f 00000001 00000003 0000000000000009 0000000004000000 "
+                + "0000000000800000 0000000000300000 c0283667"),
         arguments(new PeerMessage.KeepAlive(true), "00000001 08 01 9d14ae4f"),
         arguments(
             new PeerMessage.Parting(Handshake.Refusal.OTHER_INCARNATION, "no"),
@@ -147,7 +151,7 @@ class WireVersionTest {
   @Test
   void aNewerNodeThatSpeaksOursIsLetIn() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 7;
+    bytes[VERSION_AT] = 8;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
         .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
   }
@@ -171,24 +175,29 @@ class WireVersionTest {
   }
 
   @Test
+  void capacitiesNeedVersion7() {
+    assertThat(LinkCodec.firstVersionOf(new PeerMessage.Capacities(List.of()))).isEqualTo(7);
+  }
+
+  @Test
   void aNodeThatSpeaksOnlyOlderVersionsIsTold() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 3;
     bytes[OLDEST_AT] = 1;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
-        .hasMessageContaining("in versions 1 to 3, the other in 4 to 6");
+        .hasMessageContaining("in versions 1 to 3, the other in 4 to 7");
   }
 
   @Test
   void aNodeOfOtherVersionsIsTold() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 8;
-    bytes[OLDEST_AT] = 7;
+    bytes[VERSION_AT] = 9;
+    bytes[OLDEST_AT] = 8;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 7 to 8, the other in 4 to 6: update the older"
+            "one node speaks the protocol in versions 8 to 9, the other in 4 to 7: update the older"
                 + " program");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;
@@ -200,8 +209,8 @@ class WireVersionTest {
   void theRefusalOfAnotherVersionIsUnderstood() throws Exception {
     Handshake refused = new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "too old");
     byte[] bytes = handshake(refused);
-    bytes[VERSION_AT] = 8;
-    bytes[OLDEST_AT] = 7;
+    bytes[VERSION_AT] = 9;
+    bytes[OLDEST_AT] = 8;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length)).isEqualTo(refused);
   }
 

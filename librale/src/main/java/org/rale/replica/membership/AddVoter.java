@@ -1,6 +1,7 @@
 package org.rale.replica.membership;
 
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.rale.raft.Event;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
@@ -73,6 +74,9 @@ final class AddVoter implements MembershipTask {
 
   /** Whether the node is to be added again after the withdrawal, with the disk that it has now. */
   private boolean addAgain;
+
+  /** The answer after the withdrawal if the node's heap is too small; null otherwise. */
+  private @Nullable Failed tooSmall;
 
   AddVoter(
       NodeContext context,
@@ -190,6 +194,21 @@ final class AddVoter implements MembershipTask {
       beginWithdrawal();
       return;
     }
+    tooSmall =
+        context
+            .membership()
+            .member(node.id())
+            .flatMap(context.capacities::tooSmall)
+            .map(small -> Failures.heapTooSmall(small, context.capacities.usedBytes(small)))
+            .orElse(null);
+    if (tooSmall != null) {
+      if (wasLearner) {
+        end(tooSmall);
+      } else {
+        beginWithdrawal();
+      }
+      return;
+    }
     Optional<PeerStatus> peer = context.peer(node.id());
     if (peer.isEmpty()) {
       return;
@@ -250,12 +269,14 @@ final class AddVoter implements MembershipTask {
       // The node was taken out again, so this refusal is certain.
       operation.waitAgain(false);
       end(
-          new Failed(
-              ErrorCode.MEMBERSHIP_REFUSED,
-              "node " + node.id() + " did not catch up in time",
-              "the membership is as it was before",
-              "see the log of node " + node.id() + ", or give ADD more time",
-              0));
+          tooSmall != null
+              ? tooSmall
+              : new Failed(
+                  ErrorCode.MEMBERSHIP_REFUSED,
+                  "node " + node.id() + " did not catch up in time",
+                  "the membership is as it was before",
+                  "see the log of node " + node.id() + ", or give ADD more time",
+                  0));
     }
   }
 

@@ -195,7 +195,8 @@ public final class MembershipCoordinator {
       if (!member.voter()
           && context.hears(member.id())
           && isCaughtUp(member.id())
-          && formats.isUnderstoodBy(member)) {
+          && formats.isUnderstoodBy(member)
+          && context.capacities.tooSmall(member).isEmpty()) {
         Operation own =
             operations.open(
                 new Requester.Nobody(),

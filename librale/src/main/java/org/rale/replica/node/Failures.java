@@ -13,6 +13,7 @@ import org.rale.replica.requests.ConnectionQueue;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
+import org.rale.wire.Capacity;
 
 /** The texts of all failures, in one place so that they sound alike. */
 public final class Failures {
@@ -92,6 +93,56 @@ public final class Failures {
             + " more",
         "DELETE keys, or raise max_size on every node",
         0);
+  }
+
+  /**
+   * Like {@link #storeFull}, for the limit that follows from the heap of the smallest voter. The
+   * sizes are bytes of memory.
+   */
+  public static Failed heapFull(String what, long wanted, long used, long underWay, Capacity node) {
+    return new Failed(
+        ErrorCode.STORE_FULL,
+        "the store is full",
+        "the data takes "
+            + used
+            + " of the "
+            + node.tableBytes()
+            + " bytes of memory that the heap of node "
+            + node.nodeId()
+            + " allows, "
+            + (underWay == 0 ? "" : "writes under way may add " + underWay + ", ")
+            + "and "
+            + what
+            + " needs "
+            + wanted
+            + " more",
+        "DELETE keys, or " + raiseHeap(node, used),
+        0);
+  }
+
+  /**
+   * The refusal of an ADD.
+   *
+   * @param used the memory that the data takes, in bytes
+   */
+  public static Failed heapTooSmall(Capacity node, long used) {
+    return new Failed(
+        ErrorCode.MEMBERSHIP_REFUSED,
+        "the heap of node " + node.nodeId() + " is too small for this cluster's data",
+        "the data takes " + used + " bytes of memory, and that heap allows " + node.tableBytes(),
+        raiseHeap(node, used) + ", then ADD it again",
+        0);
+  }
+
+  /** Suggests a heap that is twice as large, or large enough for the data if that needs more. */
+  static String raiseHeap(Capacity node, long usedBytes) {
+    return raiseHeap(node.nodeId(), Math.max(node.heapBytes(), 2 * usedBytes));
+  }
+
+  /** Tells the operator how to double a node's heap. The text has no commas, to fit into STATUS. */
+  static String raiseHeap(int nodeId, long heapBytes) {
+    long mib = ((2 * (heapBytes >> 20) + 63) / 64) * 64;
+    return "restart node " + nodeId + " with a larger heap (RALE_JAVA_OPTS=-Xmx" + mib + "m)";
   }
 
   /**

@@ -32,6 +32,8 @@ public final class NodeContext {
   public final RandomGenerator random;
   public final Links links;
   public final DiskQueue disk;
+  public final Capacities capacities;
+  public final HeapGuard heap;
 
   /** Nodes that are asked to join, by an ADD or as founders. */
   private final List<Member> candidates = new ArrayList<>();
@@ -65,6 +67,8 @@ public final class NodeContext {
                 recovered.entries(),
                 recovered.store().appliedIndex()),
             random);
+    this.capacities = new Capacities(this);
+    this.heap = new HeapGuard(this);
   }
 
   public long now() {
@@ -110,6 +114,7 @@ public final class NodeContext {
   }
 
   public void replaceStore(DStore other) {
+    heap.storeReplaced();
     store = other;
     store.limitHistory(config.history());
   }

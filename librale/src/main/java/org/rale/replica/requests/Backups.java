@@ -130,7 +130,7 @@ public final class Backups {
     do {
       id = context.random.nextLong() >>> 11;
     } while (id == 0 || backups.containsKey(id));
-    backups.put(id, new FrozenBackup(table.pieces(PIECE_BYTES), context.now()));
+    keep(id, new FrozenBackup(table.pieces(PIECE_BYTES), context.now()));
     ByteWriter encoded = new ByteWriter();
     EntryCodec.writeSnapshotMeta(encoded, meta);
     return new Response.BackupBegun(
@@ -141,6 +141,14 @@ public final class Backups {
         table.size(),
         table.liveBytes() + ROW_OVERHEAD * table.size(),
         encoded.toBytes());
+  }
+
+  private void keep(long id, FrozenBackup backup) {
+    backups.put(id, backup);
+    context.heap.froze(
+        "backup " + id,
+        () -> backups.containsKey(id) && !backup.isFetched(),
+        () -> backups.remove(id));
   }
 
   /** The next piece, or the last one once more. */

@@ -57,6 +57,10 @@ public final class Proposals {
 
   /** Asks Raft to append the change to the log, unless it has to be refused or has to wait. */
   public void propose(Operation operation, Request.Change change) {
+    if (sizeLimit.mustWait()) {
+      operations.park(operation, false);
+      return;
+    }
     Response refusal = formats.refusal(change);
     if (refusal == null) {
       refusal = sizeLimit.refusal(change.command());
@@ -69,6 +73,9 @@ public final class Proposals {
       lessor.skipIds();
     }
     Refusal busy = context.raft().refusal();
+    if (busy == null && sizeLimit.isLogFull(change.bytes())) {
+      busy = Refusal.OVERLOADED;
+    }
     if (busy != null) {
       operations.refused(operation, busy);
       return;
@@ -80,6 +87,7 @@ public final class Proposals {
     operation.asked();
     formats.proposes(change.command());
     context.ask(new Input.Propose(operation.id, StoreCodec.encode(change.command())));
+    sizeLimit.appended(change.command());
   }
 
   /** Raft has appended the change with this token to the log. */
@@ -153,6 +161,7 @@ public final class Proposals {
    */
   public void leaderChanged() {
     forwardOrder.forgetAll();
+
     if (!context.leads()) {
       List<Operation> all = new ArrayList<>(appended.values());
       appended.clear();

@@ -1,25 +1,30 @@
 package org.rale.replica.requests;
 
+import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.HeapCost;
 import org.rale.dstore.Item;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
+import org.rale.replica.node.Quota;
 import org.rale.request.Response;
+import org.rale.wire.Capacity;
 
 /**
- * Refuses changes for which the store has no room. Its live data must never take more than {@code
- * max_size}, whatever is under way.
+ * Refuses changes for which the store has no room. There are two limits, and both apply: {@code
+ * max_size} for the size of the data in a snapshot, and the capacity of the smallest voter for its
+ * size in memory.
  *
- * <p>Entries that are in the log and not applied yet count with all their bytes. They may add less,
- * because they may overwrite or delete something, but this way the limit holds without looking at
- * each of them. What a write gives back counts only when it is applied. So near the limit, a write
- * may be refused that would have found room a moment later. A transaction counts as much as the
- * branch that adds more, without what its deletes give back.
+ * <p>Entries that are in the log and not applied yet count in full. They may add less, because they
+ * may overwrite or delete something, but this way the limits hold without looking at each of them.
+ * The room that a write frees counts only when it is applied. So near a limit, a write may be
+ * refused that would have fitted a moment later. A transaction counts as much as the branch that
+ * adds more, without the room that its deletes free.
  */
 public final class SizeLimit {
   /** What an item takes beside its key and value, in bytes; see {@code DStore.liveBytes}. */
@@ -30,83 +35,205 @@ public final class SizeLimit {
 
   private static final long LEASE_KEY_OVERHEAD = 2;
 
+  /** A transaction of the shortest keys takes about this many times its length in the table. */
+  private static final long MAX_EXPANSION = 16;
+
+  /** A value is in its request, its log entry, its row, and later in the history. */
+  private static final long WRITE_COPIES = 4;
+
+  /**
+   * The bytes that a command adds.
+   *
+   * @param live to the size in a snapshot; negative if it frees some
+   * @param heap to the size in memory. Freed room does not count, because several transactions
+   *     under way could each claim it
+   */
+  private record Growth(long live, long heap) {
+    static final Growth NONE = new Growth(0, 0);
+
+    Growth plus(Growth other) {
+      return new Growth(live + other.live, heap + other.heap);
+    }
+
+    Growth max(Growth other) {
+      return new Growth(Math.max(live, other.live), Math.max(heap, other.heap));
+    }
+  }
+
+  /** An entry that this leader appended, and the memory that it may add to the table. */
+  private record Pending(long index, long heapBytes) {}
+
   private final NodeContext context;
+
+  /** The entries of this leader that are not applied yet, in log order. */
+  private final ArrayDeque<Pending> pending = new ArrayDeque<>();
+
+  private long pendingHeapBytes;
+
+  /** The term of {@link #pending}, and the last entry that the log had before them. */
+  private long term;
+
+  private long inheritedThrough;
 
   public SizeLimit(NodeContext context) {
     this.context = context;
   }
 
   /**
-   * STORE_FULL if there is no room for the change; null if there is. Only changes that add data are
-   * refused, so that deletes always work.
+   * Returns STORE_FULL if there is no room for the change, and null if there is. Only changes that
+   * add data are refused, so deletes always work.
    */
   public @Nullable Response refusal(StoreCommand command) {
-    long max = context.config.maxSizeBytes();
-    if (max == 0) {
+    long maxSize = context.config.maxSizeBytes();
+    Capacity node = context.capacities.smallest();
+    long unapplied = context.raft().unappliedBytes();
+    forgetApplied();
+    long underWay = pendingHeapBytes;
+    long used = node == null ? 0 : context.capacities.usedBytes(node);
+    // Looking up the old rows is slow, and is needed only near a limit.
+    long fullCost = growth(command, false).heap();
+    if (maxSize == 0 && (node == null || used + underWay + fullCost <= node.tableBytes())) {
       return null;
     }
-    long addedBytes = addedBytes(command);
-    long used = context.store().liveBytes();
-    long underWay = context.raft().unappliedBytes();
-    if (addedBytes <= 0 || used + underWay + addedBytes <= max) {
-      return null;
+    Growth growth = growth(command, true);
+    long live = context.store().liveBytes();
+    if (maxSize > 0 && growth.live() > 0 && live + unapplied + growth.live() > maxSize) {
+      return Failures.storeFull(what(command), growth.live(), live, unapplied, maxSize);
     }
-    return Failures.storeFull(what(command), addedBytes, used, underWay, max);
+    long added = lacksRoomToCopy(fullCost) ? fullCost : growth.heap();
+    if (node != null && added > 0 && used + underWay + added > node.tableBytes()) {
+      return Failures.heapFull(what(command), added, used, underWay, node);
+    }
+    return null;
   }
 
-  private long addedBytes(StoreCommand command) {
+  /**
+   * Whether this node's heap is too full for the copies that a long write needs on its way, even if
+   * it adds nothing. That happens only with data that was stored with a larger heap.
+   */
+  private boolean lacksRoomToCopy(long bytes) {
+    long copies = WRITE_COPIES * (context.raft().unappliedBytes() + bytes);
+    return bytes > Quota.SHORT_BYTES
+        && context.store().heapBytes() + copies > context.config.heap().ceilingBytes();
+  }
+
+  /**
+   * Whether the unapplied entries are as much as a smaller voter can hold. Raft itself enforces
+   * this node's own limit. Short requests get twice the room, so that long ones can't starve them.
+   */
+  boolean isLogFull(long requestBytes) {
+    Capacity node = context.capacities.smallest();
+    return node != null
+        && node.logBytes() < context.config.heap().logBytes()
+        && context.raft().unappliedBytes() / (requestBytes > Quota.SHORT_BYTES ? 1 : 2)
+            >= node.logBytes();
+  }
+
+  /** Counts a command that Raft has just appended to the log. */
+  void appended(StoreCommand command) {
+    long heapBytes = growth(command, false).heap();
+    pending.add(new Pending(context.raft().lastIndex(), heapBytes));
+    pendingHeapBytes += heapBytes;
+  }
+
+  /**
+   * Whether changes must wait until the entries of an earlier leader are applied, because those may
+   * fill the table.
+   */
+  boolean mustWait() {
+    forgetApplied();
+    Capacity node = context.capacities.smallest();
+    return node != null
+        && context.store().appliedIndex() < inheritedThrough
+        && context.capacities.usedBytes(node) + MAX_EXPANSION * context.raft().unappliedBytes()
+            > node.tableBytes();
+  }
+
+  private void forgetApplied() {
+    if (term != context.raft().term()) {
+      term = context.raft().term();
+      inheritedThrough = context.raft().lastIndex();
+      pending.clear();
+      pendingHeapBytes = 0;
+    }
+    while (!pending.isEmpty() && pending.getFirst().index() <= context.store().appliedIndex()) {
+      pendingHeapBytes -= pending.removeFirst().heapBytes();
+    }
+  }
+
+  /**
+   * @param lookUp whether the rows that the command replaces are subtracted
+   */
+  private Growth growth(StoreCommand command, boolean lookUp) {
     if (command instanceof StoreCommand.Put put) {
-      return addedBytes(put.key(), put.value(), put.lease());
+      return growth(put.key(), put.value(), put.lease(), lookUp);
     }
     if (command instanceof StoreCommand.CompareAndSet cas) {
-      return addedBytes(cas.key(), cas.value(), cas.lease());
+      return growth(cas.key(), cas.value(), cas.lease(), lookUp);
     }
     if (command instanceof StoreCommand.Txn txn) {
-      return Math.max(addedBytes(txn.then()), addedBytes(txn.otherwise()));
+      return growth(txn.then(), lookUp).max(growth(txn.otherwise(), lookUp));
     }
     if (command instanceof StoreCommand.NestedTxn nested) {
-      return addedBytes(nested.txn());
+      return growth(nested.txn(), lookUp);
     }
-    return command instanceof StoreCommand.LeaseGrant ? LEASE_BYTES : 0;
+    return command instanceof StoreCommand.LeaseGrant
+        ? new Growth(LEASE_BYTES, HeapCost.LEASE_BYTES)
+        : Growth.NONE;
   }
 
-  private long addedBytes(Step.Branch txn) {
-    long then = 0;
-    long otherwise = 0;
-    for (Step step : txn.then()) {
-      then += addedBytes(step);
-    }
-    for (Step step : txn.otherwise()) {
-      otherwise += addedBytes(step);
-    }
-    return Math.max(then, otherwise);
-  }
-
-  private long addedBytes(Step step) {
+  private Growth growth(Step step, boolean lookUp) {
     if (step instanceof Step.Put put) {
-      Bytes value = put.value();
-      return value == null ? 0 : addedBytes(put.key(), value, Math.max(0, put.lease()));
+      return growth(put.key(), put.value(), put.lease(), lookUp);
     }
-    return step instanceof Step.Branch branch ? addedBytes(branch) : 0;
+    if (!(step instanceof Step.Branch branch)) {
+      return Growth.NONE;
+    }
+    Growth then = Growth.NONE;
+    Growth otherwise = Growth.NONE;
+    for (Step each : branch.then()) {
+      then = then.plus(growth(each, lookUp));
+    }
+    for (Step each : branch.otherwise()) {
+      otherwise = otherwise.plus(growth(each, lookUp));
+    }
+    return then.max(otherwise);
   }
 
-  private long addedBytes(List<TxnOp> steps) {
-    long addedBytes = 0;
+  private Growth growth(List<TxnOp> steps, boolean lookUp) {
+    Growth sum = Growth.NONE;
     for (TxnOp step : steps) {
       if (step instanceof TxnOp.Put put) {
-        addedBytes += addedBytes(put.key(), put.value(), put.lease());
+        sum = sum.plus(growth(put.key(), put.value(), put.lease(), lookUp));
       }
     }
-    return addedBytes;
+    return sum;
   }
 
-  private long addedBytes(Bytes key, Bytes value, long lease) {
-    Item old = context.store().get(key);
-    long hanging = lease == 0 ? 0 : LEASE_KEY_OVERHEAD + key.length();
-    return hanging
-        + (old == null
-            ? ITEM_OVERHEAD + key.length() + value.length()
-            : (long) value.length() - old.value().length());
+  /**
+   * @param value null if the key keeps its value
+   * @param lease 0 for none, or {@link Step#KEEP_LEASE}
+   */
+  private Growth growth(Bytes key, @Nullable Bytes value, long lease, boolean lookUp) {
+    Item old = lookUp ? context.store().get(key) : null;
+    int oldLength = old == null ? 0 : old.value().length();
+    boolean wasLeased = old != null && old.lease() != 0;
+    int length = value == null ? oldLength : value.length();
+    boolean leased = lease == Step.KEEP_LEASE ? wasLeased || !lookUp : lease != 0;
+    long live = liveBytes(key, length, leased);
+    long heap = HeapCost.ofRow(key.length(), length, leased);
+    return old == null
+        ? new Growth(live, heap)
+        : new Growth(
+            live - liveBytes(key, oldLength, wasLeased),
+            Math.max(0, heap - HeapCost.ofRow(key.length(), oldLength, wasLeased)));
+  }
+
+  private static long liveBytes(Bytes key, int valueLength, boolean leased) {
+    return ITEM_OVERHEAD
+        + key.length()
+        + valueLength
+        + (leased ? LEASE_KEY_OVERHEAD + key.length() : 0);
   }
 
   private static String what(StoreCommand command) {

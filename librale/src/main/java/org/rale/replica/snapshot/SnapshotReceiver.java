@@ -46,6 +46,11 @@ final class SnapshotReceiver {
     return table;
   }
 
+  /** The memory that the pieces so far take, in bytes. */
+  long heapBytes() {
+    return loader.heapBytes();
+  }
+
   boolean isPartOf(int sender, SnapshotMeta other) {
     return sender == from && other.equals(meta);
   }

@@ -38,6 +38,9 @@ public final class Snapshots {
   /** How long after its start a process without a leader puts a rewrite off, in milliseconds. */
   private static final long START_MS = 10_000;
 
+  /** How long a node waits before it tries again to receive a snapshot that was too large. */
+  private static final long TOO_LARGE_REST_MS = 30_000;
+
   private static final long FIRST_REST_MS = 10_000;
   private static final long LONGEST_REST_MS = 600_000;
 
@@ -49,6 +52,10 @@ public final class Snapshots {
   private final Set<Integer> wanted = new TreeSet<>();
 
   private @Nullable SnapshotReceiver receiver;
+
+  /** After a snapshot did not fit into memory, pieces are ignored until this tick. */
+  private long ignoresPiecesUntil;
+
   private boolean compacting;
 
   /** The length of snapshot and log in the file when the present compaction began. */
@@ -173,6 +180,8 @@ public final class Snapshots {
     SnapshotSender sender =
         new SnapshotSender(context.meta(), frozen, context.config.pieceBytes(), context.now());
     senders.put(peer, sender);
+    context.heap.froze(
+        "the snapshot for node " + peer, () -> sender.equals(senders.get(peer)), () -> send(peer));
     context.note(
         Event.Level.INFO, "sending node " + peer + " a snapshot at index " + sender.meta().index());
     sendNext(peer, sender);
@@ -239,6 +248,9 @@ public final class Snapshots {
       // needed.
       return;
     }
+    if (context.now() < ignoresPiecesUntil) {
+      return;
+    }
     SnapshotPiece piece = effect.piece();
     SnapshotReceiver current = receiver;
     if (current == null
@@ -264,7 +276,10 @@ public final class Snapshots {
       answer(effect.from(), piece.meta(), 0);
       return;
     }
-    if (current.table() == null) {
+    if (!context.heap.admits(current.heapBytes())) {
+      receiver = null;
+      ignoresPiecesUntil = context.now() + context.config.ticks(TOO_LARGE_REST_MS);
+    } else if (current.table() == null) {
       answer(effect.from(), piece.meta(), current.next());
     } else {
       context.ask(new Input.SnapshotArrived(effect.from(), piece.meta()));

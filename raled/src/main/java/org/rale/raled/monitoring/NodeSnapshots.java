@@ -148,6 +148,16 @@ final class NodeSnapshots {
     node.maxSizeBytes()
         .ifPresent(
             bytes -> gauge("rale_max_size_bytes", "The setting max_size, if there is one.", bytes));
+    gauge(
+        "rale_data_memory_bytes",
+        "The part of the Java heap that the data takes.",
+        replica.memoryBytes());
+    if (replica.memoryLimitBytes() > 0) {
+      gauge(
+          "rale_data_memory_limit_bytes",
+          "The limit of the data in memory, which follows from the heap of the smallest voter.",
+          replica.memoryLimitBytes());
+    }
     gauge("rale_file_bytes", "How much of cluster.db is in use.", metrics.fileBytes());
     gauge("rale_leases", "The leases in the table.", replica.leases());
     gauge("rale_watches", "Requests that wait for a change of a key.", replica.watches());

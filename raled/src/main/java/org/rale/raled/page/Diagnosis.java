@@ -55,6 +55,7 @@ final class Diagnosis {
     } else {
       diagnosis.leader();
       diagnosis.members();
+      diagnosis.memory();
       diagnosis.size();
     }
     return diagnosis.findings;
@@ -151,6 +152,7 @@ final class Diagnosis {
           case "no_leader" -> cluster.leaderId() < 0 ? "" : " hears no leader, and others do";
           case "no_link" -> " has no link to the leader";
           case "disk_full" -> " can't write to its disk";
+          case "heap_full" -> " has too little memory for the data";
           case "diverged" -> " holds other data than the leader";
           case "no_cluster", "removed" -> " has lost its data or was removed";
           case Member.LOST -> " has forgotten data, and the leader ignores it";
@@ -172,6 +174,20 @@ final class Diagnosis {
               WARNING,
               member.name() + " is far behind",
               "It catches up by itself, unless its disk or the network is too slow."));
+    }
+  }
+
+  private void memory() {
+    String warning = own.text("memory_warning");
+    if (!warning.isEmpty()) {
+      boolean full =
+          own.number("memory_bytes")
+              > own.number("memory_limit_bytes") - StoreDiagnosis.NO_ROOM_BYTES;
+      findings.add(
+          new Finding(
+              full ? BROKEN : WARNING,
+              "The data has " + (full ? "" : "nearly ") + "reached its memory limit",
+              Finding.sentence(warning)));
     }
   }
 

@@ -11,7 +11,7 @@ import org.rale.raled.page.PostgresKeys.Extent;
 /** Says whether the store has room, and whether the page knows all that is in it. */
 final class StoreDiagnosis {
   /** Most writes need less room than this, and some more. */
-  private static final long NO_ROOM_BYTES = 4 << 10;
+  static final long NO_ROOM_BYTES = 4 << 10;
 
   /** From here on it is time to act, as the alert RaleStoreNearlyFull has it. */
   private static final double NEARLY_FULL = 0.8;

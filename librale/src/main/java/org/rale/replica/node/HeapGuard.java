@@ -1,0 +1,135 @@
+package org.rale.replica.node;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.rale.dstore.DStore;
+import org.rale.raft.Event;
+import org.rale.replica.HeapLimits;
+
+/**
+ * Keeps this node's heap from running out where the leader's limit on the table can't (S-16).
+ *
+ * <p><b>Data from the leader.</b> A node may be sent more than it can hold: it was restarted with
+ * less heap, or its leader is of a release without the limit. It then ignores entries and
+ * snapshots, as if they were lost, and reports the state {@code heap_full}.
+ *
+ * <p><b>Frozen images.</b> An image keeps the rows in memory that are overwritten while it is in
+ * use. The budget has room for one such copy of the table. When several backups and snapshot
+ * transfers together need more, the oldest is cancelled.
+ */
+public final class HeapGuard {
+  /** The log has one message about a full heap in this many milliseconds. */
+  private static final long REPEAT_MS = 60_000;
+
+  /**
+   * @param heapBytes the size of the table when it was frozen
+   * @param retiredAt {@link DStore#retiredHeapBytes} at that time
+   */
+  private record Image(
+      String name, long heapBytes, long retiredAt, BooleanSupplier inUse, Runnable cancel) {}
+
+  private final NodeContext context;
+  private final HeapLimits limits;
+  private final long ceilingBytes;
+
+  /** The images in use, oldest first. */
+  private final List<Image> images = new ArrayList<>();
+
+  /** The images of tables that a snapshot has replaced. They share no row with the present one. */
+  private final List<Image> ofFormerTables = new ArrayList<>();
+
+  private boolean full;
+  private long logsAgainAt;
+
+  HeapGuard(NodeContext context) {
+    this.context = context;
+    this.limits = context.config.heap();
+    // A node that starts beyond its ceiling must still take the entries that delete its data.
+    this.ceilingBytes =
+        limits.equals(HeapLimits.NONE)
+            ? Long.MAX_VALUE
+            : Math.max(limits.ceilingBytes(), usedBytes() + limits.logBytes());
+  }
+
+  /** Entries count twice, because a long one may occupy twice its length. */
+  private long usedBytes() {
+    return context.store().heapBytes() + 2 * context.raft().unappliedBytes();
+  }
+
+  /**
+   * Decides whether this node takes more data from its leader.
+   *
+   * @param incomingBytes the size of a second table that is being received; 0 for log entries
+   */
+  public boolean admits(long incomingBytes) {
+    full = usedBytes() + incomingBytes > ceilingBytes;
+    if (full && context.now() >= logsAgainAt) {
+      logsAgainAt = context.now() + context.config.ticks(REPEAT_MS);
+      context.note(Event.Level.ERROR, problem());
+    }
+    return !full;
+  }
+
+  /** Whether the last data from the leader was ignored. */
+  public boolean isFull() {
+    return full && !context.leads();
+  }
+
+  /** Describes the state {@code heap_full}. */
+  public String problem() {
+    return "node "
+        + context.nodeId()
+        + " has no memory for more of the cluster's data and has stopped replicating: "
+        + Failures.raiseHeap(context.nodeId(), Math.max(limits.heapBytes(), 2 * usedBytes()));
+  }
+
+  /**
+   * Registers an image that was just frozen.
+   *
+   * @param name its purpose, for the log
+   * @param cancel releases the image
+   */
+  public void froze(String name, BooleanSupplier inUse, Runnable cancel) {
+    DStore store = context.store();
+    images.add(new Image(name, store.heapBytes(), store.retiredHeapBytes(), inUse, cancel));
+  }
+
+  void storeReplaced() {
+    ofFormerTables.addAll(images);
+    images.clear();
+  }
+
+  /** Cancels the oldest images until the others fit into memory. */
+  public void limitImages() {
+    images.removeIf(image -> !image.inUse().getAsBoolean());
+    ofFormerTables.removeIf(image -> !image.inUse().getAsBoolean());
+    while (!(images.isEmpty() && ofFormerTables.isEmpty()) && pinnedBytes() > roomForImages()) {
+      Image oldest = (ofFormerTables.isEmpty() ? images : ofFormerTables).remove(0);
+      oldest.cancel().run();
+      context.note(
+          Event.Level.WARNING,
+          "cancelled "
+              + oldest.name()
+              + ": too much data was overwritten meanwhile to keep it in memory. If this repeats, "
+              + Failures.raiseHeap(context.nodeId(), limits.heapBytes()));
+    }
+  }
+
+  /** Returns the memory of the rows that only images refer to. */
+  private long pinnedBytes() {
+    long pinned = ofFormerTables.stream().mapToLong(Image::heapBytes).sum();
+    long retiredUntil = context.store().retiredHeapBytes();
+    for (int i = images.size() - 1; i >= 0; i--) {
+      Image image = images.get(i);
+      pinned += Math.min(image.heapBytes(), retiredUntil - image.retiredAt());
+      retiredUntil = image.retiredAt();
+    }
+    return pinned;
+  }
+
+  /** The reserve for one copy of the table, or less if the table itself is beyond its limit. */
+  private long roomForImages() {
+    return Math.min(limits.tableBytes(), Math.max(0, ceilingBytes - usedBytes()) / 4 * 3);
+  }
+}

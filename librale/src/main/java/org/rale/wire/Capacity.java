@@ -1,0 +1,13 @@
+package org.rale.wire;
+
+/**
+ * How much a node can hold in memory. All sizes are in bytes.
+ *
+ * @param incarnation that of the node's disk
+ * @param heapBytes the size of its Java heap
+ * @param tableBytes the largest table that it should get, counted by {@link
+ *     org.rale.dstore.HeapCost}
+ * @param logBytes the most unapplied entries that it should get
+ */
+public record Capacity(
+    int nodeId, long incarnation, long heapBytes, long tableBytes, long logBytes) {}

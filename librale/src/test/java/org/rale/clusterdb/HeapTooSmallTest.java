@@ -1,0 +1,50 @@
+package org.rale.clusterdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.rale.bytes.Bytes;
+import org.rale.dstore.HistoryLimits;
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCodec;
+import org.rale.dstore.StoreCommand;
+import org.rale.raft.Entry;
+import org.rale.raft.Payload;
+
+final class HeapTooSmallTest {
+  private static final int MIB = 1 << 20;
+
+  private final SplittableRandom random = new SplittableRandom(1);
+  private final VirtualStorage storage = new VirtualStorage(random.split());
+
+  private Recovered open(long maxHeapBytes) throws Exception {
+    Opening opening = new Opening(0, maxHeapBytes, HistoryLimits.DEFAULT, (done, size) -> {});
+    ClusterDb.Opened opened = ClusterDb.open(storage, 1, random, opening);
+    opened.db().close();
+    return opened.recovered();
+  }
+
+  @Test
+  void S_16_dataThatDoesNotFitIsRefusedAndOpensWithMoreMemory() throws Exception {
+    try (ClusterDb db = ClusterDb.open(storage, 1, random).db()) {
+      for (int i = 1; i <= 4; i++) {
+        StoreCommand put =
+            new StoreCommand.Put(Origin.NONE, Bytes.utf8("k" + i), Bytes.wrap(new byte[MIB]));
+        Entry entry = new Entry(i, 1, new Payload.Command(StoreCodec.encode(put)));
+        db.perform(new DiskTask.Write(i, new Batch(null, List.of(entry), i)));
+      }
+    }
+    assertThatThrownBy(() -> open(7 * MIB))
+        .isInstanceOfSatisfying(
+            ClusterDbException.class,
+            e -> {
+              assertThat(e).hasMessageContaining("the Java heap is too small");
+              assertThat(e.kind()).isEqualTo(ClusterDbException.Kind.REFUSED);
+              assertThat(e.hint()).contains("RALE_JAVA_OPTS=-Xmx128m");
+            });
+    assertThat(open(9 * MIB).store().size()).isEqualTo(4);
+  }
+}
