@@ -82,7 +82,7 @@ final class FakeNode implements MonitoredNode {
     Map<ErrorCode, Long> errors = new EnumMap<>(ErrorCode.class);
     errors.put(ErrorCode.NO_LEADER, 2L);
     return new NodeMetrics(
-        new ReplicaMetrics(1, "ok", raft, 2, 5, 600, 7, 8),
+        new ReplicaMetrics(1, "ok", raft, 2, 5, 600, 7, 8, 1_200, 9_000),
         4,
         9_000,
         durations.histogram(),

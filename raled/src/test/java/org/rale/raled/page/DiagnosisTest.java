@@ -90,6 +90,29 @@ class DiagnosisTest {
   }
 
   @Test
+  void dataNearItsMemoryLimitIsAWarningAndAtTheLimitAFault() {
+    assertThat(withMemory(850_000).level()).isEqualTo(Level.WARNING);
+    assertThat(withMemory(850_000).advice()).isEqualTo("Give node 2 more heap.");
+    assertThat(withMemory(999_000).level()).isEqualTo(Level.BROKEN);
+  }
+
+  private static Finding withMemory(long bytes) {
+    Map<String, String> status =
+        Map.of(
+            "state",
+            "ok",
+            "memory_bytes",
+            Long.toString(bytes),
+            "memory_limit_bytes",
+            "1000000",
+            "memory_warning",
+            "give node 2 more heap");
+    RaleCluster cluster = new RaleCluster(1, 9_000, 0, 0, 0, List.of(member(1, "ok")));
+    return Diagnosis.of(cluster, new NodeReport(status, List.of()), true, ADD, /* founding= */ "")
+        .get(0);
+  }
+
+  @Test
   void eachNodesOwnProblemIsTold() {
     Finding finding = findings(1, 9_000, "ok", "disk_full", "ok").get(0);
     assertThat(finding.what()).isEqualTo("node2 can't write to its disk");
