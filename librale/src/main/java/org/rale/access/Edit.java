@@ -45,7 +45,7 @@ public sealed interface Edit {
       User user = users.user(remove.user());
       return user == null
           ? noUser(remove.user())
-          : unlessLast(
+          : unlessLastAdmin(
               users,
               user,
               new Made(users.withoutUser(user.name()), "user " + user.name() + " removed"),
@@ -146,7 +146,7 @@ public sealed interface Edit {
             users.withUser(without(user, revoke.role())),
             "user " + user.name() + " has the role " + revoke.role() + " no more");
     return revoke.role().equals(AccessRequest.ADMIN)
-        ? unlessLast(users, user, made, revoke.force(), owner)
+        ? unlessLastAdmin(users, user, made, revoke.force(), owner)
         : made;
   }
 
@@ -158,7 +158,8 @@ public sealed interface Edit {
   }
 
   /** A cluster without an administrator could only be managed on the machines of its nodes. */
-  private static Edit unlessLast(Users users, User user, Made made, boolean force, boolean owner) {
+  private static Edit unlessLastAdmin(
+      Users users, User user, Made made, boolean force, boolean owner) {
     boolean last =
         user.isAdmin() && users.users().values().stream().filter(User::isAdmin).count() == 1;
     return !last || (force && owner)

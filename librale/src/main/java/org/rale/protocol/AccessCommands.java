@@ -22,11 +22,11 @@ final class AccessCommands {
       end(verb, words);
       return list(verb);
     }
-    boolean ofUser = verb == Verb.AUTH || verb.toString().startsWith("USER");
+    boolean isUserCommand = verb == Verb.AUTH || verb.toString().startsWith("USER");
     String name =
         name(
-            ofUser ? "user" : "role",
-            TextRequests.required(verb, ofUser ? "a user" : "a role", words));
+            isUserCommand ? "user" : "role",
+            TextRequests.required(verb, isUserCommand ? "a user" : "a role", words));
     AccessRequest request =
         switch (verb) {
           case AUTH -> new AccessRequest.Login(name, password(verb, words));
@@ -45,7 +45,7 @@ final class AccessCommands {
           case ROLE_REMOVE -> new AccessRequest.RemoveRole(name);
           case ROLE_GRANT, ROLE_REVOKE -> {
             String right = TextRequests.required(verb, "a right", words);
-            yield ofRights(verb, name, right, Arguments.prefix(words.word()));
+            yield rightsRequest(verb, name, right, Arguments.prefix(words.word()));
           }
           default -> throw new IllegalStateException(verb + " is parsed elsewhere");
         };
@@ -72,7 +72,7 @@ final class AccessCommands {
       case ROLE_ADD -> new AccessRequest.AddRole(role(fields));
       case ROLE_REMOVE -> new AccessRequest.RemoveRole(role(fields));
       case ROLE_GRANT, ROLE_REVOKE ->
-          ofRights(
+          rightsRequest(
               verb,
               role(fields),
               fields.requiredText(JsonMember.RIGHT),
@@ -95,7 +95,7 @@ final class AccessCommands {
     return verb == Verb.USER_LIST ? new AccessRequest.ListUsers() : new AccessRequest.ListRoles();
   }
 
-  private static AccessRequest ofRights(Verb verb, String role, String word, Bytes prefix)
+  private static AccessRequest rightsRequest(Verb verb, String role, String word, Bytes prefix)
       throws RefusedException {
     List<AccessRight> rights =
         switch (word.toUpperCase(Locale.ROOT)) {

@@ -18,7 +18,7 @@ import org.rale.typo.Nearest;
  */
 record Arguments(int maxValueBytes) {
   /** Other key-value stores' names for our commands. */
-  private static final Map<String, String> OTHER_WORDS =
+  private static final Map<String, String> SYNONYMS =
       Map.of("SET", "PUT", "DEL", "DELETE", "RM", "DELETE", "LS", "KEYS");
 
   private static final Map<String, String> SECOND_WORDS =
@@ -206,7 +206,7 @@ record Arguments(int maxValueBytes) {
     String hint =
         SECOND_WORDS.containsKey(upper)
             ? "the command needs a second word: " + SECOND_WORDS.get(upper)
-            : Optional.ofNullable(OTHER_WORDS.get(upper))
+            : Optional.ofNullable(SYNONYMS.get(upper))
                 .or(() -> Nearest.to(upper, Verb.names()))
                 .map(verb -> "did you mean " + verb + "?")
                 .orElse("HELP lists the commands");

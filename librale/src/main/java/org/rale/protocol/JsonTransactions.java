@@ -33,15 +33,15 @@ final class JsonTransactions {
           JsonMember.VALUE_BASE64,
           JsonMember.EXISTS);
 
-  private static final List<JsonMember> OF_CONDITION =
+  private static final List<JsonMember> CONDITION_MEMBERS =
       Stream.concat(
               Stream.of(JsonMember.KEY, JsonMember.KEY_BASE64, JsonMember.OP), COMPARED.stream())
           .toList();
 
-  private static final List<JsonMember> OF_STEP =
+  private static final List<JsonMember> STEP_MEMBERS =
       List.of(JsonMember.COMMAND, JsonMember.KEY, JsonMember.KEY_BASE64);
 
-  private static final List<JsonMember> OF_PUT =
+  private static final List<JsonMember> PUT_MEMBERS =
       List.of(
           JsonMember.COMMAND,
           JsonMember.KEY,
@@ -104,7 +104,7 @@ final class JsonTransactions {
   }
 
   private Compare condition(JsonFields element) throws RefusedException {
-    element.allowOnly("a condition", OF_CONDITION);
+    element.allowOnly("a condition", CONDITION_MEMBERS);
     List<JsonMember> compared = COMPARED.stream().filter(element::has).toList();
     if (compared.size() != 1) {
       throw badRequest(
@@ -152,18 +152,18 @@ final class JsonTransactions {
     String word = element.requiredText(JsonMember.COMMAND);
     Verb verb = Verb.find(word);
     if (verb == Verb.PUT) {
-      element.allowOnly("PUT in a transaction", OF_PUT);
+      element.allowOnly("PUT in a transaction", PUT_MEMBERS);
       return new TxnOp.Put(
           JsonRequests.key(element),
           JsonRequests.value(arguments, element),
           JsonRequests.lease(element));
     }
     if (verb == Verb.DELETE) {
-      element.allowOnly("DELETE in a transaction", OF_STEP);
+      element.allowOnly("DELETE in a transaction", STEP_MEMBERS);
       return new TxnOp.Delete(JsonRequests.key(element));
     }
     if (verb == Verb.GET) {
-      element.allowOnly("GET in a transaction", OF_STEP);
+      element.allowOnly("GET in a transaction", STEP_MEMBERS);
       return new TxnOp.Get(JsonRequests.key(element));
     }
     throw badRequest(

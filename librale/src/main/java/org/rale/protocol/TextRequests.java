@@ -160,7 +160,7 @@ final class TextRequests {
           "PUT requires a value", usage(Verb.PUT) + "; for an empty value write PUT key=");
     }
     Arguments.key(key);
-    Bytes value = arguments.value(words.valueBehindMark());
+    Bytes value = arguments.value(words.valueAfterSeparator());
     return new Request.Change(new StoreCommand.Put(Origin.NONE, key, value));
   }
 
@@ -176,7 +176,7 @@ final class TextRequests {
           "CAS requires a value",
           usage(Verb.CAS) + "; for an empty value, end the line with one space");
     }
-    Bytes value = arguments.value(words.valueBehindMark());
+    Bytes value = arguments.value(words.valueAfterSeparator());
     return new Request.Change(new StoreCommand.CompareAndSet(Origin.NONE, key, expected, value));
   }
 
@@ -266,7 +266,7 @@ final class TextRequests {
           "LEASE PUT requires a value",
           usage(Verb.LEASE_PUT) + "; for an empty value, end the line with one space");
     }
-    Bytes value = arguments.value(words.valueBehindMark());
+    Bytes value = arguments.value(words.valueAfterSeparator());
     return new Request.Change(new StoreCommand.Put(Origin.NONE, key, value, lease));
   }
 

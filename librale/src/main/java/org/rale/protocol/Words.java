@@ -108,7 +108,7 @@ final class Words {
   }
 
   /** Skips one character, and takes the whole rest of the line, with white space. */
-  Bytes valueBehindMark() {
+  Bytes valueAfterSeparator() {
     position++;
     return upTo(end);
   }

@@ -113,7 +113,7 @@ public final class PemFile {
           switch (block.group(1)) {
             case "PRIVATE KEY" -> Optional.of(content(block));
             case "RSA PRIVATE KEY" -> Optional.of(pkcs8(RSA, content(block)));
-            case "EC PRIVATE KEY" -> Optional.of(ofCurve(content(block)));
+            case "EC PRIVATE KEY" -> Optional.of(sec1ToPkcs8(content(block)));
             default -> Optional.empty();
           };
       if (found.isPresent()) {
@@ -151,7 +151,7 @@ public final class PemFile {
   }
 
   /** Converts a SEC 1 key, which names its curve inside, to PKCS#8, which names it in front. */
-  private byte[] ofCurve(byte[] key) throws BadValueException {
+  private byte[] sec1ToPkcs8(byte[] key) throws BadValueException {
     try {
       int at = 2 + (key[1] < 0 ? key[1] & 0x7f : 0);
       at += 2 + key[at + 1];

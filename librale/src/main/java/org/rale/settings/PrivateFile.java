@@ -11,16 +11,16 @@ import java.util.Optional;
  * owner may have access, except that the group may read a file owned by root.
  */
 public final class PrivateFile {
-  private static final int OF_OTHERS = 077;
-  private static final int OF_OTHERS_IF_ROOTS = 037;
+  private static final int FORBIDDEN_BITS = 077;
+  private static final int FORBIDDEN_BITS_IF_ROOT = 037;
 
   private PrivateFile() {}
 
   /** Returns the shell command that fixes the permissions; empty if they are already safe. */
   public static Optional<String> remedy(Path file) throws IOException {
     Map<String, Object> found = Files.readAttributes(file, "unix:mode,uid");
-    boolean ofRoot = Integer.valueOf(0).equals(found.get("uid"));
-    int open = ofRoot ? OF_OTHERS_IF_ROOTS : OF_OTHERS;
+    boolean ownedByRoot = Integer.valueOf(0).equals(found.get("uid"));
+    int open = ownedByRoot ? FORBIDDEN_BITS_IF_ROOT : FORBIDDEN_BITS;
     if (!(found.get("mode") instanceof Integer mode) || (mode & open) == 0) {
       return Optional.empty();
     }

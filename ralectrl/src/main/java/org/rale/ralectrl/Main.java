@@ -19,7 +19,7 @@ public final class Main {
    */
   public static void main(String[] arguments) {
     InstalledFiles.avoidSpawnHelper();
-    Preloading.begin(arguments);
+    Preloader.begin(arguments);
     Ralectrl program =
         new Ralectrl(
             System.getenv(),

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.commands.ArgumentReader;
-import org.rale.ralectrl.commands.Arguments;
 import org.rale.ralectrl.commands.Catalog;
 import org.rale.ralectrl.commands.Command;
 import org.rale.ralectrl.commands.CommandContext;
 import org.rale.ralectrl.commands.GlobalOptions;
+import org.rale.ralectrl.commands.ParsedArguments;
 import org.rale.ralectrl.commands.Usage;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -55,7 +55,7 @@ public final class Ralectrl {
       try {
         Invocation invocation = read(List.of(arguments));
         format = invocation.format();
-        return carryOut(invocation);
+        return execute(invocation);
       } catch (Failure e) {
         return failed(e, format);
       }
@@ -71,9 +71,9 @@ public final class Ralectrl {
    * @param arguments the arguments after the command
    */
   private record Invocation(
-      GlobalOptions options, Format format, @Nullable Command command, Arguments arguments) {
+      GlobalOptions options, Format format, @Nullable Command command, ParsedArguments arguments) {
 
-    static Invocation of(Arguments before, @Nullable Command command, Arguments after)
+    static Invocation of(ParsedArguments before, @Nullable Command command, ParsedArguments after)
         throws Failure {
       GlobalOptions options = new GlobalOptions(before, after);
       return new Invocation(options, options.format(), command, after);
@@ -88,10 +88,10 @@ public final class Ralectrl {
             "Set LC_ALL=C.UTF-8, and pass binary values on standard input: PUT KEY -.");
       }
     }
-    Arguments before = ArgumentReader.global(words);
+    ParsedArguments before = ArgumentReader.global(words);
     List<String> rest = before.positions();
     if (rest.isEmpty()) {
-      return Invocation.of(before, null, Arguments.NONE);
+      return Invocation.of(before, null, ParsedArguments.NONE);
     }
     String name = rest.get(0);
     if (name.startsWith("-")) {
@@ -106,7 +106,7 @@ public final class Ralectrl {
         before, command, ArgumentReader.command(command, rest.subList(1, rest.size())));
   }
 
-  private int carryOut(Invocation invocation) throws Failure, IOException {
+  private int execute(Invocation invocation) throws Failure, IOException {
     Output output = new Output(out, err, invocation.format());
     GlobalOptions options = invocation.options();
     Command command = invocation.command();

@@ -137,10 +137,10 @@ public final class Download {
       meta = EntryCodec.readSnapshotMeta(in);
       in.finish();
     } catch (MalformedException e) {
-      throw notUnderstood(e.getMessage());
+      throw malformedReply(e.getMessage());
     }
     if (meta.index() != backup.index()) {
-      throw notUnderstood("index " + meta.index() + " in a backup at " + backup.index());
+      throw malformedReply("index " + meta.index() + " in a backup at " + backup.index());
     }
     try {
       long salt = new SecureRandom().nextLong();
@@ -155,7 +155,7 @@ public final class Download {
     if (response instanceof BackupPart part && part.piece() == number) {
       return part;
     }
-    throw notUnderstood("expected piece " + number + ", got another");
+    throw malformedReply("expected piece " + number + ", got another");
   }
 
   private void write(BackupFile partialFile, BackupPart part, int number) throws Failure {
@@ -189,7 +189,7 @@ public final class Download {
     }
   }
 
-  private static Failure notUnderstood(@Nullable String why) {
+  private static Failure malformedReply(@Nullable String why) {
     return Failure.of(
         ExitCode.FAILED,
         ErrorCode.INTERNAL,

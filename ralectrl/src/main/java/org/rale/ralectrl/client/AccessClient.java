@@ -64,7 +64,7 @@ public record AccessClient(List<ServerAddress> servers, Access access, Duration 
         return new Reply(response, json);
       }
       ServerReply refusal = new ServerReply(refused.failure(), json);
-      if (!Client.mayBeBetterElsewhere(refusal, RetryRule.NEVER)) {
+      if (!Client.shouldTryNextServer(refusal, RetryRule.NEVER)) {
         throw AttemptLog.asFailure(refusal, List.of());
       }
       log.refused(server, refusal);

@@ -37,7 +37,7 @@ final class AttemptLog {
    * @param timeout the request's time limit, as text for messages
    */
   AttemptLog(Request request, String timeout) {
-    this.changes = RetryRule.of(request) != RetryRule.FREELY;
+    this.changes = RetryRule.of(request) != RetryRule.ALWAYS;
     this.request = request;
     this.timeout = timeout;
   }
@@ -82,7 +82,7 @@ final class AttemptLog {
    * outcome, most errors describe only the last attempt. The errors listed here are the store's
    * result for the change itself, so they hold for all attempts.
    */
-  boolean tellsOutcome(ServerReply reply) {
+  boolean settlesOutcome(ServerReply reply) {
     return !outcomeUnknown
         || !(reply.response() instanceof Response.Failed failed)
         || failed.code() == ErrorCode.REVISION_MISMATCH

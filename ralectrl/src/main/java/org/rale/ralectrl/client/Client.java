@@ -80,7 +80,7 @@ public final class Client {
         Attempt attempt = attempt(server, next, part, rule == RetryRule.NEVER ? deadline : part);
         ServerReply reply = attempt.reply();
         if (reply != null) {
-          if (!mayBeBetterElsewhere(reply, rule)) {
+          if (!shouldTryNextServer(reply, rule)) {
             addresses = servers.from(index);
             return successOf(log, server, reply);
           }
@@ -105,7 +105,7 @@ public final class Client {
 
   private static ServerReply successOf(AttemptLog log, ServerAddress server, ServerReply reply)
       throws Failure {
-    if (!log.tellsOutcome(reply)) {
+    if (!log.settlesOutcome(reply)) {
       log.refused(server, reply);
       throw log.failure();
     }
@@ -116,14 +116,14 @@ public final class Client {
   }
 
   /** Returns whether another server may give a better reply to the same request. */
-  static boolean mayBeBetterElsewhere(ServerReply reply, RetryRule rule) {
+  static boolean shouldTryNextServer(ServerReply reply, RetryRule rule) {
     if (!(reply.response() instanceof Response.Failed failed)) {
       return false;
     }
     return switch (failed.code()) {
       case NO_LEADER, NOT_MEMBER, SHUTTING_DOWN, OVERLOADED -> true;
       case TIMEOUT -> rule != RetryRule.NEVER;
-      case UNKNOWN_OUTCOME -> rule == RetryRule.AS_THE_SAME_CHANGE;
+      case UNKNOWN_OUTCOME -> rule == RetryRule.DEDUPLICATED;
       default -> false;
     };
   }

@@ -131,7 +131,7 @@ public final class ServerConnection implements Closeable {
   private void encrypt(TlsContext tls, ServerAddress.Tcp server, Deadline deadline)
       throws IOException {
     TlsChannel encrypted = tls.wrap(channel, server.host(), server.port());
-    for (int awaited = encrypted.shakeHands(); awaited != 0; awaited = encrypted.shakeHands()) {
+    for (int awaited = encrypted.handshake(); awaited != 0; awaited = encrypted.handshake()) {
       long leftMs = deadline.leftMs();
       if (leftMs == 0) {
         throw new TimeoutException("timed out during the TLS handshake");
@@ -216,7 +216,7 @@ public final class ServerConnection implements Closeable {
   Exchange exchange(byte[] request, int replies, Deadline deadline) {
     ByteBuffer output = ByteBuffer.wrap(request);
     ByteBuffer input = ByteBuffer.allocate(64 << 10);
-    LineBuffer buffer = new LineBuffer();
+    ReplyLines buffer = new ReplyLines();
     IOException error = null;
     while (error == null && buffer.lines().size() < replies) {
       error = step(output, input, buffer, deadline);
@@ -230,7 +230,7 @@ public final class ServerConnection implements Closeable {
    * exchange, or null to go on.
    */
   private @Nullable IOException step(
-      ByteBuffer output, ByteBuffer input, LineBuffer buffer, Deadline deadline) {
+      ByteBuffer output, ByteBuffer input, ReplyLines buffer, Deadline deadline) {
     try {
       long leftMs = deadline.leftMs();
       if (leftMs == 0) {

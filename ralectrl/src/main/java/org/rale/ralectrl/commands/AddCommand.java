@@ -36,7 +36,7 @@ final class AddCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     List<String> values =
         CommandValues.of(
             "ADD",

@@ -32,31 +32,31 @@ public final class ArgumentReader {
    * Reads the global options before the command. The command and everything after it become
    * positional arguments.
    */
-  public static Arguments global(List<String> words) throws Failure {
-    Arguments simple = simpleGlobal(words);
+  public static ParsedArguments global(List<String> words) throws Failure {
+    ParsedArguments simple = simpleGlobal(words);
     return simple == null ? Picocli.global(words) : simple;
   }
 
   /** Reads the words after the command: its own options, global options and values. */
-  public static Arguments command(Command command, List<String> words) throws Failure {
+  public static ParsedArguments command(Command command, List<String> words) throws Failure {
     Syntax syntax = command.syntax();
-    Arguments simple = simpleCommand(syntax, words);
+    ParsedArguments simple = simpleCommand(syntax, words);
     return simple == null ? Picocli.command(syntax, words) : simple;
   }
 
   /** Returns null if picocli must read these words. */
-  static @Nullable Arguments simpleGlobal(List<String> words) {
+  static @Nullable ParsedArguments simpleGlobal(List<String> words) {
     ArgumentReader reader = new ArgumentReader(GlobalOptions.ALL, words);
     while (reader.isAtOption()) {
       if (!reader.takeOption()) {
         return null;
       }
     }
-    return new Arguments(words, reader.found, words.subList(reader.next, words.size()));
+    return new ParsedArguments(words, reader.found, words.subList(reader.next, words.size()));
   }
 
   /** Returns null if picocli must read these words. */
-  static @Nullable Arguments simpleCommand(Syntax syntax, List<String> words) {
+  static @Nullable ParsedArguments simpleCommand(Syntax syntax, List<String> words) {
     // The command's own options come first: they win if a global one has the same name, such as -p
     // of ADD.
     List<Option> options = new ArrayList<>(syntax.options());
@@ -74,7 +74,7 @@ public final class ArgumentReader {
       }
     }
     boolean tooMany = syntax.positions() == null && !positions.isEmpty();
-    return tooMany ? null : new Arguments(words, reader.found, positions);
+    return tooMany ? null : new ParsedArguments(words, reader.found, positions);
   }
 
   /** A single hyphen is a value: it means standard input. */

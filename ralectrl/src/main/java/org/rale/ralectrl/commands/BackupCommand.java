@@ -37,9 +37,10 @@ final class BackupCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     if (arguments.positions().size() != 1) {
-      throw CommandValues.wrong("BACKUP", "expected 1 FILE, got " + arguments.positions().size());
+      throw CommandValues.usageError(
+          "BACKUP", "expected 1 FILE, got " + arguments.positions().size());
     }
     Path file = ServerSelection.path("FILE", arguments.positions().get(0));
     Download download =
@@ -55,7 +56,7 @@ final class BackupCommand implements Command {
         report(context, file, download.fetch(server, backup));
         return;
       } catch (Failure e) {
-        if (index == servers.size() - 1 || !mayBeBetterElsewhere(e)) {
+        if (index == servers.size() - 1 || !shouldTryNextServer(e)) {
           throw e;
         }
         context.output().warning("%s: %s".formatted(servers.get(index), e.text()));
@@ -63,7 +64,7 @@ final class BackupCommand implements Command {
     }
   }
 
-  private static boolean mayBeBetterElsewhere(Failure e) {
+  private static boolean shouldTryNextServer(Failure e) {
     return e.exitCode() == ExitCode.UNAVAILABLE
         || e.code() == ErrorCode.OVERLOADED
         || e.code() == ErrorCode.NOT_MEMBER;

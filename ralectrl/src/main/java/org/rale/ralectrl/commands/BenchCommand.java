@@ -75,7 +75,7 @@ final class BenchCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String word =
         CommandValues.of("BENCH", arguments.positions(), new CommandValues.Value("OPERATION", null))
             .get(0)
@@ -100,7 +100,7 @@ final class BenchCommand implements Command {
     CountDownLatch ended = new CountDownLatch(1);
     ShutdownAction interrupted = new ShutdownAction(() -> end(bench, ended, exitCode));
     try {
-      context.output().note(whatIsWritten(settings));
+      context.output().note(workload(settings));
       Report report = report(context, bench, settings, clean);
       if (report == null) {
         context.output().note("interrupted before anything was measured");
@@ -156,7 +156,7 @@ final class BenchCommand implements Command {
     return report;
   }
 
-  private static String whatIsWritten(BenchSettings settings) {
+  private static String workload(BenchSettings settings) {
     return "BENCH %s %s, %s to %s, with values of %d bytes"
         .formatted(
             settings.operation().word(),
@@ -182,17 +182,17 @@ final class BenchCommand implements Command {
     }
   }
 
-  private static BenchSettings settings(String word, Arguments arguments, Duration timeout)
+  private static BenchSettings settings(String word, ParsedArguments arguments, Duration timeout)
       throws Failure {
     Operation operation = operation(word);
     String reads = arguments.text(READS);
     if (reads != null && operation != Operation.MIX) {
-      throw CommandValues.wrong("BENCH", "--reads applies only to mix");
+      throw CommandValues.usageError("BENCH", "--reads applies only to mix");
     }
     int all = count(OUTSTANDING, arguments, 64, MAX_OUTSTANDING);
     int lanes = count(CONNECTIONS, arguments, 1, MAX_CONNECTIONS);
     if (lanes > all) {
-      throw CommandValues.wrong(
+      throw CommandValues.usageError(
           "BENCH", "%d connections need at least as many outstanding requests".formatted(lanes));
     }
     return new BenchSettings(
@@ -217,16 +217,16 @@ final class BenchCommand implements Command {
       case "local" -> Operation.LOCAL;
       case "mix" -> Operation.MIX;
       default ->
-          throw CommandValues.wrong(
+          throw CommandValues.usageError(
               "BENCH",
               "unknown operation \"%s\": expected put, get, local, mix or clean".formatted(word));
     };
   }
 
-  private static int count(Option option, Arguments arguments, int otherwise, int most)
+  private static int count(Option option, ParsedArguments arguments, int defaultValue, int max)
       throws Failure {
     String text = arguments.text(option);
-    return text == null ? otherwise : ValueParser.count(option.name(), text, most);
+    return text == null ? defaultValue : ValueParser.count(option.name(), text, max);
   }
 
   private static Duration warmUp(String warmUp) throws Failure {
@@ -238,12 +238,12 @@ final class BenchCommand implements Command {
    * empty prefix is refused, because the keys might belong to an application.
    */
   private static String prefix(String text) throws Failure {
-    int most = Limits.MAX_KEY_BYTES - BenchSettings.DIGITS;
+    int max = Limits.MAX_KEY_BYTES - BenchSettings.DIGITS;
     boolean blank = text.chars().anyMatch(each -> each == ' ' || isControl(each));
-    if (text.isEmpty() || blank || Bytes.utf8(text).length() > most) {
+    if (text.isEmpty() || blank || Bytes.utf8(text).length() > max) {
       throw Failure.usage(
           "invalid value for --prefix: \"%s\"".formatted(text),
-          "Use 1 to %d bytes without spaces, for example bench/.".formatted(most));
+          "Use 1 to %d bytes without spaces, for example bench/.".formatted(max));
     }
     return text;
   }

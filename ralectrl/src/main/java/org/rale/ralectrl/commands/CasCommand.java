@@ -34,7 +34,7 @@ final class CasCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     List<String> values =
         CommandValues.of(
             "CAS",
@@ -42,9 +42,9 @@ final class CasCommand implements Command {
             new CommandValues.Value(KEY, arguments),
             new CommandValues.Value(REVISION, arguments),
             new CommandValues.Value(VALUE, arguments));
-    Bytes bytesOfKey = Keys.key(values.get(0));
+    Bytes bytesOfKey = KeyArguments.key(values.get(0));
     long expected = ValueParser.revision("REVISION", values.get(1));
-    Bytes bytes = Values.read(values.get(2), context);
+    Bytes bytes = ValueArguments.read(values.get(2), context);
     StoreCommand cas =
         new StoreCommand.CompareAndSet(
             Origin.NONE,

@@ -32,7 +32,7 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
    * @throws Failure if the file is invalid, or contains a password that other users can read
    */
   static ClientSettings find(Map<String, String> environment) throws Failure {
-    for (File place : ThisNode.places("ralectrl.conf", environment)) {
+    for (File place : DefaultNode.searchPath("ralectrl.conf", environment)) {
       if (place.exists()) {
         ConfigFile file = ConfigFile.read(place.toPath(), environment);
         check(file);

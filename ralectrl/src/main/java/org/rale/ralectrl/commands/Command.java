@@ -16,7 +16,7 @@ public interface Command {
    * @throws Failure if the command fails; the caller prints it
    * @throws IOException if standard input or output fails
    */
-  void run(Arguments arguments, CommandContext context) throws Failure, IOException;
+  void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException;
 
   /**
    * Returns the program's exit code once {@link #run} has returned. Commands with several kinds of

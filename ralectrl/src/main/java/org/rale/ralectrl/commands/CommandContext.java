@@ -121,7 +121,7 @@ public record CommandContext(
       // Scripts rely on this option for the socket, whatever the user's settings are.
       node = options.apiKey() == null ? null : Path.of(options.config());
     } else if (!ServerSelection.isNamed(options, environment)) {
-      node = ThisNode.find(environment).configuration();
+      node = DefaultNode.find(environment).configuration();
     }
     return node == null || access.login() == null
         ? servers
@@ -129,7 +129,7 @@ public record CommandContext(
   }
 
   /** Runs the command. If no server is reachable, adds to the failure how the server was chosen. */
-  public void run(Command command, Arguments arguments) throws Failure, IOException {
+  public void run(Command command, ParsedArguments arguments) throws Failure, IOException {
     String key = options.apiKey();
     // A key in any other form is not a login.
     if (options.socket() != null && key != null && (key.startsWith("@") || key.contains(":"))) {
@@ -194,7 +194,7 @@ public record CommandContext(
   String config(String command) throws Failure {
     String config = options.config();
     if (config == null) {
-      throw CommandValues.wrong(command, "--config FILE is missing");
+      throw CommandValues.usageError(command, "--config FILE is missing");
     }
     return config;
   }

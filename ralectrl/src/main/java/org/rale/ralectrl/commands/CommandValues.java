@@ -19,7 +19,7 @@ final class CommandValues {
    * @param text the value of the option; null if it was not given
    */
   record Value(String option, @Nullable String text) {
-    Value(Option option, Arguments arguments) {
+    Value(Option option, ParsedArguments arguments) {
       this(option.name(), arguments.text(option));
     }
   }
@@ -42,15 +42,15 @@ final class CommandValues {
     }
     if (positions.isEmpty()) {
       if (!missing.isEmpty()) {
-        throw wrong(command, "%s is missing".formatted(String.join(", ", missing)));
+        throw usageError(command, "%s is missing".formatted(String.join(", ", missing)));
       }
       return byOption;
     }
     if (!byOption.isEmpty()) {
-      throw wrong(command, "values are given both by position and by option");
+      throw usageError(command, "values are given both by position and by option");
     }
     if (positions.size() != values.length) {
-      throw wrong(
+      throw usageError(
           command,
           "expected %d %s, got %d"
               .formatted(values.length, values.length == 1 ? "value" : "values", positions.size()));
@@ -69,10 +69,10 @@ final class CommandValues {
       return option;
     }
     if (option != null) {
-      throw wrong(command, "the value is given both by position and by option");
+      throw usageError(command, "the value is given both by position and by option");
     }
     if (positions.size() > 1) {
-      throw wrong(command, "expected at most 1 value, got " + positions.size());
+      throw usageError(command, "expected at most 1 value, got " + positions.size());
     }
     return positions.get(0);
   }
@@ -83,16 +83,17 @@ final class CommandValues {
    * @param expected the words that should follow, for messages
    * @return the first word after the subcommand; empty if none follows
    */
-  static String behindVerb(String command, List<String> words, int least, int most, String expected)
-      throws Failure {
+  static String afterSubcommand(
+      String command, List<String> words, int min, int max, String expected) throws Failure {
     int count = words.size() - 1;
-    if (count < least || count > most) {
-      throw wrong(command, "expected %s after %s, got %d".formatted(expected, words.get(0), count));
+    if (count < min || count > max) {
+      throw usageError(
+          command, "expected %s after %s, got %d".formatted(expected, words.get(0), count));
     }
     return count == 0 ? "" : words.get(1);
   }
 
-  static Failure wrong(String command, String message) {
+  static Failure usageError(String command, String message) {
     return Failure.usage(command + ": " + message, "Try \"ralectrl HELP %s\".".formatted(command));
   }
 }

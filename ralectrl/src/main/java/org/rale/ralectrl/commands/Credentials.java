@@ -135,7 +135,7 @@ final class Credentials implements Access {
         return null;
       }
       if (enabled == null && authorities == null && certificate == null) {
-        return tlsOfTheNode();
+        return localNodeTls();
       }
     }
     return new TlsFiles(authorities, certificate, path(options.keyFile(), KEY_FILE, settings));
@@ -151,7 +151,7 @@ final class Credentials implements Access {
   /** Returns the configuration of the node on this machine; null if this user can read none. */
   private @Nullable ConfigFile nodeConfig() {
     String named = options.config();
-    File file = named == null ? ThisNode.file(environment) : new File(named);
+    File file = named == null ? DefaultNode.file(environment) : new File(named);
     try {
       return file == null ? null : ConfigFile.read(file.toPath(), environment);
     } catch (Failure e) {
@@ -164,7 +164,7 @@ final class Credentials implements Access {
    * Returns the local node's TLS files; null if it has TLS off or this user can't read its
    * configuration.
    */
-  private @Nullable TlsFiles tlsOfTheNode() throws Failure {
+  private @Nullable TlsFiles localNodeTls() throws Failure {
     ConfigFile node = nodeConfig();
     if (node == null) {
       return null;

@@ -34,28 +34,28 @@ final class DbCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     if (arguments.positions().isEmpty()) {
-      throw CommandValues.wrong("DB", "missing subcommand (check, dump or keys) and FILE");
+      throw CommandValues.usageError("DB", "missing subcommand (check, dump or keys) and FILE");
     }
     String what = arguments.positions().get(0).toLowerCase(Locale.ROOT);
     boolean keys = what.equals("keys");
     if (!keys && !what.equals("check") && !what.equals("dump")) {
-      throw CommandValues.wrong(
+      throw CommandValues.usageError(
           "DB", "unknown subcommand \"%s\": expected check, dump or keys".formatted(what));
     }
     if (arguments.positions().size() != 2) {
-      throw CommandValues.wrong(
+      throw CommandValues.usageError(
           "DB",
           "expected 1 FILE after %s, got %d".formatted(what, arguments.positions().size() - 1));
     }
     boolean values = arguments.has(VALUES);
     if (values && what.equals("check")) {
-      throw CommandValues.wrong("DB", "--values applies only to dump and keys");
+      throw CommandValues.usageError("DB", "--values applies only to dump and keys");
     }
     boolean snapshot = arguments.has(SNAPSHOT);
     if (snapshot && !keys) {
-      throw CommandValues.wrong("DB", "--snapshot applies only to keys");
+      throw CommandValues.usageError("DB", "--snapshot applies only to keys");
     }
     Inspector inspector =
         new Inspector(

@@ -25,12 +25,12 @@ final class DeleteCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String text =
         CommandValues.of("DELETE", arguments.positions(), new CommandValues.Value(KEY, arguments))
             .get(0);
     context.show(
-        new Request.Change(new StoreCommand.Delete(Origin.NONE, Keys.key(text))),
+        new Request.Change(new StoreCommand.Delete(Origin.NONE, KeyArguments.key(text))),
         Response.Deleted.class,
         reply -> context.output().line("deleted " + reply.count()));
   }

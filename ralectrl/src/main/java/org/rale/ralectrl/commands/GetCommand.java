@@ -31,13 +31,13 @@ final class GetCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String text =
         CommandValues.of("GET", arguments.positions(), new CommandValues.Value(KEY, arguments))
             .get(0);
     context.show(
         new Request.Get(
-            Keys.key(text),
+            KeyArguments.key(text),
             arguments.has(LOCAL),
             ValueParser.pastRevision(arguments.text(REVISION))),
         Response.Value.class,

@@ -15,7 +15,7 @@ import org.rale.ralectrl.output.Output.Format;
  * @param before the arguments before the command
  * @param after the arguments after it
  */
-public record GlobalOptions(Arguments before, Arguments after) {
+public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
   private static final Option SERVER =
       Option.text(
           "HOST:PORT[,...]",
@@ -120,7 +120,7 @@ public record GlobalOptions(Arguments before, Arguments after) {
    * Returns the arguments that name the servers. Server options after the command replace all those
    * before it.
    */
-  private Arguments serverArguments() {
+  private ParsedArguments serverArguments() {
     return namesServer(after) ? after : before;
   }
 
@@ -129,7 +129,7 @@ public record GlobalOptions(Arguments before, Arguments after) {
     return namesServer(serverArguments());
   }
 
-  private static boolean namesServer(Arguments arguments) {
+  private static boolean namesServer(ParsedArguments arguments) {
     return arguments.has(SERVER)
         || arguments.has(HOST)
         || arguments.has(PORT)

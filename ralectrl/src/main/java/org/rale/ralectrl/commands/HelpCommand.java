@@ -17,7 +17,7 @@ final class HelpCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String name = CommandValues.optional("HELP", arguments.positions(), null);
     if (name == null) {
       context.output().line(Usage.program());

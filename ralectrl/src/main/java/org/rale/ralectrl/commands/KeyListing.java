@@ -39,7 +39,7 @@ record KeyListing(Client client, Output output, boolean values) {
    * @param revision the revision to read at; 0 for the latest
    */
   void print(KeyRange range, int limit, long revision) throws Failure, IOException {
-    print(jsonBegun(), 0, range, limit, revision);
+    print(openJson(), 0, range, limit, revision);
   }
 
   /**
@@ -48,7 +48,7 @@ record KeyListing(Client client, Output output, boolean values) {
    * @param first the first keys of the range, as a reply to KEYS
    */
   void printFrom(Response.KeyList first, KeyRange range) throws Failure, IOException {
-    JsonLine json = jsonBegun();
+    JsonLine json = openJson();
     if (output.isJson()) {
       first.keys().forEach(key -> json.element("key", key));
     } else {
@@ -93,7 +93,7 @@ record KeyListing(Client client, Output output, boolean values) {
       byte[] line = json.close('}').toByteArray();
       output.line(new String(line, StandardCharsets.UTF_8));
     } else {
-      warnOfMore(more, shown);
+      warnIfTruncated(more, shown);
     }
   }
 
@@ -147,7 +147,7 @@ record KeyListing(Client client, Output output, boolean values) {
     }
   }
 
-  void warnOfMore(boolean more, int shown) throws IOException {
+  void warnIfTruncated(boolean more, int shown) throws IOException {
     if (more) {
       output.warning("there are more keys than the %d shown".formatted(shown));
       output.hint("Use a longer prefix.");
@@ -155,7 +155,7 @@ record KeyListing(Client client, Output output, boolean values) {
   }
 
   /** Returns the opening of a server's reply to KEYS or RANGE. */
-  private JsonLine jsonBegun() {
+  private JsonLine openJson() {
     return new JsonLine(1024)
         .open('{')
         .field("status", "ok")

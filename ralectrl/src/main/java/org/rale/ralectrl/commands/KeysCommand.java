@@ -37,12 +37,13 @@ final class KeysCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     Bytes prefix =
-        Keys.prefix(CommandValues.optional("KEYS", arguments.positions(), arguments.text(PREFIX)));
+        KeyArguments.prefix(
+            CommandValues.optional("KEYS", arguments.positions(), arguments.text(PREFIX)));
     KeyRange range = range(prefix, arguments.text(START), arguments.text(END));
     String limit = arguments.text(LIMIT);
-    int most =
+    int max =
         limit == null ? Limits.MAX_KEYS : ValueParser.count("--limit", limit, Limits.MAX_KEYS);
     long revision = ValueParser.pastRevision(arguments.text(REVISION));
     Client client =
@@ -51,11 +52,11 @@ final class KeysCommand implements Command {
     KeyListing listing = new KeyListing(client, context.output(), arguments.has(VALUES));
     boolean ranged = arguments.has(START) || arguments.has(END);
     if (ranged || revision != 0 || arguments.has(VALUES)) {
-      listing.print(range, limit == null ? Integer.MAX_VALUE : most, revision);
+      listing.print(range, limit == null ? Integer.MAX_VALUE : max, revision);
       return;
     }
     // KEYS does not send the values, and every release supports it.
-    ServerReply reply = client.ask(new Request.Keys(prefix, most));
+    ServerReply reply = client.ask(new Request.Keys(prefix, max));
     Response.KeyList first = reply.as(Response.KeyList.class);
     if (first.truncated() && limit == null) {
       listing.printFrom(first, range);
@@ -63,7 +64,7 @@ final class KeysCommand implements Command {
       context.output().line(reply.json());
     } else {
       listing.printText(first.keys());
-      listing.warnOfMore(first.truncated(), first.keys().size());
+      listing.warnIfTruncated(first.truncated(), first.keys().size());
     }
   }
 
@@ -71,8 +72,8 @@ final class KeysCommand implements Command {
   private static KeyRange range(Bytes prefix, @Nullable String start, @Nullable String end)
       throws Failure {
     KeyRange all = KeyRange.startingWith(prefix);
-    Bytes from = Keys.prefix(start);
-    Bytes to = end == null ? null : Keys.key(end);
+    Bytes from = KeyArguments.prefix(start);
+    Bytes to = end == null ? null : KeyArguments.key(end);
     Bytes last = all.end();
     return new KeyRange(
         from.compareTo(all.from()) > 0 ? from : all.from(),

@@ -31,7 +31,7 @@ final class LeaderCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     List<ServerAddress> servers = context.servers();
     Duration each = context.timeout(CommandContext.REQUEST_TIMEOUT).dividedBy(servers.size());
     for (int index = 0; ; index++) {

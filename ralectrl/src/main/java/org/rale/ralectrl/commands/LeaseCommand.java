@@ -38,9 +38,9 @@ final class LeaseCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     if (arguments.positions().isEmpty()) {
-      throw CommandValues.wrong("LEASE", WORDS + " is missing");
+      throw CommandValues.usageError("LEASE", WORDS + " is missing");
     }
     switch (arguments.positions().get(0).toLowerCase(Locale.ROOT)) {
       case "grant" ->
@@ -51,7 +51,7 @@ final class LeaseCommand implements Command {
           revoke(ValueParser.lease("LEASE", onlyValue(arguments.positions(), "LEASE")), context);
       case "list" -> list(arguments.positions(), context);
       default ->
-          throw CommandValues.wrong(
+          throw CommandValues.usageError(
               "LEASE",
               "unknown subcommand \"%s\": expected %s"
                   .formatted(arguments.positions().get(0), WORDS));
@@ -61,7 +61,7 @@ final class LeaseCommand implements Command {
   /** Returns the only value after the subcommand. */
   private static String onlyValue(List<String> positions, String name) throws Failure {
     if (positions.size() != 2) {
-      throw CommandValues.wrong(
+      throw CommandValues.usageError(
           "LEASE",
           "expected 1 %s after %s, got %d".formatted(name, positions.get(0), positions.size() - 1));
     }
@@ -95,7 +95,7 @@ final class LeaseCommand implements Command {
   private static void list(List<String> positions, CommandContext context)
       throws Failure, IOException {
     if (positions.size() > 1) {
-      throw CommandValues.wrong(
+      throw CommandValues.usageError(
           "LEASE", "expected nothing after list, got " + (positions.size() - 1));
     }
     context.show(

@@ -22,7 +22,7 @@ final class ListCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     context.show(
         new Request.ListNodes(),
         Response.Nodes.class,

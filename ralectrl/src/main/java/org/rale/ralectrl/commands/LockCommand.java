@@ -60,7 +60,7 @@ final class LockCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
     Lock.Plan plan = plan(arguments);
     Client client =
@@ -83,21 +83,21 @@ final class LockCommand implements Command {
     return exitCode;
   }
 
-  private static Lock.Plan plan(Arguments arguments) throws Failure {
+  private static Lock.Plan plan(ParsedArguments arguments) throws Failure {
     int end = arguments.words().indexOf(END_OF_OPTIONS);
     if (end < 0) {
-      throw CommandValues.wrong("LOCK", "-- is missing before the command");
+      throw CommandValues.usageError("LOCK", "-- is missing before the command");
     }
     int after = arguments.words().size() - end - 1;
     int before = arguments.positions().size() - after;
     if (before != 1) {
-      throw CommandValues.wrong("LOCK", "expected 1 NAME before --, got " + before);
+      throw CommandValues.usageError("LOCK", "expected 1 NAME before --, got " + before);
     }
     if (after == 0) {
-      throw CommandValues.wrong("LOCK", "COMMAND is missing after --");
+      throw CommandValues.usageError("LOCK", "COMMAND is missing after --");
     }
     String name = ValueParser.notEmpty("NAME", arguments.positions().get(0));
-    Keys.key(Lock.PREFIX + name);
+    KeyArguments.key(Lock.PREFIX + name);
     String ttl = arguments.text(TTL);
     String wait = arguments.text(WAIT);
     return new Lock.Plan(

@@ -21,7 +21,7 @@ final class Passwords {
    * Set by scripts/ralectrl if standard input is a terminal. Java provides a console only if
    * standard output is a terminal too.
    */
-  private static final String ASKS = "rale.terminal.input";
+  private static final String TERMINAL_INPUT = "rale.terminal.input";
 
   private Passwords() {}
 
@@ -33,7 +33,7 @@ final class Passwords {
    */
   @SuppressWarnings("SystemConsoleNull") // Java 22 and later always have a usable console.
   static String ask(String user, InputStream input) throws Failure, IOException {
-    if (!Boolean.getBoolean(ASKS)) {
+    if (!Boolean.getBoolean(TERMINAL_INPUT)) {
       String source = "standard input";
       List<Problem> problems = new ArrayList<>();
       String text = EditorText.read(input, new Place(source, 0), problems).orElse("");

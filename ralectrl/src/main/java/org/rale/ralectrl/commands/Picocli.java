@@ -56,12 +56,12 @@ final class Picocli {
     }
   }
 
-  static Arguments global(List<String> words) throws Failure {
+  static ParsedArguments global(List<String> words) throws Failure {
     Picocli picocli = new Picocli(GLOBAL);
     return picocli.read(picocli.line().setStopAtUnmatched(true), "", words);
   }
 
-  static Arguments command(Syntax syntax, List<String> words) throws Failure {
+  static ParsedArguments command(Syntax syntax, List<String> words) throws Failure {
     Picocli picocli = new Picocli(syntax);
     for (Option option : GlobalOptions.ALL) {
       // If the command has an option with the same name, such as -p of ADD, that one wins.
@@ -127,7 +127,8 @@ final class Picocli {
    *
    * @param command the name of the command, for messages; empty in the first step
    */
-  private Arguments read(CommandLine line, String command, List<String> words) throws Failure {
+  private ParsedArguments read(CommandLine line, String command, List<String> words)
+      throws Failure {
     try {
       line.parseArgs(words.toArray(String[]::new));
     } catch (UnmatchedArgumentException e) {
@@ -137,7 +138,7 @@ final class Picocli {
       String message = lowerFirst(String.valueOf(e.getMessage()));
       throw command.isEmpty()
           ? Failure.usage(message, "Try \"ralectrl HELP\".")
-          : CommandValues.wrong(command, message);
+          : CommandValues.usageError(command, message);
     }
     Map<String, String> found = new HashMap<>();
     options.forEach(
@@ -152,12 +153,12 @@ final class Picocli {
         command.isEmpty()
             ? line.getUnmatchedArguments()
             : positional.isEmpty() ? List.of() : positional.get(0).getValue();
-    return new Arguments(words, found, positions == null ? List.of() : positions);
+    return new ParsedArguments(words, found, positions == null ? List.of() : positions);
   }
 
   private static Failure unmatched(String command, String first) {
     if (!first.startsWith("-")) {
-      return CommandValues.wrong(command, "unexpected argument \"%s\"".formatted(first));
+      return CommandValues.usageError(command, "unexpected argument \"%s\"".formatted(first));
     }
     return Failure.usage(
         "%s: unknown option %s".formatted(command, first),

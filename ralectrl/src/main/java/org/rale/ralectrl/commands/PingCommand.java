@@ -19,7 +19,7 @@ final class PingCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     context.show(new Request.Ping(), Response.Pong.class, reply -> context.output().line("PONG"));
   }
 }

@@ -33,18 +33,18 @@ final class PutCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     List<String> values =
         CommandValues.of(
             "PUT",
             keyAndValue(arguments.positions()),
             new CommandValues.Value(KEY, arguments),
             new CommandValues.Value(VALUE, arguments));
-    Bytes bytes = Values.read(values.get(1), context);
+    Bytes bytes = ValueArguments.read(values.get(1), context);
     StoreCommand put =
         new StoreCommand.Put(
             Origin.NONE,
-            Keys.key(values.get(0)),
+            KeyArguments.key(values.get(0)),
             bytes,
             ValueParser.optionalLease(arguments.text(LEASE)));
     context.show(

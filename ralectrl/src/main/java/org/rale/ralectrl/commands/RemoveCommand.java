@@ -23,7 +23,7 @@ final class RemoveCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String id =
         CommandValues.of(
                 "REMOVE", arguments.positions(), new CommandValues.Value(NODE_ID, arguments))

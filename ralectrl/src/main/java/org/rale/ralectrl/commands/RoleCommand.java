@@ -36,11 +36,11 @@ final class RoleCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     List<String> words = arguments.positions();
     switch (words.isEmpty() ? "" : words.get(0).toLowerCase(Locale.ROOT)) {
       case "list" -> {
-        CommandValues.behindVerb("ROLE", words, 0, 0, "nothing");
+        CommandValues.afterSubcommand("ROLE", words, 0, 0, "nothing");
         context.show(
             new AccessRequest.ListRoles(),
             AccessResponse.Roles.class,
@@ -57,18 +57,18 @@ final class RoleCommand implements Command {
         context.change(new AccessRequest.RevokeRights(words.get(1), rights));
       }
       default ->
-          throw CommandValues.wrong(
+          throw CommandValues.usageError(
               "ROLE", "expected a subcommand: list, add, remove, grant or revoke");
     }
   }
 
   private static String role(List<String> words) throws Failure {
-    return CommandValues.behindVerb("ROLE", words, 1, 1, "ROLE");
+    return CommandValues.afterSubcommand("ROLE", words, 1, 1, "ROLE");
   }
 
   private static List<AccessRight> rights(List<String> words) throws Failure {
-    CommandValues.behindVerb("ROLE", words, 2, 3, "ROLE RIGHT [PREFIX]");
-    Bytes prefix = Keys.prefix(words.size() > 3 ? words.get(3) : null);
+    CommandValues.afterSubcommand("ROLE", words, 2, 3, "ROLE RIGHT [PREFIX]");
+    Bytes prefix = KeyArguments.prefix(words.size() > 3 ? words.get(3) : null);
     AccessRight read = new AccessRight(Kind.READ, prefix);
     AccessRight write = new AccessRight(Kind.WRITE, prefix);
     return switch (words.get(2).toLowerCase(Locale.ROOT)) {
@@ -76,7 +76,7 @@ final class RoleCommand implements Command {
       case "write" -> List.of(write);
       case "readwrite" -> List.of(read, write);
       default ->
-          throw CommandValues.wrong(
+          throw CommandValues.usageError(
               "ROLE",
               "unknown right \"%s\": expected read, write or readwrite".formatted(words.get(2)));
     };

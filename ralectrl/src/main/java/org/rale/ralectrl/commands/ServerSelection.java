@@ -12,7 +12,7 @@ import org.rale.request.ErrorCode;
 
 /**
  * Chooses the servers: those on the command line, else those in RALE_SERVER or ralectrl.conf, else
- * {@link ThisNode}. The command line may name them in only one way, because it would be unclear
+ * {@link DefaultNode}. The command line may name them in only one way, because it would be unclear
  * which should win.
  */
 final class ServerSelection {
@@ -51,7 +51,7 @@ final class ServerSelection {
     }
     String setting = ClientSettings.find(environment).text(ClientSettings.SERVER);
     return setting == null
-        ? List.of(ThisNode.find(environment).addressUnlessServed(ThisNode.USUAL))
+        ? List.of(DefaultNode.find(environment).addressUnlessListening(DefaultNode.DEFAULT_ADDRESS))
         : ServerAddress.parseList(setting, "server in ralectrl.conf");
   }
 
@@ -61,7 +61,7 @@ final class ServerSelection {
     boolean unreached =
         failure.code() == ErrorCode.NODE_UNREACHABLE || failure.code() == ErrorCode.TIMEOUT;
     return unreached && failure.json() == null && !isNamed(options, environment)
-        ? failure.with(ThisNode.find(environment).notes())
+        ? failure.with(DefaultNode.find(environment).notes())
         : failure;
   }
 
@@ -82,12 +82,12 @@ final class ServerSelection {
         return Path.of(text);
       }
     } catch (InvalidPathException e) {
-      throw noPath(option, text);
+      throw invalidPath(option, text);
     }
-    throw noPath(option, text);
+    throw invalidPath(option, text);
   }
 
-  private static Failure noPath(String option, String text) {
+  private static Failure invalidPath(String option, String text) {
     return Failure.usage(
         "invalid value for %s: \"%s\"".formatted(option, text), "Specify a file path.");
   }

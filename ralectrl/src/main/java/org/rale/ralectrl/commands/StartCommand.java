@@ -31,11 +31,11 @@ final class StartCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String config = context.config("START");
     ServerAddress.Unix socket = ServerSelection.controlSocket(config, context.environment());
     Deadline deadline = Deadline.in(context.timeout(CommandContext.LONG_TIMEOUT));
-    if (runs(socket, deadline)) {
+    if (isRunning(socket, deadline)) {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.BAD_REQUEST,
@@ -53,7 +53,7 @@ final class StartCommand implements Command {
                 : "node %d started".formatted(node.id()));
   }
 
-  private static boolean runs(ServerAddress.Unix socket, Deadline deadline) throws Failure {
+  private static boolean isRunning(ServerAddress.Unix socket, Deadline deadline) throws Failure {
     try {
       LocalNode.find(socket, deadline);
       return true;
@@ -111,7 +111,7 @@ final class StartCommand implements Command {
               "See its messages above or in its log.");
         }
       }
-      if (ended && runs(socket, deadline)) {
+      if (ended && isRunning(socket, deadline)) {
         return LocalNode.find(socket, deadline);
       }
       LocalNode.pause();

@@ -24,7 +24,7 @@ final class StatusCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     context.show(
         new Request.Status(),
         Response.StatusReport.class,

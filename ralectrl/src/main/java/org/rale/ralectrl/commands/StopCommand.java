@@ -23,7 +23,7 @@ final class StopCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     ServerAddress.Unix socket = socket(context);
     Deadline deadline = Deadline.in(context.timeout(CommandContext.LONG_TIMEOUT));
     LocalNode node = LocalNode.find(socket, deadline);
@@ -45,9 +45,9 @@ final class StopCommand implements Command {
       return (ServerAddress.Unix)
           ServerSelection.servers(context.options(), context.environment()).get(0);
     }
-    Path found = ThisNode.find(context.environment()).configuration();
+    Path found = DefaultNode.find(context.environment()).configuration();
     if (context.options().hasServer() || found == null) {
-      throw CommandValues.wrong("STOP", "--config FILE is missing");
+      throw CommandValues.usageError("STOP", "--config FILE is missing");
     }
     return NodeAddresses.of(found, context.environment()).socket();
   }

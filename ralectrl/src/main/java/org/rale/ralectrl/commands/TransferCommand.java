@@ -21,7 +21,7 @@ final class TransferCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String id = CommandValues.optional("TRANSFER", arguments.positions(), arguments.text(NODE_ID));
     context.show(
         new Request.Transfer(id == null ? 0 : ValueParser.nodeId("--node-id", id)),

@@ -38,9 +38,10 @@ final class TxnCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     if (arguments.positions().size() != 1) {
-      throw CommandValues.wrong("TXN", "expected 1 DOCUMENT, got " + arguments.positions().size());
+      throw CommandValues.usageError(
+          "TXN", "expected 1 DOCUMENT, got " + arguments.positions().size());
     }
     Request.Change request = TxnDocument.read(arguments.positions().get(0), context.input());
     ServerReply reply =

@@ -114,7 +114,7 @@ final class TxnDocument {
         throw malformed("unexpected text after the JSON object");
       }
     } catch (JsonProcessingException e) {
-      throw malformed(where(e.getLocation()) + inShort(e.getOriginalMessage()));
+      throw malformed(where(e.getLocation()) + withoutSource(e.getOriginalMessage()));
     }
     return line.toByteArray();
   }
@@ -126,7 +126,7 @@ final class TxnDocument {
   }
 
   /** Removes the parser's description of where the value began, which is meant for programmers. */
-  private static String inShort(String message) {
+  private static String withoutSource(String message) {
     int origin = message.indexOf(" [Source: ");
     int bracket = origin < 0 ? -1 : message.lastIndexOf(" (", origin);
     return bracket < 0 ? message : message.substring(0, bracket);

@@ -45,7 +45,7 @@ final class UserCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     List<String> words = arguments.positions();
     String verb = words.isEmpty() ? "" : words.get(0).toLowerCase(Locale.ROOT);
     boolean force = arguments.has(FORCE);
@@ -75,17 +75,17 @@ final class UserCommand implements Command {
           context.change(
               new AccessRequest.RevokeRole(expect(words, 2, "NAME ROLE"), words.get(2), force));
       default ->
-          throw CommandValues.wrong(
+          throw CommandValues.usageError(
               "USER", "expected a subcommand: list, add, password, remove, grant or revoke");
     }
   }
 
   /** Checks the number of words after the subcommand, and returns the first. */
   private static String expect(List<String> words, int count, String what) throws Failure {
-    return CommandValues.behindVerb("USER", words, count, count, what);
+    return CommandValues.afterSubcommand("USER", words, count, count, what);
   }
 
-  private static Secret password(String user, Arguments arguments, CommandContext context)
+  private static Secret password(String user, ParsedArguments arguments, CommandContext context)
       throws Failure, IOException {
     @Nullable String file = arguments.text(PASSWORD_FILE);
     return new Secret(

@@ -51,8 +51,8 @@ final class ValueParser {
     return text == null ? 0 : lease("--lease", text);
   }
 
-  static int count(String name, String text, int most) throws Failure {
-    return (int) number(name, text, 1, most);
+  static int count(String name, String text, int max) throws Failure {
+    return (int) number(name, text, 1, max);
   }
 
   /** Parses a Boolean setting, in any spelling that raled accepts. */
@@ -73,27 +73,27 @@ final class ValueParser {
     return text;
   }
 
-  static long number(String name, String text, long least, long most) throws Failure {
+  static long number(String name, String text, long min, long max) throws Failure {
     // A long has at most 19 digits.
     if (text.matches("[0-9]{1,19}")) {
       try {
         long number = Long.parseLong(text);
-        if (number >= least && number <= most) {
+        if (number >= min && number <= max) {
           return number;
         }
       } catch (NumberFormatException e) {
-        throw outOfRange(name, text, least, most);
+        throw outOfRange(name, text, min, max);
       }
     }
-    throw outOfRange(name, text, least, most);
+    throw outOfRange(name, text, min, max);
   }
 
-  private static Failure outOfRange(String name, String text, long least, long most) {
+  private static Failure outOfRange(String name, String text, long min, long max) {
     return Failure.usage(
         "invalid value for %s: \"%s\"".formatted(name, text),
-        most == Long.MAX_VALUE
-            ? "Use an integer of at least %d.".formatted(least)
-            : "Use an integer from %d to %d.".formatted(least, most));
+        max == Long.MAX_VALUE
+            ? "Use an integer of at least %d.".formatted(min)
+            : "Use an integer from %d to %d.".formatted(min, max));
   }
 
   /** Parses seconds, with decimals, from a millisecond to an hour. */
@@ -114,18 +114,17 @@ final class ValueParser {
     return seconds(name, text, BigDecimal.ZERO, LONGEST_TTL);
   }
 
-  private static Duration seconds(String name, String text, BigDecimal least, BigDecimal most)
+  private static Duration seconds(String name, String text, BigDecimal min, BigDecimal max)
       throws Failure {
     if (text.length() <= 16 && text.matches("[0-9]+(\\.[0-9]*)?|\\.[0-9]+")) {
       BigDecimal seconds = new BigDecimal(text);
-      if (seconds.compareTo(least) >= 0 && seconds.compareTo(most) <= 0) {
+      if (seconds.compareTo(min) >= 0 && seconds.compareTo(max) <= 0) {
         return Duration.ofNanos(seconds.movePointRight(9).longValue());
       }
     }
     throw Failure.usage(
         "invalid value for %s: \"%s\"".formatted(name, text),
         "Use a number of seconds from %s to %s, for example 2 or %s."
-            .formatted(
-                least.toPlainString(), most.toPlainString(), least.scale() > 0 ? "0.5" : "1.5"));
+            .formatted(min.toPlainString(), max.toPlainString(), min.scale() > 0 ? "0.5" : "1.5"));
   }
 }

@@ -40,17 +40,18 @@ final class WaitCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
     if (arguments.positions().isEmpty() || arguments.positions().size() > 2) {
-      throw CommandValues.wrong(
+      throw CommandValues.usageError(
           "WAIT", "expected KEY [REVISION], got %d values".formatted(arguments.positions().size()));
     }
     long revision =
         arguments.positions().size() == 1
             ? 0
             : ValueParser.revision("REVISION", arguments.positions().get(1));
-    Request.Wait request = new Request.Wait(Keys.key(arguments.positions().get(0)), revision);
+    Request.Wait request =
+        new Request.Wait(KeyArguments.key(arguments.positions().get(0)), revision);
     ServerReply reply = await(request, context);
     Response.Value value = reply.as(Response.Value.class);
     if (context.output().isJson()) {

@@ -8,7 +8,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.KeyWatch;
+import org.rale.ralectrl.client.KeyWatcher;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Quoted;
@@ -43,23 +43,24 @@ final class WatchCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
     Bytes bytes =
-        Keys.prefix(CommandValues.optional("WATCH", arguments.positions(), arguments.text(PREFIX)));
+        KeyArguments.prefix(
+            CommandValues.optional("WATCH", arguments.positions(), arguments.text(PREFIX)));
     String count = arguments.text(COUNT);
-    int most = count == null ? 0 : ValueParser.count("--count", count, Integer.MAX_VALUE);
+    int max = count == null ? 0 : ValueParser.count("--count", count, Integer.MAX_VALUE);
     String from = arguments.text(FROM);
     long revision = from == null ? -1 : ValueParser.revision("--from", from);
     ShutdownAction interrupted = new ShutdownAction(() -> Runtime.getRuntime().halt(ExitCode.DONE));
-    try (KeyWatch watch =
-        new KeyWatch(
+    try (KeyWatcher watch =
+        new KeyWatcher(
             context.servers(),
             context.access(),
             bytes,
             revision,
             context.timeout(CommandContext.REQUEST_TIMEOUT))) {
-      follow(watch, most, context);
+      follow(watch, max, context);
     } catch (IOException e) {
       if (!BROKEN_PIPE.equals(e.getMessage())) {
         throw e;
@@ -73,13 +74,13 @@ final class WatchCommand implements Command {
    * Prints the changes. Stops only between revisions, so that a caller that resumes from the last
    * line's revision misses nothing.
    */
-  private static void follow(KeyWatch watch, int most, CommandContext context)
+  private static void follow(KeyWatcher watch, int max, CommandContext context)
       throws Failure, IOException {
     int printed = 0;
     long last = -1;
-    while (most == 0 || printed < most) {
+    while (max == 0 || printed < max) {
       for (KeyChange change : watch.next().changes()) {
-        if (most > 0 && printed >= most && change.revision() != last) {
+        if (max > 0 && printed >= max && change.revision() != last) {
           return;
         }
         context.output().line(context.output().isJson() ? json(change) : text(change));

@@ -3,7 +3,7 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.util.List;
 import org.rale.InstalledFiles;
-import org.rale.ralectrl.client.LeaderWatch;
+import org.rale.ralectrl.client.LeaderWatcher;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -33,13 +33,13 @@ final class WatchLeaderCommand implements Command {
   }
 
   @Override
-  public void run(Arguments arguments, CommandContext context) throws Failure, IOException {
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
     String count = arguments.text(COUNT);
     int lines = count == null ? 0 : ValueParser.count("--count", count, Integer.MAX_VALUE);
     ShutdownAction interrupted = new ShutdownAction(() -> Runtime.getRuntime().halt(ExitCode.DONE));
-    try (LeaderWatch watch =
-        new LeaderWatch(
+    try (LeaderWatcher watch =
+        new LeaderWatcher(
             context.servers(), context.access(), context.timeout(CommandContext.REQUEST_TIMEOUT))) {
       for (int printed = 0; lines == 0 || printed < lines; printed++) {
         ServerReply reply = watch.next();

@@ -55,7 +55,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
   private void header(StringBuilder text) {
     long cluster = file.identity().clusterId();
     field(text, "format version", "" + file.formatVersion());
-    field(text, "cluster id", cluster == 0 ? "none: not in a cluster" : Members.hex(cluster));
+    field(text, "cluster id", cluster == 0 ? "none: not in a cluster" : MemberFormat.hex(cluster));
     if (file.isBackup()) {
       field(
           text,
@@ -65,7 +65,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
               : "yes, but unusable");
     } else {
       field(text, "node id", "" + file.identity().nodeId());
-      field(text, "incarnation", Members.hex(file.identity().incarnation()));
+      field(text, "incarnation", MemberFormat.hex(file.identity().incarnation()));
     }
     field(text, "sealed end", "" + file.sealedEnd());
   }
@@ -101,7 +101,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
         "membership",
         held.membership().isEmpty() ? "none" : "as of index " + held.membershipIndex());
     for (Member member : held.membership().members()) {
-      field(text, "  member", Members.text(member));
+      field(text, "  member", MemberFormat.text(member));
     }
     field(
         text,
@@ -154,9 +154,9 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
     line.field("symbolic_link", Files.isSymbolicLink(path))
         .field("format_version", file.formatVersion())
         .field("backup", file.isBackup())
-        .field("cluster_id", Members.hex(file.identity().clusterId()))
+        .field("cluster_id", MemberFormat.hex(file.identity().clusterId()))
         .field("node_id", file.identity().nodeId())
-        .field("incarnation", Members.hex(file.identity().incarnation()))
+        .field("incarnation", MemberFormat.hex(file.identity().incarnation()))
         .field("sealed_end", file.sealedEnd())
         .field("batches", survey.reach().batches())
         .field("batch_bytes", survey.reach().bytes());
@@ -174,7 +174,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
           .field("hint", damage.hint())
           .close('}');
     }
-    return Failures.text(line.close('}'));
+    return FileFailures.text(line.close('}'));
   }
 
   private static void contents(JsonLine line, Survey.Held held) {
@@ -197,7 +197,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
     }
     line.close('}');
     line.name("membership").open('{').field("index", held.membershipIndex());
-    Members.json(line, held.membership()).close('}');
+    MemberFormat.json(line, held.membership()).close('}');
     line.field("committed_at_least", held.committed());
     if (held.table().appliedIndex() == held.lastIndex()) {
       line.name("table")

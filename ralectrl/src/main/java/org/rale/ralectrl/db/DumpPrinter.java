@@ -21,9 +21,9 @@ import org.rale.raft.Payload;
 final class DumpPrinter implements Consumer<FileRecord> {
   private static final String COLUMNS = "%12s %8s  %-8s %10s %8s  %s";
 
-  private final Lines lines;
+  private final BufferedLines lines;
   private final boolean json;
-  private final Commands commands;
+  private final CommandFormat commands;
 
   /**
    * The index of the last entry or snapshot. If another entry with this or a lower index follows,
@@ -38,10 +38,10 @@ final class DumpPrinter implements Consumer<FileRecord> {
   private long pieces;
   private long pieceBytes;
 
-  DumpPrinter(Lines lines, boolean json, boolean values) throws IOException {
+  DumpPrinter(BufferedLines lines, boolean json, boolean values) throws IOException {
     this.lines = lines;
     this.json = json;
-    this.commands = new Commands(values);
+    this.commands = new CommandFormat(values);
     if (!json) {
       lines.add(COLUMNS.formatted("OFFSET", "BATCH", "KIND", "INDEX", "TERM", "WHAT"));
     }
@@ -105,7 +105,7 @@ final class DumpPrinter implements Consumer<FileRecord> {
 
   private String describe(FileRecord record) {
     if (record instanceof FileRecord.Snapshot snapshot) {
-      return "members " + Members.text(snapshot.meta().membership());
+      return "members " + MemberFormat.text(snapshot.meta().membership());
     } else if (record instanceof FileRecord.TermAndVote state) {
       HardState hardState = state.hardState();
       return hardState.votedFor() == 0 ? "no vote" : "for node " + hardState.votedFor();
@@ -123,14 +123,14 @@ final class DumpPrinter implements Consumer<FileRecord> {
     if (payload instanceof Payload.Command command) {
       return commands.text(command.bytes());
     } else if (payload instanceof Payload.Members members) {
-      return "members " + Members.text(members.membership());
+      return "members " + MemberFormat.text(members.membership());
     }
     return "empty";
   }
 
   private JsonLine members(JsonLine line, FileRecord record) {
     if (record instanceof FileRecord.Snapshot snapshot) {
-      return Members.json(line, snapshot.meta().membership());
+      return MemberFormat.json(line, snapshot.meta().membership());
     } else if (record instanceof FileRecord.TermAndVote state) {
       return line.field("voted_for", state.hardState().votedFor());
     } else if (record instanceof FileRecord.LogEntry entry) {
@@ -138,7 +138,7 @@ final class DumpPrinter implements Consumer<FileRecord> {
       if (payload instanceof Payload.Command command) {
         commands.json(line, command.bytes());
       } else if (payload instanceof Payload.Members members) {
-        Members.json(line.field("command", "MEMBERS"), members.membership());
+        MemberFormat.json(line.field("command", "MEMBERS"), members.membership());
       } else {
         line.field("command", "EMPTY");
       }
@@ -212,6 +212,6 @@ final class DumpPrinter implements Consumer<FileRecord> {
   }
 
   private void end(JsonLine line) throws IOException {
-    lines.add(Failures.text(line.close('}')));
+    lines.add(FileFailures.text(line.close('}')));
   }
 }

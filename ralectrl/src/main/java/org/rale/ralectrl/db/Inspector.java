@@ -34,7 +34,7 @@ public final class Inspector {
    * @throws Failure if the file is damaged or can't be read
    */
   public void check() throws Failure, IOException {
-    OptionalLong daemon = Daemon.of(path);
+    OptionalLong daemon = RaledProcess.of(path);
     try (ClusterDbFile file = open()) {
       Survey survey = survey(file, /* applyLog= */ true);
       CheckReport report = new CheckReport(path, file, survey, daemon);
@@ -50,8 +50,8 @@ public final class Inspector {
 
   /** Prints all records in the order of the file. */
   public void dump() throws Failure, IOException {
-    OptionalLong daemon = Daemon.of(path);
-    Lines lines = new Lines(output);
+    OptionalLong daemon = RaledProcess.of(path);
+    BufferedLines lines = new BufferedLines(output);
     try (ClusterDbFile file = open()) {
       noteIfBackup(file);
       DumpPrinter printer = new DumpPrinter(lines, output.isJson(), values);
@@ -59,13 +59,13 @@ public final class Inspector {
         printer.end(file.records(printer), daemon);
       } catch (ClusterDbException e) {
         printer.stop();
-        throw Failures.of(e);
+        throw FileFailures.of(e);
       } catch (UncheckedIOException e) {
         // The output failed, and not the file.
         throw e.getCause();
       } catch (IOException e) {
         printer.stop();
-        throw Failures.unreadable(path, e);
+        throw FileFailures.unreadable(path, e);
       }
     }
   }
@@ -88,7 +88,7 @@ public final class Inspector {
     if (file.isBackup()) {
       output.note(
           "this is a backup of cluster %s, not a node's data file"
-              .formatted(Members.hex(file.identity().clusterId())));
+              .formatted(MemberFormat.hex(file.identity().clusterId())));
     }
   }
 
@@ -96,9 +96,9 @@ public final class Inspector {
     try {
       return ClusterDbFile.open(path);
     } catch (ClusterDbException e) {
-      throw Failures.of(e);
+      throw FileFailures.of(e);
     } catch (IOException e) {
-      throw Failures.unreadable(path, e);
+      throw FileFailures.unreadable(path, e);
     }
   }
 
@@ -106,7 +106,7 @@ public final class Inspector {
     try {
       return file.survey(applyLog);
     } catch (IOException e) {
-      throw Failures.unreadable(path, e);
+      throw FileFailures.unreadable(path, e);
     } catch (OutOfMemoryError e) {
       // It is safe to continue: only the table was too large, and nothing is left half done.
       throw Failure.of(
@@ -123,7 +123,7 @@ public final class Inspector {
   private static void throwIfDamaged(Survey survey) throws Failure {
     ClusterDbException damage = survey.damage();
     if (damage != null) {
-      throw Failures.of(damage);
+      throw FileFailures.of(damage);
     }
   }
 }

@@ -26,7 +26,7 @@ record KeysPrinter(Output output, boolean values) {
     if (held == null) {
       throw new IllegalStateException("a sound file without a snapshot");
     }
-    Lines lines = new Lines(output);
+    BufferedLines lines = new BufferedLines(output);
     if (!output.isJson()) {
       lines.add(COLUMNS.formatted("REVISION", "VERSION", "SOURCE", values ? "KEY = VALUE" : "KEY"));
     }
@@ -61,7 +61,7 @@ record KeysPrinter(Output output, boolean values) {
     if (values) {
       line.field("value", item.value());
     }
-    return Failures.text(line.close('}'));
+    return FileFailures.text(line.close('}'));
   }
 
   private static String uncommitted(Survey.Held held) {

@@ -90,7 +90,7 @@ final class Acquisition {
         if (held != null) {
           return Optional.of(held);
         }
-        failure = heldByAnother(state);
+        failure = heldByOtherClient(state);
       } catch (Failure e) {
         if (!isTemporary(e)) {
           throw e;
@@ -165,7 +165,7 @@ final class Acquisition {
   /** Renews the lease, and returns when the KEEPALIVE was sent. */
   long renew(long lease) throws Failure {
     long sent = System.nanoTime();
-    store.keepAlive(lease, Keeper.replyTimeout(ttl));
+    store.keepAlive(lease, LeaseSchedule.replyTimeout(ttl));
     if (isFresh(sent)) {
       return sent;
     }
@@ -195,7 +195,7 @@ final class Acquisition {
     }
   }
 
-  private Failure heldByAnother(State state) {
+  private Failure heldByOtherClient(State state) {
     return Failure.of(
         ExitCode.LOCK_IS_HELD,
         ErrorCode.REVISION_MISMATCH,

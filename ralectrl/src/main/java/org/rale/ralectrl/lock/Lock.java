@@ -36,7 +36,7 @@ public final class Lock {
   private final Plan plan;
   private final LockStore store;
   private final Output output;
-  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final BlockingQueue<LockEvent> events = new LinkedBlockingQueue<>();
 
   /**
    * The command to run, and its lock.
@@ -68,9 +68,9 @@ public final class Lock {
    * @throws Failure if the command was not started
    */
   public int run() throws Failure, IOException {
-    try (Signals signals = new Signals()) {
+    try (SignalHandlers signals = new SignalHandlers()) {
       for (String name : SIGNALS.keySet()) {
-        signals.on(name, () -> events.add(new Event.Signalled(name)));
+        signals.on(name, () -> events.add(new LockEvent.Signalled(name)));
       }
       // Ignore Ctrl-Z. It would stop only this program, not the command, which is in another
       // session and would go on without a lock.
@@ -98,7 +98,7 @@ public final class Lock {
    */
   private boolean noSignalWithin(Duration time) {
     try {
-      Event event = events.poll(time.toNanos(), TimeUnit.NANOSECONDS);
+      LockEvent event = events.poll(time.toNanos(), TimeUnit.NANOSECONDS);
       if (event != null) {
         events.add(event);
       }
@@ -108,15 +108,15 @@ public final class Lock {
     }
   }
 
-  private static int endedBySignal(@Nullable Event event) {
-    String name = event instanceof Event.Signalled signalled ? signalled.name() : "TERM";
+  private static int endedBySignal(@Nullable LockEvent event) {
+    String name = event instanceof LockEvent.Signalled signalled ? signalled.name() : "TERM";
     return ExitCode.SIGNAL_BASE + SIGNALS.getOrDefault(name, 0);
   }
 
   private int runCommand(Acquisition.Held held, Acquisition acquisition) throws Failure {
     boolean commandGone = true;
     boolean wasHeld = true;
-    @Nullable Keeper keeper = null;
+    @Nullable LeaseSchedule schedule = null;
     int exitCode = ExitCode.LOCK_LOST;
     try {
       ProcessGroup command = startGuardian();
@@ -127,8 +127,8 @@ public final class Lock {
             acquisition.isFresh(held.sentNanos())
                 ? held.sentNanos()
                 : acquisition.renew(held.lease());
-        keeper = new Keeper(plan.ttl(), sent);
-        exitCode = runCommand(held, keeper, command);
+        schedule = new LeaseSchedule(plan.ttl(), sent);
+        exitCode = runCommand(held, schedule, command);
       } finally {
         commandGone = command.end();
       }
@@ -146,17 +146,18 @@ public final class Lock {
     // command had already ended.
     if (!wasHeld
         && exitCode != ExitCode.LOCK_LOST
-        && keeper != null
-        && !keeper.mayHaveEnded(System.nanoTime())) {
+        && schedule != null
+        && !schedule.mayHaveEnded(System.nanoTime())) {
       warn("the lock was lost before the command exited: another client revoked its lease");
       return ExitCode.LOCK_LOST;
     }
     return exitCode;
   }
 
-  private int runCommand(Acquisition.Held held, Keeper keeper, ProcessGroup command)
+  private int runCommand(Acquisition.Held held, LeaseSchedule schedule, ProcessGroup command)
       throws Failure {
-    try (Supervisor supervisor = new Supervisor(store, held.lease(), keeper, events, this::warn)) {
+    try (Supervisor supervisor =
+        new Supervisor(store, held.lease(), schedule, events, this::warn)) {
       start(command, held);
       return supervisor.hold(command);
     } catch (IOException e) {
@@ -204,7 +205,7 @@ public final class Lock {
             "RALE_LOCK_TOKEN", Long.toString(held.token()),
             "RALE_LOCK_LEASE", Long.toString(held.lease()));
     try {
-      command.start(plan.command(), variables, () -> events.add(new Event.Ended()));
+      command.start(plan.command(), variables, () -> events.add(new LockEvent.Ended()));
     } catch (IOException e) {
       throw notStarted(e);
     }

@@ -79,7 +79,7 @@ final class ProcessGroup {
     }
     first = process;
     guardian.watch(process.pid());
-    awaitItsOwnGroup(process);
+    awaitOwnGroup(process);
     var unused = process.onExit().thenRun(ended);
   }
 
@@ -87,7 +87,7 @@ final class ProcessGroup {
    * Waits until the process has moved to its own group. Before that, signals to the group reach no
    * process.
    */
-  private static void awaitItsOwnGroup(Process process) throws IOException {
+  private static void awaitOwnGroup(Process process) throws IOException {
     Path stat = PROC.resolve(Long.toString(process.pid())).resolve("stat");
     while (process.isAlive() && Files.exists(stat) && !isMember(stat, process.pid())) {
       LockSupport.parkNanos(PAUSE_NANOS / 5);

@@ -22,8 +22,8 @@ final class Supervisor implements AutoCloseable {
 
   private final LockStore store;
   private final long lease;
-  private final Keeper keeper;
-  private final BlockingQueue<Event> events;
+  private final LeaseSchedule schedule;
+  private final BlockingQueue<LockEvent> events;
   private final Consumer<String> warnings;
   private final ThreadPoolExecutor renewer;
 
@@ -34,12 +34,12 @@ final class Supervisor implements AutoCloseable {
   Supervisor(
       LockStore store,
       long lease,
-      Keeper keeper,
-      BlockingQueue<Event> events,
+      LeaseSchedule schedule,
+      BlockingQueue<LockEvent> events,
       Consumer<String> warnings) {
     this.store = store;
     this.lease = lease;
-    this.keeper = keeper;
+    this.schedule = schedule;
     this.events = events;
     this.warnings = warnings;
     this.renewer =
@@ -65,8 +65,8 @@ final class Supervisor implements AutoCloseable {
   /** Waits until no process of the command is left, and returns the program's exit code. */
   int hold(ProcessGroup command) throws IOException {
     while (!command.isGone()) {
-      Keeper.Step step = keeper.next(System.nanoTime());
-      switch (step.act()) {
+      LeaseSchedule.Step step = schedule.next(System.nanoTime());
+      switch (step.action()) {
         case RENEW -> renewer.execute(this::renew);
         case TERM -> command.send("TERM");
         case KILL -> {
@@ -76,11 +76,11 @@ final class Supervisor implements AutoCloseable {
         case WAIT -> await(step.atNanos(), command);
       }
     }
-    boolean termSent = keeper.isTerminating();
-    for (Event event = events.poll(); event != null; event = events.poll()) {
+    boolean termSent = schedule.isTerminating();
+    for (LockEvent event = events.poll(); event != null; event = events.poll()) {
       handle(event, command);
     }
-    if (!keeper.isLost(System.nanoTime())) {
+    if (!schedule.isLost(System.nanoTime())) {
       return command.exitCode();
     }
     return lost(termSent ? "ended by TERM" : "not stopped in time, but exited by itself");
@@ -100,15 +100,17 @@ final class Supervisor implements AutoCloseable {
   private void renew() {
     long sent = System.nanoTime();
     try {
-      store.keepAlive(lease, keeper.replyTimeout());
-      events.add(new Event.Renewed(sent));
+      store.keepAlive(lease, schedule.replyTimeout());
+      events.add(new LockEvent.Renewed(sent));
     } catch (Failure e) {
       events.add(
-          e.code() == ErrorCode.LEASE_NOT_FOUND ? new Event.LeaseGone(e) : new Event.NotRenewed(e));
+          e.code() == ErrorCode.LEASE_NOT_FOUND
+              ? new LockEvent.LeaseGone(e)
+              : new LockEvent.NotRenewed(e));
     } catch (RuntimeException | Error e) {
       // Report every error: the main thread waits for an event before it tries again.
       events.add(
-          new Event.NotRenewed(
+          new LockEvent.NotRenewed(
               Failure.of(
                   ExitCode.LOCK_FAILED,
                   ErrorCode.INTERNAL,
@@ -121,28 +123,28 @@ final class Supervisor implements AutoCloseable {
   /** Waits until that time or the next event, and handles the event. */
   private void await(long atNanos, ProcessGroup command) throws IOException {
     long left = atNanos - System.nanoTime();
-    Event event = poll(command.hasEnded() ? Math.min(left, CHECK_NANOS) : left);
+    LockEvent event = poll(command.hasEnded() ? Math.min(left, CHECK_NANOS) : left);
     if (event != null) {
       handle(event, command);
     }
   }
 
-  private void handle(Event event, ProcessGroup command) throws IOException {
-    if (event instanceof Event.Signalled signalled) {
+  private void handle(LockEvent event, ProcessGroup command) throws IOException {
+    if (event instanceof LockEvent.Signalled signalled) {
       command.send(signalled.name());
-    } else if (event instanceof Event.Renewed renewed) {
+    } else if (event instanceof LockEvent.Renewed renewed) {
       lastFailure = null;
-      keeper.renewed(renewed.sentNanos());
-    } else if (event instanceof Event.NotRenewed not) {
+      schedule.renewed(renewed.sentNanos());
+    } else if (event instanceof LockEvent.NotRenewed not) {
       lastFailure = not.failure();
-      keeper.notRenewed(System.nanoTime());
-    } else if (event instanceof Event.LeaseGone gone) {
+      schedule.notRenewed(System.nanoTime());
+    } else if (event instanceof LockEvent.LeaseGone gone) {
       lastFailure = gone.failure();
-      keeper.leaseGone();
+      schedule.leaseGone();
     }
   }
 
-  private @Nullable Event poll(long nanos) {
+  private @Nullable LockEvent poll(long nanos) {
     try {
       return events.poll(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {

@@ -5,8 +5,8 @@
  *   <li>{@link org.rale.ralectrl.lock.Acquisition} gets the lock: a lease, and a key attached to it
  *   <li>{@link org.rale.ralectrl.lock.Supervisor} renews the lease while the command runs, and ends
  *       the command if that fails
- *   <li>{@link org.rale.ralectrl.lock.Keeper} calculates when to renew the lease, and when it is
- *       too late for that
+ *   <li>{@link org.rale.ralectrl.lock.LeaseSchedule} calculates when to renew the lease, and when
+ *       it is too late for that
  *   <li>{@link org.rale.ralectrl.lock.ProcessGroup} is the command with all processes that it
  *       starts
  *   <li>{@link org.rale.ralectrl.lock.Guardian} sends them signals, and kills them if this program
@@ -16,7 +16,7 @@
  * <p>The main thread makes all decisions. Another thread sends the KEEPALIVEs, so that a silent
  * server never keeps the main thread from killing the command in time. That thread and those that
  * handle signals report to the main thread through one queue of {@link
- * org.rale.ralectrl.lock.Event}s.
+ * org.rale.ralectrl.lock.LockEvent}s.
  */
 @NullMarked
 package org.rale.ralectrl.lock;

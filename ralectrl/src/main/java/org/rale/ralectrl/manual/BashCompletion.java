@@ -63,7 +63,7 @@ final class BashCompletion {
         words='' files=''
         if ! _ID_value "$command" "$previous"; then
           case $command in
-      BEHIND    esac
+      AFTER_COMMAND    esac
           if [[ $current == -* ]]; then
             words="$options GLOBAL" files=''
           elif ((place > 0)); then
@@ -86,26 +86,26 @@ final class BashCompletion {
   static String of(CommandSpec program) {
     List<CommandSpec> commands =
         program.subcommands().values().stream().map(CommandLine::getCommandSpec).toList();
-    StringBuilder behind = new StringBuilder();
+    StringBuilder afterCommand = new StringBuilder();
     List<String> others = new ArrayList<>();
     // A command's own options come first: they win over a global option with the same name.
-    Map<Candidates, List<String>> ofCommands = new LinkedHashMap<>();
-    behind.append(
+    Map<Candidates, List<String>> commandValues = new LinkedHashMap<>();
+    afterCommand.append(
         row("''", "", new Candidates(List.copyOf(program.subcommands().keySet()), false)));
     for (CommandSpec command : commands) {
-      command.options().forEach(option -> addValue(ofCommands, command.name(), option));
-      behind.append(
-          row(command.name(), names(command.options()), Candidates.behind(program, command)));
+      command.options().forEach(option -> addValue(commandValues, command.name(), option));
+      afterCommand.append(
+          row(command.name(), names(command.options()), Candidates.afterCommand(program, command)));
       if (Candidates.runsAnother(command)) {
         others.add(command.name());
       }
     }
-    Map<Candidates, List<String>> ofAll = new LinkedHashMap<>();
-    program.options().forEach(option -> addValue(ofAll, "", option));
+    Map<Candidates, List<String>> globalValues = new LinkedHashMap<>();
+    program.options().forEach(option -> addValue(globalValues, "", option));
     boolean upper = commands.stream().anyMatch(command -> command.name().matches("[A-Z-]+"));
     return SCRIPT
-        .replace("VALUES", rows(ofCommands) + rows(ofAll))
-        .replace("BEHIND", behind)
+        .replace("VALUES", rows(commandValues) + rows(globalValues))
+        .replace("AFTER_COMMAND", afterCommand)
         .replace("OTHERS", others.isEmpty() ? "-" : String.join("|", others))
         .replace("UPPER", upper ? "${word^^}" : "$word")
         .replace("GLOBAL", names(program.options()))

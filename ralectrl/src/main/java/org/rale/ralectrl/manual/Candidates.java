@@ -28,7 +28,7 @@ record Candidates(List<String> words, boolean files) {
   }
 
   /** Returns the candidates for the arguments after a command. */
-  static Candidates behind(CommandSpec program, CommandSpec command) {
+  static Candidates afterCommand(CommandSpec program, CommandSpec command) {
     List<String> words = new ArrayList<>();
     Pattern first =
         Pattern.compile("\\b" + Pattern.quote(command.name()) + " (" + WORDS + ")( |$)");

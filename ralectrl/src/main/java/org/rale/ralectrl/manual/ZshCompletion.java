@@ -110,7 +110,7 @@ final class ZshCompletion {
         hidden.isEmpty()
             ? "$all_options"
             : "${all_options:#*\\)(%s)[+=\\[]*}".formatted(String.join("|", hidden)));
-    Candidates candidates = Candidates.behind(program, command);
+    Candidates candidates = Candidates.afterCommand(program, command);
     if (!candidates.words().isEmpty()) {
       arguments.add(
           "'1: :{compadd -M \"m\\:{a-z}={A-Z}\" -- %s}'"

@@ -62,7 +62,7 @@ public final class TlsChannel implements ByteChannel {
    *     0 if the handshake is complete
    * @throws IOException if it failed, with a message for the user
    */
-  public int shakeHands() throws IOException {
+  public int handshake() throws IOException {
     try {
       if (engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING) {
         engine.beginHandshake();
@@ -89,8 +89,8 @@ public final class TlsChannel implements ByteChannel {
         }
       }
     } catch (SSLException e) {
-      sayGoodbye();
-      throw new IOException(TlsFailure.reason(e), e);
+      closeOutbound();
+      throw new IOException(TlsErrors.reason(e), e);
     }
   }
 
@@ -109,7 +109,7 @@ public final class TlsChannel implements ByteChannel {
         }
       }
     } catch (SSLException e) {
-      throw new IOException(TlsFailure.reason(e), e);
+      throw new IOException(TlsErrors.reason(e), e);
     }
     int count = target.position() - before;
     return count == 0 && ended && target.hasRemaining() ? -1 : count;
@@ -132,7 +132,7 @@ public final class TlsChannel implements ByteChannel {
         encrypted = wrap(source.duplicate());
       }
     } catch (SSLException e) {
-      throw new IOException(TlsFailure.reason(e), e);
+      throw new IOException(TlsErrors.reason(e), e);
     }
     return source.position() - before;
   }
@@ -144,7 +144,7 @@ public final class TlsChannel implements ByteChannel {
 
   @Override
   public void close() throws IOException {
-    sayGoodbye();
+    closeOutbound();
     channel.close();
   }
 
@@ -206,7 +206,7 @@ public final class TlsChannel implements ByteChannel {
   }
 
   /** Sends close_notify or an alert to the server, if that is possible without blocking. */
-  private void sayGoodbye() {
+  private void closeOutbound() {
     try {
       engine.closeOutbound();
       if (flush()) {

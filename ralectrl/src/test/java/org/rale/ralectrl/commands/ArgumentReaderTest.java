@@ -16,7 +16,7 @@ import org.rale.ralectrl.output.Failure;
 class ArgumentReaderTest {
   private static final int LINES = 3000;
 
-  /** Values, and what is none in one place or another. */
+  /** Values, including words that are not values in every position. */
   private static final List<String> OTHER =
       List.of(
           "a",
@@ -53,7 +53,7 @@ class ArgumentReaderTest {
     int simple = 0;
     for (int i = 0; i < LINES; i++) {
       List<String> words = line(random, options);
-      Arguments read = ArgumentReader.simpleCommand(syntax, words);
+      ParsedArguments read = ArgumentReader.simpleCommand(syntax, words);
       if (read != null) {
         simple++;
         assertThat(read).as("%s %s", name, words).isEqualTo(Picocli.command(syntax, words));
@@ -68,7 +68,7 @@ class ArgumentReaderTest {
     int simple = 0;
     for (int i = 0; i < LINES; i++) {
       List<String> words = line(random, GlobalOptions.ALL);
-      Arguments read = ArgumentReader.simpleGlobal(words);
+      ParsedArguments read = ArgumentReader.simpleGlobal(words);
       if (read != null) {
         simple++;
         assertThat(read).as("%s", words).isEqualTo(Picocli.global(words));
@@ -121,11 +121,11 @@ class ArgumentReaderTest {
 
   @Test
   void aNameOfTheCommandIsNoGlobalOne() {
-    Arguments add = simpleCommand("ADD", "-p", "10.0.0.1", "--port", "7401");
+    ParsedArguments add = simpleCommand("ADD", "-p", "10.0.0.1", "--port", "7401");
     assertThat(add.options()).containsOnlyKeys("--node-ip", "--port");
   }
 
-  /** {@link Arguments} goes by them. */
+  /** {@link ParsedArguments} looks options up by these names. */
   @ParameterizedTest
   @MethodSource("commands")
   void longNamesAreOfOneOption(String name) {
@@ -137,7 +137,7 @@ class ArgumentReaderTest {
     assertThat(longNames).doesNotHaveDuplicates().allMatch(each -> each.startsWith("--"));
   }
 
-  private static Arguments simpleCommand(String name, String... words) {
+  private static ParsedArguments simpleCommand(String name, String... words) {
     return ArgumentReader.simpleCommand(
         Objects.requireNonNull(Catalog.find(name)).syntax(), List.of(words));
   }

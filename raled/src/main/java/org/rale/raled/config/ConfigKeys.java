@@ -306,10 +306,10 @@ final class ConfigKeys {
           "The root or intermediate CAs, in PEM, that verify the certificates of other"
               + " nodes and clients.",
           RELOADABLE);
-  static final ConfigKey<SharedSecretKind> SHARED_SECRET =
+  static final ConfigKey<SharedSecretValue> SHARED_SECRET =
       SECURITY.define(
           "shared_secret",
-          SharedSecretKind.KIND,
+          SharedSecretValue.KIND,
           "",
           "The secret with which the nodes authenticate each other.",
           RELOADABLE);

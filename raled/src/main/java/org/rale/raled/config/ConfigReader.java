@@ -147,14 +147,14 @@ public final class ConfigReader {
         set(key, value, place);
       }
     }
-    warnOfMisspelledVariables();
+    warnAboutMisspelledVariables();
   }
 
   /**
    * Other programs may also use variables that begin with RALE_, so only a near miss causes a
    * warning.
    */
-  private void warnOfMisspelledVariables() {
+  private void warnAboutMisspelledVariables() {
     for (String variable : new TreeSet<>(environment.keySet())) {
       if (!variable.startsWith("RALE_")) {
         continue;

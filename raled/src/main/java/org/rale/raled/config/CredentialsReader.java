@@ -93,14 +93,14 @@ final class CredentialsReader {
     Authorities authorities = new Authorities(credentials.authorities());
     List<X509Certificate> path =
         authorities.path(credentials.chain(), Instant.now()).orElse(credentials.chain());
-    Instant allBegun =
+    Instant latestStart =
         path.stream()
             .limit(Math.max(1, path.size() - 1))
             .map(each -> each.getNotBefore().toInstant())
             .max(Instant::compareTo)
             .orElseThrow();
     try {
-      authorities.verify(path, allBegun);
+      authorities.verify(path, latestStart);
       return null;
     } catch (CertificateException e) {
       return e.getMessage() + ".";

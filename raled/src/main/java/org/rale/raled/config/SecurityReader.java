@@ -53,7 +53,7 @@ final class SecurityReader {
             settings.get(ALLOW_PLAIN));
     // A setting that could not be read would appear to be off.
     if (!Problem.anyError(problems)) {
-      reader.warnOfOpenDoors(security);
+      reader.warnIfUnprotected(security);
     }
     return security;
   }
@@ -114,7 +114,7 @@ final class SecurityReader {
         warnIfOpen(place, source);
       }
       if (secret.get().canBeGuessed()) {
-        warn(place, "shared_secret is short enough to be guessed", SharedSecretKind.HINT);
+        warn(place, "shared_secret is short enough to be guessed", SharedSecretValue.HINT);
       }
       return List.of(secret.get());
     }
@@ -151,7 +151,7 @@ final class SecurityReader {
           settings.firstPlace(SHARED_SECRET_FILE),
           "there is no secret in " + file,
           "Expected one secret per line.",
-          SharedSecretKind.HINT);
+          SharedSecretValue.HINT);
     }
     return secrets;
   }
@@ -162,10 +162,13 @@ final class SecurityReader {
           "Comments are not allowed in this file. Remove the line, or quote a secret that"
               + " begins with #.");
     }
-    Optional<SharedSecret> secret = SharedSecretKind.KIND.parse(SecretLine.secret(line)).secret();
+    Optional<SharedSecret> secret = SharedSecretValue.KIND.parse(SecretLine.secret(line)).secret();
     if (secret.filter(SharedSecret::canBeGuessed).isPresent()) {
       throw new BadValueException(
-          "It has fewer than " + SharedSecret.SAFE_CHARS + " characters. " + SharedSecretKind.HINT);
+          "It has fewer than "
+              + SharedSecret.SAFE_CHARS
+              + " characters. "
+              + SharedSecretValue.HINT);
     }
     return secret;
   }
@@ -215,7 +218,7 @@ final class SecurityReader {
     return false;
   }
 
-  private void warnOfOpenDoors(SecuritySettings security) {
+  private void warnIfUnprotected(SecuritySettings security) {
     Place place = settings.firstPlace(BIND_IP, NODE_IP, HTTP_IP);
     if (!security.isOpen() && security.allowPlain()) {
       warn(

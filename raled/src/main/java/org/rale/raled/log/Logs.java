@@ -148,9 +148,9 @@ public final class Logs {
   private void setLevel(LogConfig log) {
     Level level = level(log.level());
     // At level debug, libraries log client requests, including passwords and tokens.
-    Level ofLibraries = log.level() == LogLevel.DEBUG ? Level.INFO : level;
+    Level libraryLevel = log.level() == LogLevel.DEBUG ? Level.INFO : level;
     for (String name : LogName.loggers(log.name())) {
-      context.getLogger(name).setLevel(name.startsWith(OWN_CODE) ? level : ofLibraries);
+      context.getLogger(name).setLevel(name.startsWith(OWN_CODE) ? level : libraryLevel);
       if (name.equals(Logger.ROOT_LOGGER_NAME)) {
         context.getLogger(OWN_CODE).setLevel(level);
       }

@@ -21,7 +21,7 @@ public final class RuntimePreloader {
   }
 
   private static void load() {
-    // The native libraries behind the first request for metrics.
+    // The native libraries that the first request for metrics needs.
     var unusedBean = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     try {
       // The policy files, for a reload that turns on TLS or a secret.

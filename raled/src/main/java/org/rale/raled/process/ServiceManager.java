@@ -47,7 +47,7 @@ public final class ServiceManager {
   /** Stays open, so that running out of file descriptors does not make the node look dead. */
   private int socket = -1;
 
-  private boolean readyTold;
+  private boolean readySent;
   private boolean stopping;
   private long reportedTurns = -1;
 
@@ -96,16 +96,16 @@ public final class ServiceManager {
    * @param turns increases as long as the node makes progress
    */
   public void ready(LongSupplier turns) {
-    tellReady();
-    if (watchdogNanos > 0 || !readyTold) {
+    notifyReady();
+    if (watchdogNanos > 0 || !readySent) {
       Thread thread = new Thread(() -> watch(turns), "rale-watchdog");
       thread.setDaemon(true);
       thread.start();
     }
   }
 
-  private synchronized void tellReady() {
-    readyTold = readyTold || send("READY=1");
+  private synchronized void notifyReady() {
+    readySent = readySent || send("READY=1");
   }
 
   /** Reports that the process is stopping. No watchdog notifications follow. */
@@ -130,12 +130,12 @@ public final class ServiceManager {
     if (stopping) {
       return false;
     }
-    tellReady();
+    notifyReady();
     if (turns != reportedTurns && watchdogNanos > 0) {
       send("WATCHDOG=1");
     }
     reportedTurns = turns;
-    return watchdogNanos > 0 || !readyTold;
+    return watchdogNanos > 0 || !readySent;
   }
 
   /** Returns false if the notification could not be sent. */

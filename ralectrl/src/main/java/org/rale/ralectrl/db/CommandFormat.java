@@ -16,7 +16,7 @@ import org.rale.ralectrl.output.Quoted;
  *
  * @param values whether to show values, or only their length
  */
-record Commands(boolean values) {
+record CommandFormat(boolean values) {
 
   String text(Bytes encoded) {
     StoreCommand command;

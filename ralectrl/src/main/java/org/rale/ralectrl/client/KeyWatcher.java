@@ -14,7 +14,7 @@ import org.rale.request.Response;
  * as long as that server has changes to report. A quiet server may be partitioned, so the watch
  * then resumes on the next server from the last revision.
  */
-public final class KeyWatch implements Closeable {
+public final class KeyWatcher implements Closeable {
   /** The pause after each round in which no server gave a usable reply. */
   private static final long PAUSE_MS = 100;
 
@@ -36,7 +36,7 @@ public final class KeyWatch implements Closeable {
    * @param from reports only changes with a higher revision; -1: only those from now on
    * @param timeout how long to keep trying while no server gives a usable reply
    */
-  public KeyWatch(
+  public KeyWatcher(
       List<ServerAddress> servers, Access access, Bytes prefix, long from, Duration timeout) {
     this.servers = new Servers(servers);
     this.prefix = prefix;
@@ -85,7 +85,7 @@ public final class KeyWatch implements Closeable {
             // Another server may remember more changes.
             tooOld = reply;
             tooOldReplies++;
-          } else if (!Client.mayBeBetterElsewhere(reply, RetryRule.FREELY)) {
+          } else if (!Client.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
             throw AttemptLog.asFailure(reply, List.of());
           }
           log.refused(servers.get(current), reply);

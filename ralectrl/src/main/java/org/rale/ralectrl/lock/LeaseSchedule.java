@@ -22,7 +22,7 @@ import java.time.Duration;
  * <p>Only the time counts, so a process that was stopped and continues notices at once that it is
  * too late.
  */
-final class Keeper {
+final class LeaseSchedule {
   private static final int HUNDRED_PERCENT = 100;
   private static final int TERM_PERCENT = 70;
   private static final int KILL_PERCENT = 90;
@@ -33,7 +33,7 @@ final class Keeper {
   private static final long MAX_PAUSE_NANOS = 5_000_000_000L;
 
   /** The next action of the caller. */
-  enum Act {
+  enum Action {
     /** Wait until {@link Step#atNanos()} or the next event. */
     WAIT,
     /** Send a KEEPALIVE. Returned once for each. */
@@ -51,7 +51,7 @@ final class Keeper {
    *
    * @param atNanos with WAIT: when to call {@link #next} again; otherwise now
    */
-  record Step(Act act, long atNanos) {}
+  record Step(Action action, long atNanos) {}
 
   private final long ttlNanos;
   private long validFrom;
@@ -64,7 +64,7 @@ final class Keeper {
    * @param ttl how long the lease lasts
    * @param sentNanos when the GRANT was sent
    */
-  Keeper(Duration ttl, long sentNanos) {
+  LeaseSchedule(Duration ttl, long sentNanos) {
     this.ttlNanos = ttl.toNanos();
     renewed(sentNanos);
   }
@@ -128,23 +128,23 @@ final class Keeper {
     long termAt = validFrom + percentOfTtl(TERM_PERCENT);
     if (gone || nowNanos - killAt >= 0) {
       terminating = true;
-      return new Step(Act.KILL, nowNanos);
+      return new Step(Action.KILL, nowNanos);
     }
     if (terminating) {
-      return new Step(Act.WAIT, killAt);
+      return new Step(Action.WAIT, killAt);
     }
     if (nowNanos - termAt >= 0) {
       terminating = true;
-      return new Step(Act.TERM, nowNanos);
+      return new Step(Action.TERM, nowNanos);
     }
     if (renewing) {
-      return new Step(Act.WAIT, termAt);
+      return new Step(Action.WAIT, termAt);
     }
     if (nowNanos - renewAt >= 0) {
       renewing = true;
-      return new Step(Act.RENEW, nowNanos);
+      return new Step(Action.RENEW, nowNanos);
     }
-    return new Step(Act.WAIT, renewAt - termAt < 0 ? renewAt : termAt);
+    return new Step(Action.WAIT, renewAt - termAt < 0 ? renewAt : termAt);
   }
 
   private long killAt() {

@@ -4,10 +4,10 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Explains a TLS failure in one sentence, because Java's messages only quote the protocol. */
-final class TlsFailure {
+final class TlsErrors {
   private static final String ALERT = "Received fatal alert: ";
 
-  private TlsFailure() {}
+  private TlsErrors() {}
 
   static String reason(SSLException e) {
     for (@Nullable Throwable cause = e; cause != null; cause = cause.getCause()) {

@@ -15,7 +15,7 @@ import org.rale.request.Response;
  * <p>The reported terms never decrease: a lower term than the last reported one comes from a server
  * that lags behind, and is ignored.
  */
-public final class LeaderWatch implements Closeable {
+public final class LeaderWatcher implements Closeable {
   /** The pause after each round in which no server gave a usable reply. */
   private static final long PAUSE_MS = 100;
 
@@ -35,7 +35,7 @@ public final class LeaderWatch implements Closeable {
    * @param servers the servers, at least one, in the order to try them
    * @param timeout how long to keep trying while no server gives a usable reply
    */
-  public LeaderWatch(List<ServerAddress> servers, Access access, Duration timeout) {
+  public LeaderWatcher(List<ServerAddress> servers, Access access, Duration timeout) {
     this.servers = List.copyOf(servers);
     this.access = access;
     this.timeout = timeout;
@@ -54,7 +54,7 @@ public final class LeaderWatch implements Closeable {
       Response.Leader leader = (Response.Leader) reply.response();
       boolean unchanged = leader.equals(lastReply);
       lastReply = leader;
-      if (isNews(leader)) {
+      if (isChange(leader)) {
         lastReported = leader;
         return reply;
       }
@@ -91,7 +91,7 @@ public final class LeaderWatch implements Closeable {
     if (reply == null || !(reply.response() instanceof Response.Failed)) {
       return reply;
     }
-    if (!Client.mayBeBetterElsewhere(reply, RetryRule.FREELY)) {
+    if (!Client.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
       throw AttemptLog.asFailure(reply, List.of());
     }
     log.refused(servers.get(current), reply);
@@ -120,7 +120,7 @@ public final class LeaderWatch implements Closeable {
    * Returns whether this differs from the last reported change. A new term alone is no change as
    * long as there is no leader.
    */
-  private boolean isNews(Response.Leader leader) {
+  private boolean isChange(Response.Leader leader) {
     Response.Leader last = lastReported;
     if (last == null) {
       return true;

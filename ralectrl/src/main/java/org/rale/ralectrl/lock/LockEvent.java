@@ -3,28 +3,28 @@ package org.rale.ralectrl.lock;
 import org.rale.ralectrl.output.Failure;
 
 /** An event that the main thread waits for. */
-sealed interface Event {
+sealed interface LockEvent {
 
   /**
    * This program received a signal.
    *
    * @param name the signal without "SIG"
    */
-  record Signalled(String name) implements Event {}
+  record Signalled(String name) implements LockEvent {}
 
   /** The command's first process has ended. Others that it started may still run. */
-  record Ended() implements Event {}
+  record Ended() implements LockEvent {}
 
   /**
    * A KEEPALIVE has succeeded.
    *
    * @param sentNanos when it was sent, as of {@link System#nanoTime()}
    */
-  record Renewed(long sentNanos) implements Event {}
+  record Renewed(long sentNanos) implements LockEvent {}
 
   /** A KEEPALIVE has failed, but the lease may still exist. */
-  record NotRenewed(Failure failure) implements Event {}
+  record NotRenewed(Failure failure) implements LockEvent {}
 
   /** The lease does not exist any more. */
-  record LeaseGone(Failure failure) implements Event {}
+  record LeaseGone(Failure failure) implements LockEvent {}
 }

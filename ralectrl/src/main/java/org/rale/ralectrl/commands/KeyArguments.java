@@ -18,8 +18,8 @@ import org.rale.request.Limits;
  * that no server accepts is a usage error. Each cluster has its own limit for values, however, so
  * an oversized value gives the same error as a server would.
  */
-final class Keys {
-  private Keys() {}
+final class KeyArguments {
+  private KeyArguments() {}
 
   static Bytes key(String text) throws Failure {
     if (text.isEmpty()) {

@@ -10,20 +10,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.ralectrl.client.ServerAddress;
 
-class ThisNodeTest {
-  private final ThisNode node =
-      new ThisNode(
+class DefaultNodeTest {
+  private final DefaultNode node =
+      new DefaultNode(
           new ServerAddress.Unix(Path.of("/run/rale/raled.sock")),
           Path.of("/etc/rale/raled.conf"),
           List.of());
 
   @Test
   void aNodeAtTheUsualAddressIsAskedBeforeThatOfAConfiguration() throws IOException {
-    ServerAddress.Tcp usual;
+    ServerAddress.Tcp defaultAddress;
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      usual = new ServerAddress.Tcp("127.0.0.1", other.getLocalPort());
-      assertThat(node.addressUnlessServed(usual)).isEqualTo(usual);
+      defaultAddress = new ServerAddress.Tcp("127.0.0.1", other.getLocalPort());
+      assertThat(node.addressUnlessListening(defaultAddress)).isEqualTo(defaultAddress);
     }
-    assertThat(node.addressUnlessServed(usual)).isEqualTo(node.address());
+    assertThat(node.addressUnlessListening(defaultAddress)).isEqualTo(node.address());
   }
 }

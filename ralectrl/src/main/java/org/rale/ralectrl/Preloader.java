@@ -15,7 +15,7 @@ import java.util.List;
  * is parsed. Initializing them takes a third of a command's time.
  */
 // No lambdas: linking the first one takes milliseconds.
-enum Preloading implements Runnable {
+enum Preloader implements Runnable {
   SOCKETS {
     @Override
     void load() throws IOException {

@@ -10,7 +10,7 @@ import java.util.List;
  * Splits received bytes into lines. It grows with the bytes received, never with an announced
  * length (S-17).
  */
-final class LineBuffer {
+final class ReplyLines {
   /**
    * Enough for 10,000 keys of 1,024 bytes, or a value of 1 MiB, even with each byte written as
    * \\u00XX.

@@ -14,11 +14,11 @@ import org.rale.clusterdb.FileStorage;
  * could make another raled's start fail. So this class searches the kernel's list of locks instead,
  * which only Linux provides.
  */
-final class Daemon {
+final class RaledProcess {
   private static final Path LOCKS = Path.of("/proc/locks");
   private static final String FILE = "cluster.db";
 
-  private Daemon() {}
+  private RaledProcess() {}
 
   /**
    * Returns the daemon's process id, or 0 if the id can't be seen; empty if no daemon was found.

@@ -11,8 +11,8 @@ import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 
 /** Converts file errors to ralectrl's failures. */
-final class Failures {
-  private Failures() {}
+final class FileFailures {
+  private FileFailures() {}
 
   static Failure of(ClusterDbException e) {
     boolean damaged = e.kind() == ClusterDbException.Kind.DAMAGED;

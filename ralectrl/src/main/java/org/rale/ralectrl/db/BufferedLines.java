@@ -4,14 +4,14 @@ import java.io.IOException;
 import org.rale.ralectrl.output.Output;
 
 /** Writes lines in large blocks, because there may be many. */
-final class Lines {
+final class BufferedLines {
   private static final int BLOCK_CHARS = 32_000;
 
   private final Output output;
   private final StringBuilder waiting = new StringBuilder();
   private boolean empty = true;
 
-  Lines(Output output) {
+  BufferedLines(Output output) {
     this.output = output;
   }
 

@@ -24,8 +24,8 @@ import org.rale.ralectrl.output.Failure;
  * @param configuration null if there is none
  * @param notes the failed attempts, for messages
  */
-record ThisNode(ServerAddress address, @Nullable Path configuration, List<String> notes) {
-  static final ServerAddress.Tcp USUAL =
+record DefaultNode(ServerAddress address, @Nullable Path configuration, List<String> notes) {
+  static final ServerAddress.Tcp DEFAULT_ADDRESS =
       new ServerAddress.Tcp(ServerAddress.DEFAULT_HOST, ServerAddress.DEFAULT_PORT);
 
   private static final String NAME = "raled.conf";
@@ -33,9 +33,9 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
   /** A local connection is accepted or refused at once. */
   private static final int CONNECT_MS = 200;
 
-  static ThisNode find(Map<String, String> environment) {
+  static DefaultNode find(Map<String, String> environment) {
     List<String> notes = new ArrayList<>();
-    for (File place : places(NAME, environment)) {
+    for (File place : searchPath(NAME, environment)) {
       if (!place.exists()) {
         continue;
       }
@@ -47,27 +47,29 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
         notes.add(e.text());
       }
     }
-    return new ThisNode(USUAL, null, notes);
+    return new DefaultNode(DEFAULT_ADDRESS, null, notes);
   }
 
   /** Returns the default address if a process listens there, and otherwise the node's own. */
-  ServerAddress addressUnlessServed(ServerAddress.Tcp usual) {
+  ServerAddress addressUnlessListening(ServerAddress.Tcp defaultAddress) {
     // Avoids equals: its first call on a record takes 30 ms.
     if (address instanceof ServerAddress.Tcp tcp
-        && tcp.port() == usual.port()
-        && tcp.host().equals(usual.host())) {
+        && tcp.port() == defaultAddress.port()
+        && tcp.host().equals(defaultAddress.host())) {
       return address;
     }
     // Uses a channel, since loading the plain socket classes would take milliseconds more.
     try (SocketChannel channel = SocketChannel.open()) {
-      channel.socket().connect(new InetSocketAddress(usual.host(), usual.port()), CONNECT_MS);
-      return usual;
+      channel
+          .socket()
+          .connect(new InetSocketAddress(defaultAddress.host(), defaultAddress.port()), CONNECT_MS);
+      return defaultAddress;
     } catch (IOException e) {
       return address;
     }
   }
 
-  private static ThisNode configured(Path file, NodeAddresses node, List<String> notes)
+  private static DefaultNode configured(Path file, NodeAddresses node, List<String> notes)
       throws Failure {
     ServerAddress.Unix socket = node.socket();
     ServerAddress address = socket;
@@ -77,12 +79,12 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
           socket + (Files.notExists(socket.path()) ? ": no such socket" : ": permission denied"));
     }
     notes.add("These addresses come from " + file + ".");
-    return new ThisNode(address, file, notes);
+    return new DefaultNode(address, file, notes);
   }
 
   /** Returns the first readable node configuration; null if there is none. */
   static @Nullable File file(Map<String, String> environment) {
-    for (File file : places(NAME, environment)) {
+    for (File file : searchPath(NAME, environment)) {
       if (file.canRead()) {
         return file;
       }
@@ -92,7 +94,7 @@ record ThisNode(ServerAddress address, @Nullable Path configuration, List<String
 
   /** Returns the search path for a configuration file, with the user's own directory first. */
   // File rather than Path: usually none exists, and creating the first Path takes milliseconds.
-  static List<File> places(String name, Map<String, String> environment) {
+  static List<File> searchPath(String name, Map<String, String> environment) {
     File shared = new File("/etc/rale", name);
     String home = environment.getOrDefault("HOME", "");
     return home.isEmpty()

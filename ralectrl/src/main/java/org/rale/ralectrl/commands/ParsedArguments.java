@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param positions the arguments that belong to no option, in order. In the global arguments, these
  *     are the command and everything after it
  */
-public record Arguments(List<String> words, Map<String, String> options, List<String> positions) {
-  public static final Arguments NONE = new Arguments(List.of(), Map.of(), List.of());
+public record ParsedArguments(
+    List<String> words, Map<String, String> options, List<String> positions) {
+  public static final ParsedArguments NONE = new ParsedArguments(List.of(), Map.of(), List.of());
 
   /** Returns the option's value; null if it was not given. */
   @Nullable String text(Option option) {
@@ -23,10 +24,10 @@ public record Arguments(List<String> words, Map<String, String> options, List<St
   /**
    * Returns the option's value.
    *
-   * @param otherwise the value if the option was not given
+   * @param defaultValue the value if the option was not given
    */
-  String text(Option option, String otherwise) {
-    return options.getOrDefault(option.name(), otherwise);
+  String text(Option option, String defaultValue) {
+    return options.getOrDefault(option.name(), defaultValue);
   }
 
   /** Returns whether the option was given. */

@@ -7,14 +7,14 @@ import org.rale.raft.Member;
 import org.rale.raft.Membership;
 
 /** Formats the members of a cluster. */
-final class Members {
-  private Members() {}
+final class MemberFormat {
+  private MemberFormat() {}
 
   /** Returns the members in the format of the setting cluster_members. Learners are marked. */
   static String text(Membership membership) {
     return membership.isEmpty()
         ? "none"
-        : membership.members().stream().map(Members::text).collect(Collectors.joining(", "));
+        : membership.members().stream().map(MemberFormat::text).collect(Collectors.joining(", "));
   }
 
   static String text(Member member) {

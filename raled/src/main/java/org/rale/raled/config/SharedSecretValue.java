@@ -9,20 +9,20 @@ import org.rale.settings.BadValueException;
  *
  * @param secret empty if the key is set to nothing
  */
-record SharedSecretKind(Optional<SharedSecret> secret) {
+record SharedSecretValue(Optional<SharedSecret> secret) {
   static final String HINT = "Generate a secret with: openssl rand -hex 32";
 
   /** Its errors never quote the text. */
-  static final Kind<SharedSecretKind> KIND =
+  static final Kind<SharedSecretValue> KIND =
       new Kind<>(
-          SharedSecretKind.class,
+          SharedSecretValue.class,
           "a string of at most " + SharedSecret.MAX_CHARS + " characters",
           "at most " + SharedSecret.MAX_CHARS + " characters",
-          SharedSecretKind::parse);
+          SharedSecretValue::parse);
 
-  private static SharedSecretKind parse(String text) throws BadValueException {
+  private static SharedSecretValue parse(String text) throws BadValueException {
     if (text.isEmpty()) {
-      return new SharedSecretKind(Optional.empty());
+      return new SharedSecretValue(Optional.empty());
     }
     if (text.length() > SharedSecret.MAX_CHARS) {
       throw new BadValueException(
@@ -35,6 +35,6 @@ record SharedSecretKind(Optional<SharedSecret> secret) {
     if (text.chars().anyMatch(Character::isISOControl)) {
       throw new BadValueException("It contains a control character. " + HINT);
     }
-    return new SharedSecretKind(Optional.of(new SharedSecret(text)));
+    return new SharedSecretValue(Optional.of(new SharedSecret(text)));
   }
 }
