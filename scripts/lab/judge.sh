@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Judges PostgreSQL under faults, whoever takes care of it: inserts through all servers, and asks each of them every
-# 20 ms whether it takes writes. The table load is there before, and fail TEXT ends the script that reads this.
+# Judges PostgreSQL under faults, with either manager. It inserts through all servers, and asks each every 20 ms
+# whether it accepts writes. The sourcing script creates the table "load" and defines fail TEXT, which exits.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 # What is to be ended at the end.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Faults of what has to be there before somebody else takes writes, and of what is archived. As those in hurt.sh.
+# Faults of WAL shipping and archiving.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 # no_target DATA: what --begin existing has left there, and rale-pg overrides, would end a recovery that others begin.

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# A cluster to look at or to hurt: rale-pg on the machines of machines.sh.
+# Runs rale-pg on the machines of ../machines.sh.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 # shellcheck disable=SC1091 # checked by itself
-. "$(dirname "${BASH_SOURCE[0]}")/machines.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../machines.sh"
 lab_tools+=(flock pgrep)
 
 lab_configure() {

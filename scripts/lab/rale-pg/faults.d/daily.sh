@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What a DBA does every day, and what rale-pg has to make of it. As those in hurt.sh.
+# A DBA's routine operations.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 status_has() { lab_pg "$1" status --output json >"$lab_work/json"; grep -q "$2" "$lab_work/json"; }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# States that have to have a way out, or a sentence that says what to do. As those in hurt.sh.
+# States from which rale-pg must recover, or for which it must name the remedy.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 # wal_written NODE SEGMENTS: so many of 16 MB come and go there, and no more is kept than 32 MB.

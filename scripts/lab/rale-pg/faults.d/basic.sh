@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Faults that take more than one signal. Each gets the primary's number, says on standard output what
-# went wrong, and fails then. Where writes are judged from another moment than the beginning it sets
-# $began, and where another node is hurt, $hurt.
+# Faults that need more than one signal. Every fault function in this directory takes the primary's number; on failure
+# it prints the reason and returns non-zero. It sets $began if writes are judged from a later moment, and $hurt if it
+# affects another node.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 lab_raled_all() {

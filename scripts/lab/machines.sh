@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# Three machines to look at or to hurt: raled and room for a PostgreSQL on each, as an unprivileged user; each in a
-# network namespace of its own where that can be done. Who takes care of PostgreSQL there is told by the file that
-# reads this one: lab.sh, or the one for Patroni. It has lab_configure NODE, which is called once for each.
+# Three simulated machines, each with a raled and a directory for PostgreSQL. They run as an unprivileged user, in
+# separate network namespaces where possible. rale-pg/cluster.sh or patroni/cluster.sh sources this file and defines
+# lab_configure NODE, which is called once for each machine.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
-lab_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd -P)
+lab_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 lab_bin=${RALE_PG_BIN:-/usr/lib/postgresql/15/bin}
 lab_ttl=10
 # The nodes with PostgreSQL; one that has none is a witness.

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# Patroni with RALE, to look at or to hurt: on the machines that the laboratory of rale-pg has, too.
+# Runs Patroni on the machines of ../machines.sh.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 # shellcheck disable=SC1091 # checked by itself
-. "$(dirname "${BASH_SOURCE[0]}")/../postgresql/lib/machines.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../machines.sh"
 # Patroni takes no less.
 lab_ttl=20
 # yes: what stands in for /dev/watchdog is the named pipe nN/watchdog.

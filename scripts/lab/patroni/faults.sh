@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What scripts/patroni/faults does to its machines.
+# The faults of scripts/patroni/faults.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 # shellcheck disable=SC2046 # ids
 

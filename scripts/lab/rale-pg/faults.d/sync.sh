@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Faults of the synchronous standby, and of the one who would be promoted. As those in hurt.sh.
+# Faults of the synchronous standby and of the candidate for promotion.
 # shellcheck disable=SC2034,SC2154 # variables of the scripts that read this one
 
 # standbys_down PRIMARY [BUT]: all others, but that one, are killed.
