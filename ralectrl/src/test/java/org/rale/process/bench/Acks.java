@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** When writes were sent and acknowledged; all times are of the nano clock. */
+/** The times, from {@link System#nanoTime}, at which writes were sent and acknowledged. */
 public final class Acks {
   private record Ack(long sent, long acknowledged) {}
 
@@ -16,7 +16,7 @@ public final class Acks {
     notifyAll();
   }
 
-  /** All but the last, with which the next pause begins. */
+  /** Forgets all but the last acknowledgement, at which the next pause begins. */
   synchronized void forget() {
     if (acks.size() > 1) {
       acks.subList(0, acks.size() - 1).clear();
@@ -24,8 +24,8 @@ public final class Acks {
   }
 
   /** Waits until a write that was sent after that time is acknowledged; returns when it was. */
-  synchronized long firstSentAfter(long nanos, Duration patience) throws InterruptedException {
-    long end = System.nanoTime() + patience.toNanos();
+  synchronized long firstSentAfter(long nanos, Duration timeout) throws InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
     while (true) {
       for (Ack ack : acks) {
         if (ack.sent() - nanos > 0) {
@@ -34,7 +34,7 @@ public final class Acks {
       }
       long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
       if (left <= 0) {
-        throw new AssertionError("no write within " + patience.toSeconds() + " s");
+        throw new AssertionError("no write within " + timeout.toSeconds() + " s");
       }
       wait(left);
     }
@@ -46,16 +46,16 @@ public final class Acks {
   }
 
   /**
-   * When writes were acknowledged again after something had happened; waits for it. What was on its
-   * way to the client when it happened still arrives, and is no sign of life: the longest pause
-   * counts, of those until a write is acknowledged that was sent after it.
+   * Waits until writes resume after a fault, and returns that time. Replies that were already in
+   * transit prove nothing, so it takes the end of the longest pause before the first
+   * acknowledgement of a write sent after the fault.
    *
-   * @param before when it had not happened yet
-   * @param after when it had
+   * @param before a time before the fault
+   * @param after a time after the fault
    */
-  synchronized long nextAfter(long before, long after, Duration patience)
+  synchronized long nextAfter(long before, long after, Duration timeout)
       throws InterruptedException {
-    long last = firstSentAfter(after, patience);
+    long last = firstSentAfter(after, timeout);
     long begin = before;
     long longest = 0;
     long next = last;
@@ -72,10 +72,7 @@ public final class Acks {
     return next;
   }
 
-  /**
-   * The longest time between two acknowledgements, of those that have some of their time between
-   * from and to; in milliseconds.
-   */
+  /** The longest pause between acknowledgements that overlaps the interval, in milliseconds. */
   public synchronized double longestPauseMs(long from, long to) {
     long longest = 0;
     for (int i = 1; i < acks.size(); i++) {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is made of the times at which writes were sent and acknowledged. */
+/** The pauses that {@link Acks} derives from the times of writes. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class AcksTest {
   private static final long MS = 1_000_000;

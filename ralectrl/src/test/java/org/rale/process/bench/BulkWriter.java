@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.locks.LockSupport;
 import org.rale.process.Client;
 
-/** Many PUTs over one connection, a bounded number of them under way. */
+/** Sends many PUTs over one connection, with a bounded number in flight. */
 final class BulkWriter {
   private static final int OUTSTANDING = 512;
 
@@ -15,12 +15,12 @@ final class BulkWriter {
   private final byte[] value;
   private final int perSecond;
 
-  /** As many as the node takes. */
+  /** Writes as fast as the node allows. */
   BulkWriter(int valueBytes) {
     this(valueBytes, Integer.MAX_VALUE);
   }
 
-  /** A steady load, if the node takes so many. */
+  /** Writes at a steady rate, if the node keeps up. */
   BulkWriter(int valueBytes, int perSecond) {
     this.perSecond = perSecond;
     value = " ".concat("x".repeat(valueBytes)).concat("\n").getBytes(StandardCharsets.US_ASCII);
@@ -31,8 +31,8 @@ final class BulkWriter {
   }
 
   /**
-   * Puts the keys from one number up to another; fails where one is refused. Returns the longest
-   * time without a reply, in milliseconds.
+   * Puts the keys in a range of numbers, and fails if one is refused. Returns the longest time
+   * without a reply, in milliseconds.
    */
   double put(Client client, int from, int to) throws IOException {
     int sent = from;
@@ -66,7 +66,7 @@ final class BulkWriter {
     return longest / 1e6;
   }
 
-  /** How many are to be sent by now. */
+  /** The number of requests that are due by now. */
   private int due(long start) {
     return (int) (1 + (System.nanoTime() - start) / 1e9 * perSecond);
   }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  */
 final class CompareBench {
 
-  /** Seconds for each of what the machine allows. */
+  /** The longest time spent on each of the machine's limits, in seconds. */
   private static final double LONGEST_LIMIT = 3;
 
   /** A case is measured in rounds, because the speed of a machine moves within seconds. */
@@ -43,15 +43,16 @@ final class CompareBench {
     this.workspace = workspace;
     this.home = workspace.home;
     boolean etcdProtocol = isEtcdProtocol();
-    contenders.add(Rale.own(home.resolve("rale"), etcdProtocol, false));
+    contenders.add(RaleCluster.own(home.resolve("rale"), etcdProtocol, false));
     for (String name : System.getProperty("beside").split(",")) {
       contenders.add(
           switch (name) {
-            case "tls" -> Rale.own(home.resolve(name), etcdProtocol, true);
-            case "etcd" -> new Etcd(home.resolve(name));
-            case "zookeeper" -> new ZooKeeper(home.resolve(name));
+            case "tls" -> RaleCluster.own(home.resolve(name), etcdProtocol, true);
+            case "etcd" -> new EtcdCluster(home.resolve(name));
+            case "zookeeper" -> new ZooKeeperCluster(home.resolve(name));
             default ->
-                Rale.other(Path.of(name), home.resolve("rale" + contenders.size()), etcdProtocol);
+                RaleCluster.other(
+                    Path.of(name), home.resolve("rale" + contenders.size()), etcdProtocol);
           });
     }
   }
@@ -68,18 +69,18 @@ final class CompareBench {
     List<String> wanted = List.of(System.getProperty("case").split(","));
     List<LoadShape> cases = LoadShape.of(isEtcdProtocol());
     for (String name : wanted) {
-      if (!name.equals(IDLE) && cases.stream().noneMatch(each -> each.isMeant(name))) {
+      if (!name.equals(IDLE) && cases.stream().noneMatch(each -> each.matches(name))) {
         System.err.println("compare: there is no case \"" + name + "\"; they are:");
         System.err.println("  " + IDLE);
         cases.forEach(each -> System.err.println("  " + each.name()));
         System.exit(2);
       }
     }
-    List<LoadShape> meant =
-        cases.stream().filter(each -> wanted.stream().anyMatch(each::isMeant)).toList();
+    List<LoadShape> selected =
+        cases.stream().filter(each -> wanted.stream().anyMatch(each::matches)).toList();
     CompareBench bench = new CompareBench(new Workspace());
     try {
-      CompareTable table = bench.run(meant, wanted.contains(IDLE) || wanted.contains("all"));
+      CompareTable table = bench.run(selected, wanted.contains(IDLE) || wanted.contains("all"));
       boolean json = System.getProperty("output").equals("json");
       System.out.println(json ? table.json() : table.text());
     } catch (IOException e) {
@@ -103,7 +104,7 @@ final class CompareBench {
         throw new IOException(each.label() + " has not started", e);
       }
     }
-    List<Resting> resting = idle ? rest() : List.of();
+    List<IdleCost> idleCosts = idle ? rest() : List.of();
     List<CompareTable.Row> rows = new ArrayList<>();
     if (!cases.isEmpty()) {
       for (Contender each : contenders) {
@@ -123,7 +124,7 @@ final class CompareBench {
     say("measuring the machine once more");
     MachineLimits after = MachineLimits.measure(home, Math.min(LONGEST_LIMIT, seconds));
     return new CompareTable(
-        before.better(after), Workload.VALUE_BYTES, keys, seconds, names(), resting, rows);
+        before.better(after), Workload.VALUE_BYTES, keys, seconds, names(), idleCosts, rows);
   }
 
   private void start(Contender contender) throws Exception {
@@ -168,16 +169,16 @@ final class CompareBench {
     return names;
   }
 
-  /** Before there are keys: nodes of the same size are compared. */
-  private List<Resting> rest() throws Exception {
+  /** Runs before the keys are written, so that all nodes are empty. */
+  private List<IdleCost> rest() throws Exception {
     say("all nodes rest for " + age.toSeconds() + " s, and then are measured");
     Thread.sleep(age.toMillis());
-    return Resting.measure(contenders.stream().map(Contender::nodes).toList(), rest);
+    return IdleCost.measure(contenders.stream().map(Contender::nodes).toList(), rest);
   }
 
   /**
-   * @param first whose turn it is first
-   * @return the turn with the median rate of each, in the order of the contenders
+   * @param first the index of the contender that starts
+   * @return each contender's turn with the median rate
    */
   private List<Measurement> turns(LoadShape shape, int first) throws Exception {
     say(shape.name());

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What scripts/bench/compare found out.
+ * The results of scripts/bench/compare.
  *
- * @param seconds of each turn
- * @param names of those that were compared, RALE first; all lists below have this order
- * @param resting empty if idle nodes were not measured
+ * @param seconds of each case
+ * @param names of the contenders, RALE first; all lists below have this order
+ * @param idleCosts empty if idle nodes were not measured
  */
 record CompareTable(
     MachineLimits limits,
@@ -18,10 +18,10 @@ record CompareTable(
     int keys,
     int seconds,
     List<Name> names,
-    List<Resting> resting,
+    List<IdleCost> idleCosts,
     List<Row> rows) {
 
-  /** What JSON and people call it. */
+  /** A contender's names in JSON and in the table. */
   record Name(String key, String label) {}
 
   record Row(LoadShape shape, List<Measurement> turns) {}
@@ -43,11 +43,11 @@ record CompareTable(
         limits.syncMicros(),
         limits.echoMicros(),
         limits.echoes64());
-    if (!resting.isEmpty()) {
+    if (!idleCosts.isEmpty()) {
       line(text, "");
       line(text, "%-34s %9s %9s %9s %9s", "an idle node", "% of core", "MB", "own MB", "wakes/s");
-      for (int index = 0; index < resting.size(); index++) {
-        Resting one = resting.get(index);
+      for (int index = 0; index < idleCosts.size(); index++) {
+        IdleCost one = idleCosts.get(index);
         line(
             text,
             "%-16s %-17s %9.2f %9.0f %9.0f %9.0f",
@@ -99,7 +99,7 @@ record CompareTable(
     return limits.rate(row.shape().operation(), row.shape().outstanding());
   }
 
-  /** How many times as many operations RALE takes. */
+  /** RALE's rate divided by the contender's. */
   private static double ratio(Row row, Measurement turn) {
     return row.turns().get(0).rate() / turn.rate();
   }
@@ -121,8 +121,8 @@ record CompareTable(
     json.put("sync_us", limits.syncMicros()).put("echo_us", limits.echoMicros());
     json.put("echoes_64_per_second", limits.echoes64());
     names.forEach(name -> json.withObject("/names").put(name.key(), name.label()));
-    for (int index = 0; index < resting.size(); index++) {
-      Resting one = resting.get(index);
+    for (int index = 0; index < idleCosts.size(); index++) {
+      IdleCost one = idleCosts.get(index);
       ObjectNode idle = json.withObject("/idle").putObject(names.get(index).key());
       idle.put("core_percent", one.corePercent()).put("resident_mb", one.residentMb());
       idle.put("own_mb", one.ownMb()).put("wake_ups_per_second", one.wakeUps());

@@ -17,7 +17,7 @@ class CompareTableTest {
             1_000,
             10,
             List.of(new CompareTable.Name("rale", "RALE"), new CompareTable.Name("etcd", "etcd 3")),
-            List.of(new Resting(1.5, 80, 45, 120), new Resting(0.5, 30, 10, 40)),
+            List.of(new IdleCost(1.5, 80, 45, 120), new IdleCost(0.5, 30, 10, 40)),
             List.of(
                 row("put", new Measurement(1_000, 0.9, 6, 1.8, 0.7, 0, "")),
                 row("etcdctl-put", new Measurement(20, 50, 90, 0.1, 0.7, 0, ""))));

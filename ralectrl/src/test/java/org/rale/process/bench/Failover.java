@@ -16,11 +16,11 @@ import org.rale.process.Elections;
 import org.rale.process.Until;
 
 /**
- * A cluster with a client at each node that writes, whose leader is taken away round by round. Each
- * round begins when all is well.
+ * A cluster with a writing client at each node. Each round takes the leader away, and begins only
+ * when the cluster has recovered.
  */
 final class Failover implements AutoCloseable {
-  /** For how long the clients are watched when nothing is done, or when it was. */
+  /** How long the clients are observed without a fault, or after one. */
   private static final long WATCHED_MS = 1_000;
 
   private final Cluster cluster;
@@ -29,26 +29,25 @@ final class Failover implements AutoCloseable {
   private final Signals signals = new Signals();
 
   /**
-   * For how long there were no writes.
+   * The duration of an outage.
    *
-   * @param anyMs at none of the nodes
-   * @param eachMs at the one of the nodes that was worst off; a leader that was taken away does not
-   *     count
+   * @param anyMs the time in which no node took a write
+   * @param eachMs the longest such time of a single node, other than the removed leader
    */
   record Outage(double anyMs, double eachMs) {}
 
-  /** What is done to a leader. */
+  /** A fault of the leader. */
   private interface Round {
     Outage run(Daemon leader) throws Exception;
   }
 
-  /** From the acknowledgements of one client, or of all, to milliseconds. */
+  /** Derives milliseconds from the acknowledgements of one client, or of all. */
   private interface Measure {
     double of(Acks acks) throws Exception;
   }
 
   /**
-   * @param cluster whose nodes run
+   * @param cluster already running
    */
   Failover(Cluster cluster) throws IOException {
     this.cluster = cluster;
@@ -57,7 +56,7 @@ final class Failover implements AutoCloseable {
     }
   }
 
-  /** Nothing is done: the longest pauses. */
+  /** The longest pauses without a fault. */
   List<Outage> quiet(int count) throws Exception {
     return rounds("quiet", count, leader -> watched(cluster.nodes, () -> {}));
   }
@@ -87,7 +86,7 @@ final class Failover implements AutoCloseable {
         });
   }
 
-  /** The leader ends as asked: the longest pause. */
+  /** The longest pause when the leader gets SIGTERM. */
   List<Outage> leave(int count) throws Exception {
     return rounds(
         "leave",
@@ -108,7 +107,7 @@ final class Failover implements AutoCloseable {
         });
   }
 
-  /** The leader hands over: the longest pause. */
+  /** The longest pause when leadership is transferred. */
   List<Outage> transfer(int count) throws Exception {
     return rounds(
         "transfer",
@@ -125,9 +124,9 @@ final class Failover implements AutoCloseable {
   }
 
   /**
-   * Two of three end by kill -9, and one of them starts again, which makes a majority: from the
-   * moment when it says that it is ready to the next write at the survivor, and at any of the two.
-   * A survivor that leads or acknowledges a write while it is alone is an error.
+   * Kills two of three nodes and restarts one. Measures from its ready line to the next write at
+   * the survivor, and at either node. It is an error if the survivor leads or acknowledges a write
+   * while it is alone.
    */
   List<Outage> comeBack(int count) throws Exception {
     return rounds(
@@ -180,7 +179,7 @@ final class Failover implements AutoCloseable {
     return all;
   }
 
-  /** All nodes are there, have caught up, and all clients write. */
+  /** Waits until all nodes have caught up and all clients write. */
   private void settle() throws Exception {
     cluster.whole();
     long committed = Long.parseLong(cluster.leader().status().get("commit_index"));
@@ -207,7 +206,7 @@ final class Failover implements AutoCloseable {
     writers.forEach(writer -> writer.acks.forget());
   }
 
-  /** Of all clients, and of those at these nodes. */
+  /** Measures all clients together, and each client of these nodes. */
   private Outage outage(List<Daemon> nodes, Measure measure) throws Exception {
     double any = measure.of(acks);
     double each = any;
@@ -227,8 +226,8 @@ final class Failover implements AutoCloseable {
         others(leader), each -> (each.nextAfter(before, after, Until.PATIENCE) - before) / 1e6);
   }
 
-  /** The longest pauses while something is done, and for a while after it. */
-  private Outage watched(List<Daemon> nodes, Probe.Work work) throws Exception {
+  /** The longest pauses during an action and shortly after it. */
+  private Outage watched(List<Daemon> nodes, LatencyProbe.Work work) throws Exception {
     long from = System.nanoTime();
     work.run();
     TimeUnit.MILLISECONDS.sleep(WATCHED_MS);
@@ -241,7 +240,7 @@ final class Failover implements AutoCloseable {
         });
   }
 
-  /** The longest pauses in so long a time in which nothing is done. */
+  /** The longest pauses in a period without a fault. */
   Outage during(Duration time) throws Exception {
     forget();
     return watched(cluster.nodes, () -> TimeUnit.MILLISECONDS.sleep(time.toMillis()));

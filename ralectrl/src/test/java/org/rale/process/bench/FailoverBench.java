@@ -19,8 +19,8 @@ import org.rale.process.bench.Failover.Outage;
 import org.rale.process.bench.FailoverTable.Goal;
 
 /**
- * scripts/bench/failover: for how long nobody can write when a leader goes, and that none goes
- * without a reason. Launcher and configuration are as shipped.
+ * scripts/bench/failover: how long writes pause when a leader is lost, and whether leaders are lost
+ * without cause. Launcher and configuration are as shipped.
  */
 final class FailoverBench {
   private static final int FAR_ROUNDS = 5;
@@ -35,27 +35,27 @@ final class FailoverBench {
   private final Path home;
   private final int rounds;
   private final Duration load;
-  private final Duration weather;
+  private final Duration conditions;
   private final FailoverTable table = new FailoverTable();
 
-  private FailoverBench(Path home, int rounds, Duration load, Duration weather) {
+  private FailoverBench(Path home, int rounds, Duration load, Duration conditions) {
     this.home = home;
     this.rounds = rounds;
     this.load = load;
-    this.weather = weather;
+    this.conditions = conditions;
   }
 
   /**
-   * @param args the case, or all; rounds; seconds of full load; seconds of each weather
+   * @param args the case, or all; rounds; seconds of full load; seconds of each network condition
    */
   public static void main(String[] args) throws Exception {
     Path home = Files.createTempDirectory("rale");
     Duration load = Duration.ofSeconds(Long.parseLong(args[2]));
-    Duration weather = Duration.ofSeconds(Long.parseLong(args[3]));
+    Duration conditions = Duration.ofSeconds(Long.parseLong(args[3]));
     System.out.printf(
         "%d processors, Java %d, directory %s%n",
         Runtime.getRuntime().availableProcessors(), Runtime.version().feature(), home);
-    FailoverBench bench = new FailoverBench(home, Integer.parseInt(args[1]), load, weather);
+    FailoverBench bench = new FailoverBench(home, Integer.parseInt(args[1]), load, conditions);
     bench.run(args[0]);
     List<String> missed = bench.table.print();
     if (!missed.isEmpty()) {
@@ -97,7 +97,7 @@ final class FailoverBench {
     if (Boolean.getBoolean("secure")) {
       cluster.secure(home.resolve(name + "-ca"));
     }
-    // A node that stands still would outlive an interrupted run.
+    // A suspended node would outlive an interrupted run.
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
     return cluster;
   }
@@ -160,7 +160,7 @@ final class FailoverBench {
     }
   }
 
-  /** How many snapshots the nodes made while this looked. */
+  /** The number of snapshots that the nodes made meanwhile. */
   private static final class Snapshots {
     private final Cluster cluster;
     private final Map<Integer, String> last = new HashMap<>();
@@ -186,7 +186,7 @@ final class FailoverBench {
     try (Cluster cluster = cluster("loss");
         Relay relay = Relay.before(cluster.nodes)) {
       cluster.form();
-      relay.weather(Weather.LOSSY);
+      relay.conditions(NetworkConditions.LOSSY);
       idle("loss", cluster);
       try (Failover failover = new Failover(cluster)) {
         written("loss", cluster, failover);
@@ -199,7 +199,7 @@ final class FailoverBench {
     try (Cluster cluster = cluster("delay");
         Relay relay = Relay.before(cluster.nodes)) {
       cluster.form();
-      relay.weather(Weather.FAR);
+      relay.conditions(NetworkConditions.FAR);
       idle("delay", cluster);
       try (Failover failover = new Failover(cluster)) {
         written("delay", cluster, failover);
@@ -209,23 +209,23 @@ final class FailoverBench {
     }
   }
 
-  /** Entries tell followers of their leader as heartbeats do: without them it is harder. */
+  /** Entries also serve as heartbeats, so an idle cluster is the harder case. */
   private void idle(String name, Cluster cluster) throws Exception {
     Elections before = Elections.of(cluster);
-    TimeUnit.MILLISECONDS.sleep(weather.toMillis() / 2);
+    TimeUnit.MILLISECONDS.sleep(conditions.toMillis() / 2);
     Elections elections = Elections.of(cluster).since(before);
-    table.elections(words(name + ", nobody writes"), elections);
+    table.elections(words(name + ", no load"), elections);
   }
 
   private void written(String name, Cluster cluster, Failover failover) throws Exception {
     Elections before = Elections.of(cluster);
-    Outage outage = failover.during(weather.dividedBy(2));
+    Outage outage = failover.during(conditions.dividedBy(2));
     Elections elections = Elections.of(cluster).since(before);
     table.elections(words(name + ", light load"), elections);
     table.outages(name + ", light load: longest pause", List.of(outage), Goal.NONE);
   }
 
   private String words(String name) {
-    return name + ", " + weather.toSeconds() / 2 + " s: new leaders, terms";
+    return name + ", " + conditions.toSeconds() / 2 + " s: new leaders, terms";
   }
 }

@@ -6,13 +6,9 @@ import java.util.Locale;
 import org.rale.process.Elections;
 import org.rale.process.bench.Failover.Outage;
 
-/** What scripts/bench/failover has measured, and the goals beside it. */
+/** The results of scripts/bench/failover beside their goals. */
 final class FailoverTable {
-  /**
-   * Each below so many milliseconds.
-   *
-   * @param medianMs of the median; 0 where there is no such goal, as for the worst
-   */
+  /** Upper bounds in milliseconds, each 0 if there is no goal. */
   record Goal(int medianMs, int worstMs) {
     static final Goal NONE = new Goal(0, 0);
 
@@ -54,7 +50,7 @@ final class FailoverTable {
     row(what, "" + sorted.size(), figures, goal.words(), met);
   }
 
-  /** Where the goal is that there are none. */
+  /** Adds a case in which no election should happen. */
   void elections(String what, Elections elections) {
     System.out.printf(
         "%s: %d and %d; a node heard no leader and asked the others %d times%n",
@@ -63,7 +59,7 @@ final class FailoverTable {
     row(what, count, new String[] {"", "", ""}, "no leader, no term", elections.none());
   }
 
-  /** A fault that no column has a place for. */
+  /** Records a failure that fits no column. */
   void failed(String what) {
     missed.add(what);
   }
@@ -78,7 +74,7 @@ final class FailoverTable {
     }
   }
 
-  /** The smallest of the values that the share of them does not exceed. */
+  /** The quantile of the values. */
   static double quantile(List<Double> sorted, double share) {
     int rank = (int) Math.ceil(share * sorted.size());
     return sorted.get(Math.max(0, rank - 1));
@@ -88,7 +84,7 @@ final class FailoverTable {
     return String.format(Locale.ROOT, "%.1f ms", millis);
   }
 
-  /** Returns what was missed. */
+  /** Returns the missed goals. */
   List<String> print() {
     System.out.printf("%n" + ROW + "%n", "case", "count", "median", "90 %", "worst", "goal", "");
     rows.forEach(System.out::println);

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What scripts/bench/compare does with each system in turn.
+ * An operation and its concurrency: one case of scripts/bench/compare.
  *
- * @param operation as scripts/bench/load calls it
- * @param outstanding how many operations are under way, on all connections together
+ * @param operation "fill", "mix", or an {@link org.rale.process.load.Operation} in lower case
+ * @param outstanding the number of operations in flight, on all connections together
  */
 record LoadShape(String operation, int outstanding, int connections) {
   private static final List<LoadShape> ALL =
@@ -32,7 +32,7 @@ record LoadShape(String operation, int outstanding, int connections) {
           new LoadShape("etcdctl-put", 1),
           new LoadShape("etcdctl-get", 1));
 
-  /** What only the clients of etcd have. */
+  /** The operations that only etcd's clients have. */
   private static final Set<String> OF_ETCD =
       Set.of("watch", "keepalive", "etcdctl-put", "etcdctl-get");
 
@@ -41,7 +41,7 @@ record LoadShape(String operation, int outstanding, int connections) {
   }
 
   /**
-   * @param etcdProtocol whether all are asked in that; its connections have no order to keep
+   * @param etcdProtocol whether all systems use etcd's protocol, whose connections keep no order
    */
   static List<LoadShape> of(boolean etcdProtocol) {
     return ALL.stream()
@@ -53,11 +53,11 @@ record LoadShape(String operation, int outstanding, int connections) {
     return operation + "-" + outstanding + (connections == 1 ? "" : "-" + connections);
   }
 
-  boolean isMeant(String wanted) {
+  boolean matches(String wanted) {
     return wanted.equals("all") || wanted.equals(operation) || wanted.equals(name());
   }
 
-  /** Whether what the machine allows is known: it is not for programs that start. */
+  /** Whether the machine's limit is known. It is not for operations that start a program. */
   boolean hasLimit() {
     return !operation.startsWith("etcdctl");
   }

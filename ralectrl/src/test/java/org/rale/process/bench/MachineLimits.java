@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What the machine allows to anybody.
+ * The limits that the machine sets for any system.
  *
- * @param syncMicros a write of 4 KiB over bytes that are written already, and its sync: the median
- * @param echoMicros 256 bytes to another thread over loopback and back, one at a time: the median
- * @param echoes64 the same with 64 of them under way on one connection, per second
+ * @param syncMicros the median time to overwrite and sync 4 KiB
+ * @param echoMicros the median round trip of 256 bytes to another thread over loopback
+ * @param echoes64 such round trips per second, with 64 in flight on one connection
  */
 record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
   private static final int BLOCK = 4 << 10;
@@ -41,9 +41,9 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
   }
 
   /**
-   * The operations a second that nobody could surpass. One at a time: a round trip to the client,
-   * one more to a follower for what a majority must confirm, and for a write the sync. Many at a
-   * time: what passes over one connection.
+   * The highest possible rate. A lone operation needs a round trip to the client, another to a
+   * follower if a majority must confirm it, and a sync if it writes. Concurrent operations are
+   * bounded by the throughput of one connection.
    */
   double rate(String operation, int outstanding) {
     if (outstanding > 1) {
@@ -54,7 +54,7 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
     return 1e6 / (roundTrips * echoMicros + sync);
   }
 
-  /** The better of the two in each: other load on the machine comes and goes. */
+  /** Takes the better value of each limit, because other load on the machine varies. */
   MachineLimits better(MachineLimits other) {
     return new MachineLimits(
         Math.min(syncMicros, other.syncMicros),
@@ -89,7 +89,7 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
     return values.get(values.size() / 2);
   }
 
-  /** What one client makes of an echo server. */
+  /** A client's measurement against an echo server. */
   private interface Exchange {
     double run(SocketChannel channel) throws IOException;
   }
@@ -117,7 +117,7 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
         channel.write(buffer.flip());
       }
     } catch (IOException e) {
-      // The client has gone with echoes on the way; had it gone earlier, its own side would fail.
+      // The client has left with echoes in flight. An earlier failure shows on its side.
       return;
     }
   }
@@ -139,7 +139,7 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
     return median(micros);
   }
 
-  /** Messages a second with some under way: each that comes back is sent again. */
+  /** Messages per second with several in flight; each echo is sent again. */
   private static double rate(SocketChannel channel, int underWay, long nanos) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocateDirect(underWay * MESSAGE);
     channel.write(buffer);

@@ -13,13 +13,13 @@ import org.rale.clusterdb.ClusterDbFile;
 import org.rale.process.Client;
 import org.rale.process.Daemon;
 
-/** Of one node: starts, file, memory. */
+/** Measures one node: its starts, file and memory. */
 final class OneNodeScale {
   private static final int PROBE_MS = 5;
   private static final int LONG_RUN = 5;
   private static final int CHUNK = 50_000;
 
-  /** What cluster.db and the one beside it may take besides twice the live data. */
+  /** The space that cluster.db and its replacement may take beyond twice the live data. */
   private static final long DISK_CONSTANT = 384L << 20;
 
   private final Scale scale;
@@ -32,7 +32,7 @@ final class OneNodeScale {
     withHttpPort();
     try (Daemon node = new Daemon(scale.home.resolve("one"), 1).asShipped()) {
       node.start();
-      node.ask("ADD " + node.words(), Scale.PATIENCE);
+      node.ask("ADD " + node.words(), Scale.TIMEOUT);
       Scale.say("one node, empty: resident memory", "%d MB", node.residentMb());
       scale.fill("one node: filled in", node);
       Scale.say("one node, filled: resident memory", "%d MB", node.residentMb());
@@ -56,11 +56,11 @@ final class OneNodeScale {
     }
   }
 
-  /** What {@code http_port} takes, before and after Prometheus has asked for the first time. */
+  /** The memory that {@code http_port} costs, before and after the first scrape. */
   private void withHttpPort() throws IOException {
     try (Daemon node = new Daemon(scale.home.resolve("http"), 1).http().asShipped()) {
       node.start();
-      node.ask("ADD " + node.words(), Scale.PATIENCE);
+      node.ask("ADD " + node.words(), Scale.TIMEOUT);
       Scale.say("one node, empty, with http_port: resident memory", "%d MB", node.residentMb());
       URI metrics = URI.create("http://" + node.httpAddress() + "/metrics");
       try (InputStream text = metrics.toURL().openStream()) {
@@ -73,7 +73,7 @@ final class OneNodeScale {
 
   private void overwrite(Daemon node) throws IOException {
     long start = System.nanoTime();
-    try (Client client = node.connect(Scale.PATIENCE)) {
+    try (Client client = node.connect(Scale.TIMEOUT)) {
       new BulkWriter(scale.valueBytes).put(client, 0, scale.keys);
       new BulkWriter(scale.valueBytes).put(client, 0, scale.keys / 2);
     }
@@ -85,7 +85,7 @@ final class OneNodeScale {
   private void longRun(Daemon node) throws IOException {
     long largest = 0;
     long largestOfBoth = 0;
-    try (Client client = node.connect(Scale.PATIENCE)) {
+    try (Client client = node.connect(Scale.TIMEOUT)) {
       for (int written = 0; written < LONG_RUN * scale.keys; written += CHUNK) {
         int from = written % scale.keys;
         new BulkWriter(scale.valueBytes).put(client, from, Math.min(from + CHUNK, scale.keys));
@@ -95,7 +95,7 @@ final class OneNodeScale {
         largestOfBoth = Math.max(largestOfBoth, file + (Files.exists(next) ? size(next) : 0));
       }
     }
-    long live = Long.parseLong(node.status(Scale.PATIENCE).get("live_bytes"));
+    long live = Long.parseLong(node.status(Scale.TIMEOUT).get("live_bytes"));
     scale.goal("bytes of cluster.db and .new", (double) largestOfBoth, 2.0 * live + DISK_CONSTANT);
     Scale.say(
         "written over " + LONG_RUN + " times: largest cluster.db, with .new",
@@ -104,7 +104,7 @@ final class OneNodeScale {
         (double) largestOfBoth / live);
   }
 
-  /** It may be renamed between two looks. */
+  /** The file may be renamed between the two calls. */
   private static long size(Path file) {
     try {
       return Files.size(file);
@@ -113,7 +113,7 @@ final class OneNodeScale {
     }
   }
 
-  /** One bit in the middle of the file: the node must refuse it, and say where. */
+  /** Flips a bit in the middle of the file. The node must refuse the file and name the position. */
   private void damaged(Daemon node) throws Exception {
     node.kill9();
     long place;
@@ -138,7 +138,7 @@ final class OneNodeScale {
   }
 
   private void file(Daemon node) throws IOException {
-    long live = Long.parseLong(node.status(Scale.PATIENCE).get("live_bytes"));
+    long live = Long.parseLong(node.status(Scale.TIMEOUT).get("live_bytes"));
     long file = Files.size(node.clusterDb());
     Scale.say(
         "cluster.db, and its ratio to the live data",
@@ -148,13 +148,13 @@ final class OneNodeScale {
         live / 1_000_000);
   }
 
-  /** Of a start, in this process: reading alone, and with all that is done before the table. */
+  /** Times the parts of a start in this process: reading alone, and all steps before the table. */
   private static void parts(Daemon node) throws IOException, ClusterDbException {
     long start = System.nanoTime();
     try (FileChannel file = FileChannel.open(node.clusterDb())) {
       ByteBuffer scratch = ByteBuffer.allocateDirect(1 << 20);
       while (file.read(scratch.clear()) >= 0) {
-        // Into memory is all that is asked for.
+        // Only the time to read the file matters.
       }
     }
     double reading = Scale.since(start);
@@ -187,16 +187,16 @@ final class OneNodeScale {
 
   /** Until a linearizable read of the last key is answered. */
   private void serves(Daemon node, long start) throws Exception {
-    while (Scale.since(start) < Scale.PATIENCE.toSeconds()) {
+    while (Scale.since(start) < Scale.TIMEOUT.toSeconds()) {
       try {
-        if (node.ask("GET " + BulkWriter.key(scale.keys - 1), Scale.PATIENCE).startsWith("OK: ")) {
+        if (node.ask("GET " + BulkWriter.key(scale.keys - 1), Scale.TIMEOUT).startsWith("OK: ")) {
           return;
         }
       } catch (IOException e) {
-        // Nobody listens yet.
+        // The node does not listen yet.
       }
       Thread.sleep(PROBE_MS);
     }
-    throw new AssertionError("not ready in " + Scale.PATIENCE + "\n" + node.log());
+    throw new AssertionError("not ready in " + Scale.TIMEOUT + "\n" + node.log());
   }
 }

@@ -20,10 +20,10 @@ import java.util.concurrent.atomic.LongAdder;
 import org.rale.process.Daemon;
 
 /**
- * Stands between nodes, so that all they send each other comes by here and has {@link Weather} on
- * its way. Each node listens where it always does (bind_ip), but tells the others another address
- * of loopback (node_ip), at which the relay listens on the same ports. Clients go to the node
- * itself. Addresses such as 127.77.0.1 are Linux's without any set-up, not every system's.
+ * Relays all traffic between nodes under given {@link NetworkConditions}. Each node listens on its
+ * usual address (bind_ip), but advertises another loopback address (node_ip), where the relay
+ * listens on the same ports. Clients connect to the node directly. Addresses such as 127.77.0.1
+ * need no set-up on Linux, unlike on some other systems.
  */
 final class Relay implements AutoCloseable {
   private static final int LARGEST_DATAGRAM = 65_535;
@@ -39,15 +39,15 @@ final class Relay implements AutoCloseable {
   private final List<Closeable> ports = new ArrayList<>();
   private final LongAdder came = new LongAdder();
   private final LongAdder left = new LongAdder();
-  private volatile Weather weather = Weather.CLEAR;
+  private volatile NetworkConditions conditions = NetworkConditions.CLEAR;
 
-  /** What runs until its sockets are closed. */
+  /** A task that runs until its sockets are closed. */
   private interface Loop {
     void run() throws IOException, InterruptedException;
   }
 
   /**
-   * In front of nodes that are not running yet.
+   * Creates a relay for nodes that are not running yet.
    *
    * @param nodes on loopback
    */
@@ -67,16 +67,16 @@ final class Relay implements AutoCloseable {
     return relay;
   }
 
-  void weather(Weather now) {
-    weather = now;
+  void conditions(NetworkConditions now) {
+    conditions = now;
   }
 
-  /** What has come by so far, in words. */
+  /** Describes the traffic so far. */
   String traffic() {
     return came.sum() + " datagrams came to the relay, and " + left.sum() + " left it";
   }
 
-  /** Passes on what comes to one address, to the other. */
+  /** Forwards datagrams from one address to the other. */
   void datagrams(InetSocketAddress from, InetSocketAddress to) throws IOException {
     DatagramSocket socket = new DatagramSocket(from);
     ports.add(socket);
@@ -91,7 +91,7 @@ final class Relay implements AutoCloseable {
       socket.receive(packet);
       byte[] bytes = Arrays.copyOf(buffer, packet.getLength());
       came.increment();
-      for (long nanos : weather.datagram(random)) {
+      for (long nanos : conditions.datagram(random)) {
         left.increment();
         Future<?> unused =
             clock.schedule(() -> send(socket, bytes, to), nanos, TimeUnit.NANOSECONDS);
@@ -107,7 +107,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** Passes on each connection that comes to one address, to the other. */
+  /** Forwards each connection from one address to the other. */
   void links(InetSocketAddress from, InetSocketAddress to) throws IOException {
     ServerSocket server = new ServerSocket();
     server.bind(from);
@@ -139,7 +139,7 @@ final class Relay implements AutoCloseable {
 
   private void pass(Socket from, Socket to) {
     Random random = new Random();
-    RelayedStream stream = new RelayedStream(from, to, () -> weather.delay(random));
+    RelayedStream stream = new RelayedStream(from, to, () -> conditions.delay(random));
     start("relay-read", stream::read);
     start("relay-write", stream::write);
   }
@@ -151,7 +151,7 @@ final class Relay implements AutoCloseable {
               try {
                 loop.run();
               } catch (IOException | InterruptedException e) {
-                // One side closed, which is how each of these ends.
+                // One side has closed the connection.
               }
             },
             name);

@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.rale.process.Ports;
 
-/** What the relay between nodes does to datagrams and streams. */
+/** The relay's effect on datagrams and streams. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RelayTest {
   private static final int DELAY_MS = 50;
-  private static final Weather SLOW = new Weather(0, 0, 0, 0, DELAY_MS, 0);
+  private static final NetworkConditions SLOW = new NetworkConditions(0, 0, 0, 0, DELAY_MS, 0);
 
   private final InetSocketAddress relayed = here(Ports.free());
   private final InetSocketAddress target = here(Ports.free());
@@ -64,7 +64,7 @@ class RelayTest {
 
   @Test
   void aDoubledDatagramArrivesTwice() throws Exception {
-    relay.weather(new Weather(0, 1, 0, 0, 0, 0));
+    relay.conditions(new NetworkConditions(0, 1, 0, 0, 0, 0));
     send("a");
     assertThat(receive()).isEqualTo("a");
     assertThat(receive()).isEqualTo("a");
@@ -74,7 +74,7 @@ class RelayTest {
 
   @Test
   void aShareOfTheDatagramsIsLost() throws Exception {
-    relay.weather(new Weather(0.5, 0, 0, 0, 0, 0));
+    relay.conditions(new NetworkConditions(0.5, 0, 0, 0, 0, 0));
     int sent = 200;
     for (int i = 0; i < sent; i++) {
       send("a");
@@ -93,7 +93,7 @@ class RelayTest {
 
   @Test
   void aDatagramTakesItsTime() throws Exception {
-    relay.weather(SLOW);
+    relay.conditions(SLOW);
     long start = System.nanoTime();
     send("a");
     receive();
@@ -102,7 +102,7 @@ class RelayTest {
 
   @Test
   void datagramsOvertakeEachOther() throws Exception {
-    relay.weather(new Weather(0, 0, 0.5, DELAY_MS, 0, 0));
+    relay.conditions(new NetworkConditions(0, 0, 0.5, DELAY_MS, 0, 0));
     List<String> sent = new ArrayList<>();
     List<String> received = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
@@ -117,7 +117,7 @@ class RelayTest {
 
   @Test
   void aStreamKeepsItsOrderTakesItsTimeAndEndsOnBothSides() throws Exception {
-    relay.weather(new Weather(1, 0, 0, 0, DELAY_MS, DELAY_MS / 2));
+    relay.conditions(new NetworkConditions(1, 0, 0, 0, DELAY_MS, DELAY_MS / 2));
     try (ServerSocket server = new ServerSocket()) {
       server.bind(target);
       try (Socket near = new Socket(relayed.getAddress(), relayed.getPort());

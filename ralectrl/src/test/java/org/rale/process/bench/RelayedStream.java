@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import org.rale.bytes.Bytes;
 
 /**
- * One direction of a connection through the {@link Relay}: what comes in goes out a delay later, in
- * its order. Where one side ends, so does the other, after the delay.
+ * One direction of a connection through the {@link Relay}. It forwards bytes in order after a
+ * delay, and likewise the end of the stream.
  */
 final class RelayedStream {
   private static final int PIECE_BYTES = 65_536;

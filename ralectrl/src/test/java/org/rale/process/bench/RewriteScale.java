@@ -9,11 +9,11 @@ import java.util.Locale;
 import org.rale.process.Client;
 import org.rale.process.Daemon;
 
-/** What rewrites of the file cost writers. */
+/** Measures how rewrites of the file affect writers. */
 final class RewriteScale {
   private static final int TURNS = 4;
 
-  /** A third of what a flood gets, and two thirds, and the flood. */
+  /** A third of the full rate, two thirds, and the full rate. */
   private static final int[] RATES = {35_000, 70_000, Integer.MAX_VALUE};
 
   private final Scale scale;
@@ -22,17 +22,14 @@ final class RewriteScale {
     this.scale = scale;
   }
 
-  /**
-   * What rewrites cost writers: a node as shipped and one that never rewrites its file take turns
-   * with the same writes.
-   */
+  /** A node as shipped and a node that never rewrites its file take turns with the same writes. */
   void run() throws Exception {
     try (Daemon shipped = new Daemon(scale.home.resolve("shipped"), 1).asShipped();
         Daemon never = new Daemon(scale.home.resolve("never"), 2).asShipped()) {
       never.set("rewrite_min_size", "1TB").set("rewrite_max_size", "1TB");
       for (Daemon node : List.of(shipped, never)) {
         node.start();
-        node.ask("ADD " + node.words(), Scale.PATIENCE);
+        node.ask("ADD " + node.words(), Scale.TIMEOUT);
         writesOver(node, Integer.MAX_VALUE, new ArrayList<>());
       }
       for (int perSecond : RATES) {
@@ -78,7 +75,7 @@ final class RewriteScale {
   /** Returns the seconds; adds the longest time without a reply to the pauses. */
   private double writesOver(Daemon node, int perSecond, List<Double> pauses) throws IOException {
     long start = System.nanoTime();
-    try (Client client = node.connect(Scale.PATIENCE)) {
+    try (Client client = node.connect(Scale.TIMEOUT)) {
       pauses.add(new BulkWriter(scale.valueBytes, perSecond).put(client, 0, scale.keys));
     }
     return Scale.since(start);

@@ -10,11 +10,9 @@ import java.util.Locale;
 import org.rale.process.Client;
 import org.rale.process.Daemon;
 
-/**
- * What the parts of {@link ScaleBench} share: the table's size, where it is, what is said of it.
- */
+/** The table's size, its directory and the report, shared by the parts of {@link ScaleBench}. */
 final class Scale {
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** The table that the goals are for. */
   private static final int GOAL_KEYS = 1_000_000;
@@ -59,10 +57,10 @@ final class Scale {
 
   /** Puts all keys at the leader, in order. */
   void fill(String what, Daemon leader) throws IOException {
-    String term = leader.status(PATIENCE).get("term");
+    String term = leader.status(TIMEOUT).get("term");
     long start = System.nanoTime();
     double longest;
-    try (Client client = leader.connect(PATIENCE)) {
+    try (Client client = leader.connect(TIMEOUT)) {
       longest = new BulkWriter(valueBytes).put(client, 0, keys);
     }
     double seconds = since(start);

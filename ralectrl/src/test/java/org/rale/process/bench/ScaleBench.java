@@ -18,8 +18,8 @@ import org.rale.dstore.StoreCommand;
 import org.rale.process.Daemon;
 
 /**
- * scripts/bench/scale: what a large table costs, as a user would see it: starts, file, memory, a
- * node that comes back empty. Launcher and configuration are as shipped.
+ * scripts/bench/scale: the cost of a large table in start time, file size, memory, and the return
+ * of an empty node. Launcher and configuration are as shipped.
  */
 final class ScaleBench {
   private static final int EMPTY_STARTS = 5;
@@ -72,7 +72,7 @@ final class ScaleBench {
     }
   }
 
-  /** In this process: how long the loop stands still for a snapshot, and the writes behind it. */
+  /** Measures in this process how long a snapshot blocks the loop and the writes that follow. */
   private void freezes() throws MalformedException {
     DStore table = new DStore();
     Bytes value = Bytes.wrap(new byte[scale.valueBytes]);

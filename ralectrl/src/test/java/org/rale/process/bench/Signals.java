@@ -5,7 +5,7 @@ import java.io.BufferedWriter;
 import java.io.IOException;
 import org.rale.process.Daemon;
 
-/** A shell that sends signals at once: a process for each of them would be milliseconds late. */
+/** A shell that sends signals. Starting a process for each signal would take milliseconds. */
 final class Signals implements AutoCloseable {
   private final Process shell;
   private final BufferedWriter words;

@@ -7,15 +7,15 @@ import org.rale.process.Client;
 import org.rale.process.Daemon;
 
 /**
- * A client of one node that writes without an end, one small write at a time with a short rest, and
- * tries again at once where a write fails or the node does not answer.
+ * A client of one node that sends one small write at a time with a short pause, and retries at once
+ * after a failure or a timeout.
  */
 final class SteadyWriter implements AutoCloseable {
   /** Between two writes or tries; three such clients are a light load. */
   private static final long REST_NANOS = 5_000_000;
 
   private static final int TIMEOUT_MS = 1_000;
-  private static final Duration PATIENCE = Duration.ofMillis(2 * TIMEOUT_MS);
+  private static final Duration REPLY_TIMEOUT = Duration.ofMillis(2 * TIMEOUT_MS);
   private static final int KEYS = 8;
 
   final Daemon node;
@@ -26,7 +26,7 @@ final class SteadyWriter implements AutoCloseable {
   private long writes;
 
   /**
-   * @param all gets what is acknowledged, too
+   * @param all also receives the acknowledgements
    */
   SteadyWriter(Daemon node, Acks all) {
     this.node = node;
@@ -37,13 +37,13 @@ final class SteadyWriter implements AutoCloseable {
 
   private void run() {
     while (!stopping) {
-      try (Client client = node.connect(PATIENCE)) {
+      try (Client client = node.connect(REPLY_TIMEOUT)) {
         while (!stopping) {
           write(client);
           LockSupport.parkNanos(REST_NANOS);
         }
       } catch (IOException e) {
-        // It stands still, ends, or does not run.
+        // The node is suspended, stopping or down.
         LockSupport.parkNanos(REST_NANOS);
       }
     }

@@ -9,7 +9,7 @@ import org.rale.process.Cluster;
 import org.rale.process.Daemon;
 import org.rale.process.Until;
 
-/** Of three nodes: a start of all at once, and one that comes back without its disk. */
+/** Measures three nodes: a simultaneous start, and the return of a node without its disk. */
 final class ThreeNodesScale {
   private static final int PROBE_MS = 5;
 
@@ -47,14 +47,12 @@ final class ThreeNodesScale {
     }
   }
 
-  /**
-   * Writes over keys until all logs are nearly as long as they get: they are what a start takes.
-   */
+  /** Overwrites keys until all logs are nearly full, which is the worst case for a start. */
   private void lengthenLogs(Cluster cluster, Daemon leader) throws IOException {
     int from = 0;
     while (!areNearlyDue(cluster) && from < scale.keys) {
       int to = Math.min(scale.keys, from + KEYS_AT_ONCE);
-      try (Client client = leader.connect(Scale.PATIENCE)) {
+      try (Client client = leader.connect(Scale.TIMEOUT)) {
         new BulkWriter(scale.valueBytes).put(client, from, to);
       }
       from = to;
@@ -85,9 +83,9 @@ final class ThreeNodesScale {
     return share >= NEARLY_DUE && share < 1 && !Files.exists(rewritten);
   }
 
-  /** How long the log is, as a share of what is rewritten. */
+  /** The log's length as a share of the length that triggers a rewrite. */
   private static double logShare(Daemon node) throws IOException {
-    long live = Long.parseLong(node.status(Scale.PATIENCE).get("live_bytes"));
+    long live = Long.parseLong(node.status(Scale.TIMEOUT).get("live_bytes"));
     RewriteLimits limits = RewriteLimits.DEFAULT;
     long due = Math.min(limits.minBytes() + live * limits.sharePercent() / 100, limits.maxBytes());
     return (Files.size(node.clusterDb()) - live) / (double) due;
@@ -95,25 +93,24 @@ final class ThreeNodesScale {
 
   private static Daemon leader(Cluster cluster) throws IOException {
     Daemon any = cluster.node(1);
-    Until.holds(
-        "a leader", () -> Integer.parseInt(any.status(Scale.PATIENCE).get("leader_id")) > 0);
-    return cluster.node(Integer.parseInt(any.status(Scale.PATIENCE).get("leader_id")));
+    Until.holds("a leader", () -> Integer.parseInt(any.status(Scale.TIMEOUT).get("leader_id")) > 0);
+    return cluster.node(Integer.parseInt(any.status(Scale.TIMEOUT).get("leader_id")));
   }
 
   private static void writes(Cluster cluster, long start) throws Exception {
-    while (Scale.since(start) < Scale.PATIENCE.toSeconds()) {
+    while (Scale.since(start) < Scale.TIMEOUT.toSeconds()) {
       for (Daemon node : cluster.nodes) {
         try {
-          if (node.ask("PUT probe x", Scale.PATIENCE).startsWith("OK: ")) {
+          if (node.ask("PUT probe x", Scale.TIMEOUT).startsWith("OK: ")) {
             return;
           }
         } catch (IOException e) {
-          // Nobody listens yet.
+          // The node does not listen yet.
         }
       }
       Thread.sleep(PROBE_MS);
     }
-    throw new AssertionError("no write in " + Scale.PATIENCE);
+    throw new AssertionError("no write in " + Scale.TIMEOUT);
   }
 
   /** A follower loses its disk, is removed, and added again while a client goes on writing. */
@@ -122,13 +119,14 @@ final class ThreeNodesScale {
     Daemon node =
         cluster.nodes.stream().filter(each -> each.id != leader.id).findFirst().orElseThrow();
     node.kill9();
-    leader.ask("REMOVE " + node.id, Scale.PATIENCE);
+    leader.ask("REMOVE " + node.id, Scale.TIMEOUT);
     Files.delete(node.clusterDb());
     node.start();
-    String term = leader.status(Scale.PATIENCE).get("term");
-    Probe quiet = Probe.during(leader, () -> Thread.sleep(5_000));
+    String term = leader.status(Scale.TIMEOUT).get("term");
+    LatencyProbe quiet = LatencyProbe.during(leader, () -> Thread.sleep(5_000));
     long start = System.nanoTime();
-    Probe busy = Probe.during(leader, () -> ask(leader, node.addRequest(Scale.PATIENCE)));
+    LatencyProbe busy =
+        LatencyProbe.during(leader, () -> ask(leader, node.addRequest(Scale.TIMEOUT)));
     double seconds = Scale.since(start);
     Scale.say("a node that lost its disk is a voter after", "%.2f s", seconds);
     scale.goal("seconds until a node is a voter again", seconds, 10);
@@ -140,7 +138,7 @@ final class ThreeNodesScale {
   }
 
   private static void ask(Daemon node, String request) throws IOException {
-    String reply = node.ask(request, Scale.PATIENCE);
+    String reply = node.ask(request, Scale.TIMEOUT);
     if (!reply.startsWith("{\"status\":\"ok\",")) {
       throw new AssertionError(reply);
     }

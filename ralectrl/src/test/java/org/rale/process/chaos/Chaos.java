@@ -25,8 +25,8 @@ import org.rale.process.Host;
 import org.rale.process.Until;
 
 /**
- * A run of scripts/chaos: daemons under a recorded load, faults by name and then by chance, and in
- * the end the judgement of all that clients were told.
+ * A run of scripts/chaos: named scenarios and then random faults under a recorded load, followed by
+ * a check of the clients' history.
  */
 final class Chaos {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -42,28 +42,28 @@ final class Chaos {
   private final Cluster cluster;
   private final Set<Capability> capabilities;
   private final Random random;
-  private final Keys keys = new Keys();
+  private final KeyPool keys = new KeyPool();
   private final Recorder recorder = new Recorder();
-  private final Stage stage;
+  private final Testbed testbed;
   private final Operator operator;
   private final Scenarios scenarios;
-  private final List<Caller> callers = new ArrayList<>();
+  private final List<RecordedClient> callers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
 
   /**
-   * @param cluster whose nodes run
-   * @param capabilities what this machine allows
+   * @param cluster already running
+   * @param capabilities of this machine and run
    */
   Chaos(Cluster cluster, Set<Capability> capabilities, long seed, Duration floodDuration) {
     this.cluster = cluster;
     this.capabilities = capabilities;
     this.random = new Random(seed);
-    this.stage = new Stage(cluster, recorder);
-    this.operator = new Operator(stage);
-    this.scenarios = new Scenarios(stage, seed, floodDuration);
+    this.testbed = new Testbed(cluster, recorder);
+    this.operator = new Operator(testbed);
+    this.scenarios = new Scenarios(testbed, seed, floodDuration);
     for (int i = 0; i < CALLERS; i++) {
       Random own = new Random(random.nextLong());
-      Caller caller = new Caller(i, cluster.nodes, keys, recorder, own);
+      RecordedClient caller = new RecordedClient(i, cluster.nodes, keys, recorder, own);
       callers.add(caller);
       Thread thread = new Thread(caller, "caller-" + i);
       thread.setDaemon(true);
@@ -72,18 +72,18 @@ final class Chaos {
   }
 
   /**
-   * @param scenario the only one, or "all" for each of them and then faults by chance
-   * @return what did not hold
+   * @param scenario the only one to run, or "all" for every scenario followed by random faults
+   * @return the failed checks
    */
   List<String> run(String scenario, Duration time) throws Exception {
     long end = System.nanoTime() + time.toNanos();
     List<String> faults = new ArrayList<>();
     threads.forEach(Thread::start);
     try {
-      stage.requireWrites(0);
+      testbed.requireWrites(0);
       for (Map.Entry<String, Scenarios.Scenario> named : scenarios.byName().entrySet()) {
-        boolean isMeant = scenario.equals("all") || scenario.equals(named.getKey());
-        if (isMeant && capabilities.contains(named.getValue().needs())) {
+        boolean selected = scenario.equals("all") || scenario.equals(named.getKey());
+        if (selected && capabilities.contains(named.getValue().needs())) {
           named.getValue().step().run();
         }
       }
@@ -104,9 +104,9 @@ final class Chaos {
   }
 
   private void requireNoFault() {
-    for (Caller caller : callers) {
+    for (RecordedClient caller : callers) {
       if (caller.fault() != null) {
-        throw new AssertionError("a client met what it should not", caller.fault());
+        throw new AssertionError("a client got an unexpected reply", caller.fault());
       }
     }
     for (Daemon node : cluster.nodes) {
@@ -123,68 +123,68 @@ final class Chaos {
     switch (random.nextInt(12)) {
       case 0 -> scenarios.rollingRestart(name);
       case 1 -> {
-        stage.fault("transfer", name + "transfer to node " + one.id + ", asked at " + other.id);
-        stage.say("the answer: " + operator.transfer(other, one));
-        stage.goOn();
+        testbed.fault("transfer", name + "transfer to node " + one.id + ", asked at " + other.id);
+        testbed.say("the answer: " + operator.transfer(other, one));
+        testbed.requireRecovery();
       }
       case 2 -> {
-        stage.fault("replace", name + "replace node " + one.id);
+        testbed.fault("replace", name + "replace node " + one.id);
         operator.replace(one);
-        stage.goOn();
+        testbed.requireRecovery();
       }
       case 3 -> churn(name, one, other, holdMs, false);
       case 4 -> churn(name, one, other, holdMs, true);
       default -> {
-        draw().strike(stage, name);
+        draw().inject(testbed, name);
         TimeUnit.MILLISECONDS.sleep(holdMs);
         if (random.nextInt(3) == 0) {
-          draw().strike(stage, name + "and ");
+          draw().inject(testbed, name + "and ");
           TimeUnit.MILLISECONDS.sleep(holdMs);
         }
-        stage.healAndGoOn();
+        testbed.healAndRecover();
       }
     }
   }
 
-  private Disturbance draw() {
-    return Disturbance.draw(cluster.nodes, capabilities, random);
+  private RandomFault draw() {
+    return RandomFault.draw(cluster.nodes, capabilities, random);
   }
 
-  /** A member goes and comes back, perhaps while something else is wrong. */
+  /** Removes a member and adds it again, perhaps during another fault. */
   private void churn(String name, Daemon node, Daemon by, int holdMs, boolean disturbed)
       throws Exception {
     if (disturbed) {
-      draw().strike(stage, name);
+      draw().inject(testbed, name);
     }
-    stage.fault("churn", name + "remove node " + node.id + ", asked at node " + by.id);
-    stage.say("the answer: " + operator.remove(by, node));
+    testbed.fault("churn", name + "remove node " + node.id + ", asked at node " + by.id);
+    testbed.say("the answer: " + operator.remove(by, node));
     TimeUnit.MILLISECONDS.sleep(holdMs);
-    stage.heal();
+    testbed.heal();
     operator.addAll();
-    stage.goOn();
+    testbed.requireRecovery();
   }
 
   /** Stops the load, reads every key, compares the nodes, and judges. */
   private void finish(List<String> faults) throws Exception {
     recorder.end();
-    callers.forEach(Caller::stop);
+    callers.forEach(RecordedClient::stop);
     for (Thread thread : threads) {
       thread.join();
     }
     try {
       requireNoFault();
-      stage.heal();
+      testbed.heal();
       cluster.whole();
       keys.all().forEach(this::look);
       requireEqualState();
-      stage.requireRunning();
+      testbed.requireRunning();
       recorder.judge(keys.all().size());
     } catch (AssertionError | RuntimeException | IOException e) {
       faults.add(sentence(e));
     }
   }
 
-  /** Reads a key at a random node, until one can tell. */
+  /** Reads a key at random nodes until one answers. */
   private void look(String key) {
     Until.holds(
         "GET " + key,
@@ -204,7 +204,7 @@ final class Chaos {
         });
   }
 
-  /** Nodes that applied the same have the same. */
+  /** Nodes with the same applied index must have the same state hash. */
   private void requireEqualState() {
     Map<String, Set<String>> hashes = new HashMap<>();
     Until.holds(
@@ -236,8 +236,8 @@ final class Chaos {
         terms.add(elected.group(1));
       }
     }
-    int total = stage.faults().values().stream().mapToInt(Integer::intValue).sum();
-    System.out.println("chaos: " + total + " faults: " + stage.faults());
+    int total = testbed.faults().values().stream().mapToInt(Integer::intValue).sum();
+    System.out.println("chaos: " + total + " faults: " + testbed.faults());
     System.out.println("chaos: " + recorder.counts() + "; " + keys.all().size() + " keys");
     System.out.println(
         "chaos: %d elections; longest %s"

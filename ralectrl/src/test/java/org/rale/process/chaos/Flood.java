@@ -33,7 +33,7 @@ final class Flood {
   private static final int POLL_MS = 250;
   private static final int DELETES_AT_ONCE = 64;
 
-  private final Stage stage;
+  private final Testbed testbed;
   private final List<Daemon> nodes;
   private final Random random;
   private final List<FloodClient> clients = new ArrayList<>();
@@ -41,16 +41,16 @@ final class Flood {
   /** Watches start here, so that they have past changes to catch up on. */
   private volatile long recentRevision = 1;
 
-  Flood(Stage stage, long seed) {
-    this.stage = stage;
-    this.nodes = stage.cluster.nodes;
+  Flood(Testbed testbed, long seed) {
+    this.testbed = testbed;
+    this.nodes = testbed.cluster.nodes;
     this.random = new Random(seed);
   }
 
   void run(Duration duration) throws IOException, InterruptedException {
     // This also loads the clients' classes, which would delay the first renewals.
     requireService("before");
-    stage.fault("flood", "scenario flood: all protocols, for " + duration.toSeconds() + " s");
+    testbed.fault("flood", "scenario flood: all protocols, for " + duration.toSeconds() + " s");
     List<LeaseHolder> leases = new ArrayList<>();
     for (Protocol protocol : Protocol.values()) {
       for (Daemon node : nodes) {
@@ -66,17 +66,17 @@ final class Flood {
       lease.release().ifPresent(failures::add);
       longestGap = lease.longestGap().compareTo(longestGap) > 0 ? lease.longestGap() : longestGap;
     }
-    stage.say("longest gap between renewals of a lease: " + longestGap.toMillis() + " ms");
+    testbed.say("longest gap between renewals of a lease: " + longestGap.toMillis() + " ms");
     for (Protocol protocol : Protocol.values()) {
       report(protocol, failures);
     }
-    stage.requireRunning();
+    testbed.requireRunning();
     if (!failures.isEmpty()) {
       throw new AssertionError(String.join("\nFAULT: ", failures));
     }
     Until.holds("the flood's keys are deleted", this::deleteKeys);
     requireService("after");
-    stage.goOn();
+    testbed.requireRecovery();
   }
 
   private void flood(Duration duration) throws InterruptedException {
@@ -95,7 +95,7 @@ final class Flood {
     try {
       long end = System.nanoTime() + duration.toNanos();
       while (System.nanoTime() < end) {
-        stage.requireRunning();
+        testbed.requireRunning();
         updateRevision();
         TimeUnit.MILLISECONDS.sleep(POLL_MS);
       }
@@ -123,7 +123,7 @@ final class Flood {
         IntStream.range(0, after.size())
             .mapToObj(index -> after.get(index).minus(before.get(index)).toMillis())
             .toList();
-    stage.say(
+    testbed.say(
         "processor time in ms: clients %d, nodes %s"
             .formatted(usedMs.get(0), usedMs.subList(1, usedMs.size())));
   }
@@ -146,7 +146,7 @@ final class Flood {
         client.failures.forEach((reason, count) -> refused.merge(reason, count, Long::sum));
       }
     }
-    stage.say(protocol + ": served " + served + ", refused " + refused);
+    testbed.say(protocol + ": served " + served + ", refused " + refused);
     if (!served.containsKey(Operation.PUT)) {
       failures.add("no write of the flood over " + protocol + " was served");
     }
@@ -159,7 +159,7 @@ final class Flood {
 
   /** Deletes a page of keys, which must work in a full store. Returns whether none was left. */
   private boolean deleteKeys() throws IOException {
-    try (Client client = stage.cluster.leader().connect(TIMEOUT)) {
+    try (Client client = testbed.cluster.leader().connect(TIMEOUT)) {
       String request = "{\"command\":\"KEYS\",\"prefix\":\"%s\",\"limit\":1000}";
       JsonNode reply = JSON.readTree(client.ask(request.formatted(FloodClient.PREFIX)));
       if (!reply.has("keys")) {

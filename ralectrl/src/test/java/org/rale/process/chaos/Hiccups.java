@@ -2,10 +2,7 @@ package org.rale.process.chaos;
 
 import java.util.concurrent.TimeUnit;
 
-/**
- * How long the machine lets a thread wait that wants to run: what a node does late, it may do late
- * for that reason alone.
- */
+/** Measures the machine's scheduling delays, which can make any node late. */
 final class Hiccups {
   private static final long BEAT_MS = 5;
 

@@ -11,13 +11,12 @@ import org.rale.process.Daemon;
 import org.rale.process.Host;
 
 /**
- * The network between nodes that have a namespace each: who does not reach whom, and over what.
- * Packets are dropped where they arrive, by the chain that scripts/chaos made there, so a cut has a
- * direction. On loopback nothing can be cut.
+ * Cuts links between nodes in separate namespaces. The receiver drops the packets, in the chain
+ * that scripts/chaos has made, so a cut has a direction. Nothing can be cut on loopback.
  */
 final class Net {
-  /** What of the traffic does not pass. */
-  enum What {
+  /** The kind of traffic that is dropped. */
+  enum Traffic {
     ALL("", "all"),
     UDP("meta l4proto udp ", "UDP"),
     TCP("meta l4proto tcp ", "TCP");
@@ -25,39 +24,39 @@ final class Net {
     private final String match;
     final String word;
 
-    What(String match, String word) {
+    Traffic(String match, String word) {
       this.match = match;
       this.word = word;
     }
   }
 
-  /** Packets of one node that the other does not get. */
-  record Cut(Daemon from, Daemon to, What what) {}
+  /** Drops one node's packets to another. */
+  record Cut(Daemon from, Daemon to, Traffic traffic) {}
 
   private static final String CHAIN = "inet chaos input";
 
   private final Set<Cut> cuts = new LinkedHashSet<>();
 
-  /** Between each of the one side and each of the other, in both directions. */
-  static List<Cut> between(Collection<Daemon> some, Collection<Daemon> others, What what) {
-    List<Cut> both = new ArrayList<>(oneWay(some, others, what));
-    both.addAll(oneWay(others, some, what));
+  /** Cuts all links between the two sides, in both directions. */
+  static List<Cut> between(Collection<Daemon> some, Collection<Daemon> others, Traffic traffic) {
+    List<Cut> both = new ArrayList<>(oneWay(some, others, traffic));
+    both.addAll(oneWay(others, some, traffic));
     return both;
   }
 
-  static List<Cut> oneWay(Collection<Daemon> from, Collection<Daemon> to, What what) {
+  static List<Cut> oneWay(Collection<Daemon> from, Collection<Daemon> to, Traffic traffic) {
     List<Cut> cuts = new ArrayList<>();
     for (Daemon sender : from) {
       for (Daemon receiver : to) {
         if (sender != receiver) {
-          cuts.add(new Cut(sender, receiver, what));
+          cuts.add(new Cut(sender, receiver, traffic));
         }
       }
     }
     return cuts;
   }
 
-  /** In addition to what is cut already. */
+  /** Adds to the existing cuts. */
   void cut(Collection<Cut> more) throws IOException, InterruptedException {
     cuts.addAll(more);
     apply(more);
@@ -75,7 +74,7 @@ final class Net {
       for (Cut cut : cuts) {
         if (cut.to() == receiver) {
           rules.append("add rule %s ip saddr ".formatted(CHAIN)).append(cut.from().host.ip());
-          rules.append(' ').append(cut.what().match).append("drop\n");
+          rules.append(' ').append(cut.traffic().match).append("drop\n");
         }
       }
       nft(receiver.host, rules.toString());

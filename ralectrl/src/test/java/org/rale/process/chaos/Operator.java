@@ -10,12 +10,12 @@ import java.util.Set;
 import org.rale.process.Daemon;
 import org.rale.process.Until;
 
-/** Who changes the cluster while it is used: members go and come, leadership is handed over. */
+/** Changes the cluster under load: removes and adds members, and transfers leadership. */
 final class Operator {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int TIMEOUT_MS = 10_000;
 
-  /** The answers that an operator may get while things are in disorder. */
+  /** The errors that are acceptable during a fault. */
   private static final Set<String> EXPECTED =
       Set.of(
           "NO_LEADER",
@@ -27,13 +27,13 @@ final class Operator {
           "SHUTTING_DOWN",
           "OVERLOADED");
 
-  private final Stage stage;
+  private final Testbed testbed;
 
-  Operator(Stage stage) {
-    this.stage = stage;
+  Operator(Testbed testbed) {
+    this.testbed = testbed;
   }
 
-  /** Hands leadership to a node; returns what was answered, in a word. */
+  /** Transfers leadership to a node, and returns the outcome in a word. */
   String transfer(Daemon by, Daemon to) {
     return ask(by, "{\"command\":\"TRANSFER\",\"node_id\":%d,\"timeout_ms\":%d}", to.id);
   }
@@ -45,8 +45,8 @@ final class Operator {
   private static String ask(Daemon by, String request, int id) {
     JsonNode reply;
     try {
-      Duration patience = Duration.ofMillis(2 * TIMEOUT_MS);
-      reply = JSON.readTree(by.ask(request.formatted(id, TIMEOUT_MS), patience));
+      Duration timeout = Duration.ofMillis(2 * TIMEOUT_MS);
+      reply = JSON.readTree(by.ask(request.formatted(id, TIMEOUT_MS), timeout));
     } catch (IOException e) {
       return "no answer";
     }
@@ -60,15 +60,15 @@ final class Operator {
     return code;
   }
 
-  /** Adds the nodes that are no members, until all are. */
+  /** Adds nodes until all are members. */
   void addAll() {
-    for (Daemon node : stage.cluster.nodes) {
+    for (Daemon node : testbed.cluster.nodes) {
       Until.holds("node " + node.id + " is a member", () -> isAdded(node));
     }
   }
 
   private boolean isAdded(Daemon node) throws IOException {
-    Daemon leader = stage.leader().orElseThrow();
+    Daemon leader = testbed.leader().orElseThrow();
     String reply = leader.ask("ADD " + node.words());
     return reply.equals("OK: node " + node.id + " added")
         || reply.equals("OK: node " + node.id + " is already a member");
@@ -79,14 +79,14 @@ final class Operator {
     Until.holds(
         "node " + node.id + " is no member",
         () -> {
-          Daemon leader = stage.leader().orElseThrow();
+          Daemon leader = testbed.leader().orElseThrow();
           String reply = leader.ask("REMOVE " + node.id);
           return reply.startsWith("OK: ")
               || reply.startsWith("ERROR: node " + node.id + " is not a member");
         });
-    stage.kill(List.of(node));
+    testbed.kill(List.of(node));
     Files.delete(node.clusterDb());
-    stage.heal();
+    testbed.heal();
     addAll();
   }
 }

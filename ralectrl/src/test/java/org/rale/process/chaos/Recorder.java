@@ -14,8 +14,8 @@ import org.rale.history.History;
 import org.rale.history.Op;
 
 /**
- * What the clients of a run asked and were told, and how long nothing was acknowledged. Times are
- * in microseconds since the run began.
+ * Records the clients' requests and outcomes, and the longest time without an acknowledgement.
+ * Times are in microseconds since the start of the run.
  */
 final class Recorder {
   private final long start = System.nanoTime();
@@ -31,19 +31,19 @@ final class Recorder {
   private String trouble = "nothing";
   private String longestGapTrouble = "";
 
-  /** When the last one of the acknowledged changes began. */
+  /** The latest start of an acknowledged change. */
   private long lastBegin = -1;
 
   long now() {
     return (System.nanoTime() - start) / 1000;
   }
 
-  /** What is wrong from now on. */
+  /** Names the current fault. */
   synchronized void trouble(String words) {
     trouble = words;
   }
 
-  /** From here on nobody knows what becomes of it, until one of the methods below is called. */
+  /** The outcome is unknown until one of the methods below is called. */
   synchronized void begin(Op op) {
     ops.add(op);
     if (isChange(op)) {
@@ -51,7 +51,7 @@ final class Recorder {
     }
   }
 
-  /** Its end is known: it was done, or the answer says why there was nothing to do. */
+  /** The outcome is known: the request succeeded, or its condition failed. */
   synchronized void told(Op op, boolean yes, long revision) {
     op.yes = yes;
     op.revision = revision;
@@ -68,7 +68,7 @@ final class Recorder {
     notifyAll();
   }
 
-  /** The last look at a key, which makes sure that nothing of it was lost. */
+  /** The final read of a key, which shows whether a write was lost. */
   synchronized void looked(Op op, boolean yes, long revision) {
     op.yes = yes;
     op.revision = revision;
@@ -77,7 +77,7 @@ final class Recorder {
     history.look(op);
   }
 
-  /** The node says that it did nothing: nobody may ever see a trace of this. */
+  /** The node refused the request, so no client may ever see its effect. */
   synchronized void refused(Op op, String code) {
     ops.remove(op);
     history.remove(op);
@@ -109,7 +109,7 @@ final class Recorder {
     return true;
   }
 
-  /** Ends the count of the time without an acknowledgement: the clients stop. */
+  /** Ends the last gap between acknowledgements, because the clients stop. */
   synchronized void end() {
     noteGap(now());
   }
@@ -149,7 +149,7 @@ final class Recorder {
         longestGapTrouble);
   }
 
-  /** All that was recorded, in the order of its beginnings. */
+  /** Writes all operations, ordered by their start. */
   synchronized void write(Path file) throws IOException {
     List<String> lines =
         ops.stream()

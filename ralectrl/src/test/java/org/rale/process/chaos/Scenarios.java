@@ -11,25 +11,25 @@ import java.util.concurrent.TimeUnit;
 import org.rale.process.Daemon;
 import org.rale.process.Until;
 
-/** Faults of which it is known what must come of them, each by a name. */
+/** Named faults with a known expected outcome. */
 final class Scenarios {
-  /** A scenario: what it needs, and what it does. */
+  /** A scenario and its precondition. */
   record Scenario(Capability needs, Step step) {}
 
-  /** What is done, and demanded. */
+  /** Injects the fault and checks the outcome. */
   interface Step {
     void run() throws Exception;
   }
 
-  /** What the nodes' configuration says of election_timeout_max (Daemon). */
+  /** The nodes' election_timeout_max, as {@link Daemon} configures it. */
   private static final long ELECTION_TIMEOUT_MAX_MS = 600;
 
-  /** And of election_timeout_min. */
+  /** The nodes' election_timeout_min. */
   private static final long ELECTION_TIMEOUT_MIN_MS = 300;
 
   /**
-   * A leader steps down within two of the longest election timeouts. To that come a beat of its
-   * clock and the asking, and the time for which the machine let nobody run.
+   * A leader steps down within two maximum election timeouts. The rest allows for a tick and for
+   * polling; scheduling delays are added separately.
    */
   private static final long STEPS_DOWN_MS = 2 * ELECTION_TIMEOUT_MAX_MS + 200;
 
@@ -43,12 +43,12 @@ final class Scenarios {
 
   private static final long STOPPED_MS = 10_000;
 
-  private final Stage stage;
+  private final Testbed testbed;
   private final Hiccups hiccups = new Hiccups();
   private final Map<String, Scenario> byName = new LinkedHashMap<>();
 
-  Scenarios(Stage stage, long seed, Duration floodDuration) {
-    this.stage = stage;
+  Scenarios(Testbed testbed, long seed, Duration floodDuration) {
+    this.testbed = testbed;
     byName.put("udp-only-cut", new Scenario(Capability.NAMESPACES, this::udpOnlyCut));
     byName.put("tcp-only-cut", new Scenario(Capability.NAMESPACES, this::tcpOnlyCut));
     byName.put("one-way", new Scenario(Capability.NAMESPACES, this::oneWay));
@@ -61,44 +61,41 @@ final class Scenarios {
     byName.put("pauses", new Scenario(Capability.SIGNALS, this::pauses));
     byName.put(
         "flood",
-        new Scenario(Capability.PLAIN_CLIENTS, () -> new Flood(stage, seed).run(floodDuration)));
+        new Scenario(Capability.PLAIN_CLIENTS, () -> new Flood(testbed, seed).run(floodDuration)));
   }
 
   Map<String, Scenario> byName() {
     return byName;
   }
 
-  /** All heartbeats take the TCP links, and go back: nobody loses leadership by that. */
+  /** Heartbeats move to the TCP links and back, without a change of leader. */
   private void udpOnlyCut() throws Exception {
-    Daemon leader = stage.cluster.leader();
+    Daemon leader = testbed.cluster.leader();
     String term = leader.status().get("term");
-    List<Daemon> all = stage.cluster.nodes;
-    stage.fault("udp-only-cut", "scenario udp-only-cut: UDP between all nodes is cut");
+    List<Daemon> all = testbed.cluster.nodes;
+    testbed.fault("udp-only-cut", "scenario udp-only-cut: UDP between all nodes is cut");
     hiccups.forget();
-    stage.net.cut(Net.oneWay(all, all, Net.What.UDP));
+    testbed.net.cut(Net.oneWay(all, all, Net.Traffic.UDP));
     TimeUnit.MILLISECONDS.sleep(HOLD_MS);
     requireLeads(leader, term, "while UDP was cut");
-    stage.requireWrites(stage.recorder.now());
-    stage.healAndGoOn();
+    testbed.requireWrites(testbed.recorder.now());
+    testbed.healAndRecover();
     TimeUnit.MILLISECONDS.sleep(HOLD_MS / 2);
     requireLeads(leader, term, "when UDP came back");
   }
 
-  /**
-   * On a machine that lets nobody run for so long, a leader may be lost without anybody's fault.
-   */
+  /** A long scheduling delay excuses the loss of leadership. */
   private void requireLeads(Daemon leader, String term, String when) throws IOException {
     Map<String, String> status = leader.status();
     boolean leads = status.get("role").equals("leader") && status.get("term").equals(term);
     if (!leads && hiccups.worstMs() > ELECTION_TIMEOUT_MIN_MS / 2) {
-      stage.say(
-          "not judged: the machine stood still for "
+      testbed.say(
+          "not judged: the machine paused for "
               + hiccups.worstMs()
               + " ms, and node "
               + leader.id
-              + " leads term "
-              + term
-              + " no more");
+              + " stepped down in term "
+              + term);
     } else if (!leads) {
       throw new AssertionError(
           "node %d led term %s and lost it %s: it is %s of term %s"
@@ -106,27 +103,27 @@ final class Scenarios {
     }
   }
 
-  /** S-11: heartbeats still pass, but no entries do, so the leader loses its power. */
+  /** S-11: heartbeats still pass but entries don't, so the leader steps down. */
   private void tcpOnlyCut() throws Exception {
-    Daemon leader = stage.cluster.leader();
-    stage.fault(
+    Daemon leader = testbed.cluster.leader();
+    testbed.fault(
         "tcp-only-cut", "scenario tcp-only-cut: TCP of leader " + leader.id + " to all is cut");
-    stage.net.cut(Net.between(List.of(leader), stage.others(leader), Net.What.TCP));
+    testbed.net.cut(Net.between(List.of(leader), testbed.others(leader), Net.Traffic.TCP));
     requireStepDown(leader);
-    goOnWithout(leader);
-    stage.healAndGoOn();
+    requireProgressWithout(leader);
+    testbed.healAndRecover();
   }
 
   /** A leader stays while all disks are slow, and hands over when only its own is. */
   private void slowDisks() throws Exception {
-    Daemon leader = stage.cluster.leader();
+    Daemon leader = testbed.cluster.leader();
     String term = leader.status().get("term");
-    stage.fault("slow-disks", "scenario slow-disks: each sync takes " + SLOW_SYNC_MS + " ms");
+    testbed.fault("slow-disks", "scenario slow-disks: each sync takes " + SLOW_SYNC_MS + " ms");
     hiccups.forget();
-    stage.slowDown(stage.others(leader), SLOW_SYNC_MS);
-    stage.slowDown(List.of(leader), SLOW_SYNC_MS);
+    testbed.slowDown(testbed.others(leader), SLOW_SYNC_MS);
+    testbed.slowDown(List.of(leader), SLOW_SYNC_MS);
     String lease = leader.ask("LEASE GRANT 2").replace("OK: ", "");
-    for (Daemon node : stage.cluster.nodes) {
+    for (Daemon node : testbed.cluster.nodes) {
       TimeUnit.SECONDS.sleep(1);
       String reply = node.ask("LEASE KEEPALIVE " + lease);
       if (!reply.startsWith("OK") && hiccups.worstMs() <= ELECTION_TIMEOUT_MIN_MS / 2) {
@@ -134,73 +131,73 @@ final class Scenarios {
       }
     }
     requireLeads(leader, term, "while all disks were slow");
-    stage.healAndGoOn();
+    testbed.healAndRecover();
 
-    Daemon slow = stage.cluster.leader();
-    stage.fault("slow-disk", "scenario slow-disks: only leader " + slow.id + " has a slow disk");
-    stage.slowDown(List.of(slow), 2 * SLOW_SYNC_MS);
-    goOnWithout(slow);
-    stage.healAndGoOn();
+    Daemon slow = testbed.cluster.leader();
+    testbed.fault("slow-disk", "scenario slow-disks: only leader " + slow.id + " has a slow disk");
+    testbed.slowDown(List.of(slow), 2 * SLOW_SYNC_MS);
+    requireProgressWithout(slow);
+    testbed.healAndRecover();
   }
 
   /** After one node has paused, no pause of any node causes an election. */
   private void pauses() throws Exception {
-    Daemon leader = stage.cluster.leader();
+    Daemon leader = testbed.cluster.leader();
     String term = leader.status().get("term");
-    stage.fault("pauses", "scenario pauses: each node in turn pauses for " + PAUSE_MS + " ms");
+    testbed.fault("pauses", "scenario pauses: each node in turn pauses for " + PAUSE_MS + " ms");
     hiccups.forget();
-    List<Daemon> order = new ArrayList<>(stage.others(leader));
+    List<Daemon> order = new ArrayList<>(testbed.others(leader));
     order.addAll(List.of(leader, leader));
     for (Daemon node : order) {
-      stage.pause(node, PAUSE_MS);
-      stage.requireWrites(stage.recorder.now());
+      testbed.pause(node, PAUSE_MS);
+      testbed.requireWrites(testbed.recorder.now());
     }
     requireLeads(leader, term, "during the pauses");
-    stage.healAndGoOn();
+    testbed.healAndRecover();
   }
 
-  /** A leader that nobody hears, then one that hears nobody. */
+  /** Cuts a leader's outgoing traffic, then a leader's incoming traffic. */
   private void oneWay() throws Exception {
-    Daemon unheard = stage.cluster.leader();
-    stage.fault("one-way", "scenario one-way: leader " + unheard.id + " is heard by nobody");
-    stage.net.cut(Net.oneWay(List.of(unheard), stage.others(unheard), Net.What.ALL));
+    Daemon unheard = testbed.cluster.leader();
+    testbed.fault("one-way", "scenario one-way: leader " + unheard.id + " cannot send");
+    testbed.net.cut(Net.oneWay(List.of(unheard), testbed.others(unheard), Net.Traffic.ALL));
     requireStepDown(unheard);
-    goOnWithout(unheard);
-    stage.healAndGoOn();
+    requireProgressWithout(unheard);
+    testbed.healAndRecover();
 
-    Daemon deaf = stage.cluster.leader();
-    stage.fault("one-way", "scenario one-way: leader " + deaf.id + " hears nobody");
-    stage.net.cut(Net.oneWay(stage.others(deaf), List.of(deaf), Net.What.ALL));
+    Daemon deaf = testbed.cluster.leader();
+    testbed.fault("one-way", "scenario one-way: leader " + deaf.id + " cannot receive");
+    testbed.net.cut(Net.oneWay(testbed.others(deaf), List.of(deaf), Net.Traffic.ALL));
     requireStepDown(deaf);
-    goOnWithout(deaf);
-    stage.healAndGoOn();
+    requireProgressWithout(deaf);
+    testbed.healAndRecover();
   }
 
   /**
-   * A member that lives is to be removed while the leader is cut off: with it the majority would
-   * go, and a leader that has just been elected must not believe that all others are there.
+   * Removes a live member while the leader is cut off. That would lose the majority, so a new
+   * leader must not assume that all other members are online.
    */
   private void removeInFailover() throws Exception {
-    Daemon old = stage.cluster.leader();
-    Daemon member = stage.others(old).get(0);
-    stage.fault(
+    Daemon old = testbed.cluster.leader();
+    Daemon member = testbed.others(old).get(0);
+    testbed.fault(
         "remove-in-failover",
         "scenario remove-in-failover: leader %d is cut off, and REMOVE %d asked at node %d"
             .formatted(old.id, member.id, member.id));
-    stage.net.cut(Net.between(List.of(old), stage.others(old), Net.What.ALL));
-    Operator operator = new Operator(stage);
-    stage.say("the answer: " + operator.remove(member, member));
-    goOnWithout(old);
-    stage.heal();
+    testbed.net.cut(Net.between(List.of(old), testbed.others(old), Net.Traffic.ALL));
+    Operator operator = new Operator(testbed);
+    testbed.say("the answer: " + operator.remove(member, member));
+    requireProgressWithout(old);
+    testbed.heal();
     operator.addAll();
-    stage.goOn();
+    testbed.requireRecovery();
   }
 
   private void requireStepDown(Daemon leader) throws IOException {
     hiccups.forget();
     long began = System.nanoTime();
     String term = leader.status().get("term");
-    // By earlier pauses of this machine, if there were any.
+    // Earlier pauses may have raised the timeout.
     long raisedMs =
         Long.parseLong(leader.status().get("election_timeout_ms")) - ELECTION_TIMEOUT_MIN_MS;
     Map<String, String> status;
@@ -210,7 +207,7 @@ final class Scenarios {
         && status.get("term").equals(term)
         && millisSince(began) < Until.PATIENCE.toMillis());
     long tookMs = millisSince(began);
-    stage.say("node " + leader.id + " leads term " + term + " no more, after " + tookMs + " ms");
+    testbed.say("node " + leader.id + " stepped down in term " + term + " after " + tookMs + " ms");
     long mostMs = STEPS_DOWN_MS + raisedMs + hiccups.worstMs();
     if (tookMs > mostMs) {
       throw new AssertionError(
@@ -222,46 +219,46 @@ final class Scenarios {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
   }
 
-  /** The others have a leader of their own, and writes are acknowledged. */
-  private void goOnWithout(Daemon old) throws InterruptedException {
-    long began = stage.recorder.now();
-    Until.holds("a leader of the others", () -> stage.leader(stage.others(old)).isPresent());
-    stage.requireWrites(stage.recorder.now());
-    stage.say(
+  /** Requires that the other nodes elect a leader and acknowledge writes. */
+  private void requireProgressWithout(Daemon old) throws InterruptedException {
+    long began = testbed.recorder.now();
+    Until.holds("a leader of the others", () -> testbed.leader(testbed.others(old)).isPresent());
+    testbed.requireWrites(testbed.recorder.now());
+    testbed.say(
         String.format(
             Locale.ROOT,
             "the others write without node %d after %.3f s",
             old.id,
-            (stage.recorder.now() - began) / 1e6));
+            (testbed.recorder.now() - began) / 1e6));
     TimeUnit.MILLISECONDS.sleep(HOLD_MS / 4);
   }
 
-  /** The leader stands still for ten seconds under load, and goes on. */
+  /** Suspends the leader for ten seconds under load. */
   private void stoppedLeader() throws Exception {
-    Daemon old = stage.cluster.leader();
+    Daemon old = testbed.cluster.leader();
     long began = System.nanoTime();
-    stage.fault("stopped-leader", "scenario stopped-leader: leader " + old.id + " stands still");
-    stage.stop(old);
-    goOnWithout(old);
+    testbed.fault("stopped-leader", "scenario stopped-leader: leader " + old.id + " is suspended");
+    testbed.stop(old);
+    requireProgressWithout(old);
     TimeUnit.MILLISECONDS.sleep(STOPPED_MS - millisSince(began));
-    stage.healAndGoOn();
+    testbed.healAndRecover();
     Until.holds("node " + old.id + " knows a leader", () -> !old.says("leader_id", "-1"));
   }
 
-  /** Each node ends as asked and comes back, the leader last, as docs/OPERATIONS.md tells it. */
+  /** Restarts each node gracefully, the leader last, as docs/OPERATIONS.md describes. */
   void rollingRestart(String name) throws Exception {
-    Daemon leader = stage.cluster.leader();
-    stage.fault("rolling-restart", name + "all restart, the leader " + leader.id + " last");
-    for (Daemon node : stage.others(leader)) {
+    Daemon leader = testbed.cluster.leader();
+    testbed.fault("rolling-restart", name + "all restart, the leader " + leader.id + " last");
+    for (Daemon node : testbed.others(leader)) {
       restart(node);
     }
     restart(leader);
-    stage.healAndGoOn();
+    testbed.healAndRecover();
   }
 
   private void restart(Daemon node) throws Exception {
-    stage.restart(node);
-    long committed = Long.parseLong(stage.cluster.leader().status().get("commit_index"));
-    stage.requireCaughtUp(node, committed);
+    testbed.restart(node);
+    long committed = Long.parseLong(testbed.cluster.leader().status().get("commit_index"));
+    testbed.requireCaughtUp(node, committed);
   }
 }

@@ -30,7 +30,7 @@ final class SlowDisks {
     }
   }
 
-  /** From now on each sync of the node takes so much longer, unless it is slow already. */
+  /** Delays each further sync of the node, unless it is slow already. */
   void slowDown(Daemon node, int ms) throws IOException {
     if (tracers.containsKey(node)) {
       return;
@@ -66,7 +66,7 @@ final class SlowDisks {
     }
   }
 
-  /** Lets the node go. A process that is killed does not end while strace holds a thread of it. */
+  /** Detaches strace. A killed process does not exit while strace holds one of its threads. */
   void heal(Daemon node) throws InterruptedException {
     Process tracer = tracers.remove(node);
     if (tracer != null) {

@@ -36,7 +36,7 @@ final class Torture {
   }
 
   /**
-   * @param args how many rounds, and the seed of what is killed when
+   * @param args the number of rounds, and the seed
    */
   public static void main(String[] args) throws Exception {
     int rounds = Integer.parseInt(args[0]);
@@ -107,7 +107,7 @@ final class Torture {
       victim.exitCode();
     }
     if (victims.size() == 1 && random.nextBoolean()) {
-      // Half of the time the others are seen to go on without it.
+      // Half of the time, the other nodes must continue without it.
       cluster.leader();
       load();
     }
@@ -126,7 +126,7 @@ final class Torture {
         keys);
   }
 
-  /** Lets the clients write for a random time: the moment of the kill is what is drawn here. */
+  /** Lets the clients write for a random time, which determines the moment of the kill. */
   private void load() throws InterruptedException {
     TimeUnit.MILLISECONDS.sleep(random.nextInt(FULL_LOAD_MS));
   }

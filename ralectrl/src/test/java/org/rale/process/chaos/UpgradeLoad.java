@@ -13,18 +13,17 @@ import org.rale.process.Until;
 import org.rale.process.bench.Acks;
 
 /**
- * Writes to nodes that run somewhere, until standard input ends. Then it reads each key, and
- * reports lost writes and the longest pause between two acknowledgements. See
- * scripts/package-trial.
+ * Writes to running nodes until standard input ends. Then it reads each key, and reports lost
+ * writes and the longest pause between two acknowledgements. See scripts/package-trial.
  */
 final class UpgradeLoad {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int WRITERS = 3;
   private static final int KEYS = 100;
   private static final int TIMEOUT_MS = 2_000;
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  /** A light load: what counts is when writes are acknowledged, not how many. */
+  /** A light load suffices: only the times of the acknowledgements matter. */
   private static final long REST_NANOS = 5_000_000;
 
   private final List<String> hosts;
@@ -74,15 +73,15 @@ final class UpgradeLoad {
     return ledger.faults().isEmpty() && ledger.acknowledgements() > 0 && pauseMs <= limitMs;
   }
 
-  /** One client: it begins with a node of its own, and goes on to the next where that fails. */
+  /** One client. It starts at its own node, and moves to the next after a failure. */
   private void write(int number) {
     long value = 0;
     int generation = 0;
     long lastRevision = 0;
     for (int turn = number; !stopping; turn++) {
-      try (Client client = Client.tcp(hosts.get(turn % hosts.size()), port, PATIENCE)) {
-        boolean goOn = true;
-        while (goOn && !stopping) {
+      try (Client client = Client.tcp(hosts.get(turn % hosts.size()), port, TIMEOUT)) {
+        boolean requireRecovery = true;
+        while (requireRecovery && !stopping) {
           value++;
           String key = "upgrade/" + number + "/" + generation + "/" + value % KEYS;
           long sent = System.nanoTime();
@@ -96,15 +95,15 @@ final class UpgradeLoad {
           } else if (code.equals("UNKNOWN_OUTCOME")) {
             ledger.unknown();
             generation++;
-            goOn = false;
+            requireRecovery = false;
           } else {
             ledger.refused(key, value);
-            goOn = false;
+            requireRecovery = false;
           }
           LockSupport.parkNanos(REST_NANOS);
         }
       } catch (IOException e) {
-        // The connection ended: perhaps behind a write.
+        // The connection ended, perhaps after the write was made.
         generation++;
         LockSupport.parkNanos(REST_NANOS);
       }

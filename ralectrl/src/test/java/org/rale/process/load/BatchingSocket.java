@@ -9,8 +9,8 @@ import java.io.OutputStream;
 import java.net.Socket;
 
 /**
- * The socket below TLS. Java's TLS reads and writes each record of 16 KiB on its own, where a plain
- * socket passes all that there is. A node would get other batches, and not only encrypted ones.
+ * The socket below TLS. Java's TLS reads and writes each record of 16 KiB separately, which would
+ * change the batches that a node receives. This socket restores the batching of a plain one.
  */
 final class BatchingSocket extends Socket {
   static final int BUFFER_BYTES = 256 << 10;
@@ -33,7 +33,7 @@ final class BatchingSocket extends Socket {
     return out;
   }
 
-  /** Whether the last read of the socket has brought more than TLS has taken. */
+  /** Whether the last read returned more than TLS has consumed. */
   boolean hasUnread() {
     return in.hasUnread();
   }

@@ -5,26 +5,26 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * What becomes of what nodes send each other.
+ * The loss and delay of traffic between nodes.
  *
  * @param lost share of the datagrams that never arrive, from 0 to 1
  * @param doubled share of the others that arrive twice
- * @param late share of what arrives that comes up to {@code lateMs} later, behind what was sent
- *     after it
- * @param lateMs the most that is meant by that
- * @param delayMs what each datagram, and each piece of a stream, takes one way
- * @param jitterMs how much more or less than that it may be
+ * @param late share of the arriving datagrams that are reordered
+ * @param lateMs the longest extra delay of a reordered datagram
+ * @param delayMs the one-way delay of each datagram and each piece of a stream
+ * @param jitterMs the largest deviation from that delay
  */
-record Weather(double lost, double doubled, double late, int lateMs, int delayMs, int jitterMs) {
-  static final Weather CLEAR = new Weather(0, 0, 0, 0, 0, 0);
+record NetworkConditions(
+    double lost, double doubled, double late, int lateMs, int delayMs, int jitterMs) {
+  static final NetworkConditions CLEAR = new NetworkConditions(0, 0, 0, 0, 0, 0);
 
   /** 30 % of the datagrams are lost; the longest delay is two heartbeats of the defaults. */
-  static final Weather LOSSY = new Weather(0.3, 0.2, 0.2, 100, 0, 0);
+  static final NetworkConditions LOSSY = new NetworkConditions(0.3, 0.2, 0.2, 100, 0, 0);
 
   /** A round trip takes 80 ms, 20 more or less. */
-  static final Weather FAR = new Weather(0, 0, 0, 0, 40, 10);
+  static final NetworkConditions FAR = new NetworkConditions(0, 0, 0, 0, 40, 10);
 
-  /** How long each copy of a datagram that arrives is under way, in nanoseconds. */
+  /** The delay of each arriving copy of a datagram, in nanoseconds. */
   List<Long> datagram(Random random) {
     if (random.nextDouble() < lost) {
       return List.of();
@@ -37,7 +37,7 @@ record Weather(double lost, double doubled, double late, int lateMs, int delayMs
     return random.nextDouble() < late ? (long) (random.nextDouble() * lateMs * 1e6) : 0;
   }
 
-  /** How long a piece of a stream is under way, in nanoseconds. */
+  /** The delay of a piece of a stream, in nanoseconds. */
   long delay(Random random) {
     return (long) ((delayMs + jitterMs * (2 * random.nextDouble() - 1)) * 1e6);
   }

@@ -11,7 +11,7 @@ import org.rale.process.Daemon;
 import org.rale.process.Host;
 
 /** RALE, with launcher and configuration as shipped. */
-final class Rale implements Contender {
+final class RaleCluster implements Contender {
   private final String key;
   private final String label;
   private final Path home;
@@ -25,21 +25,22 @@ final class Rale implements Contender {
    * @param etcdProtocol whether its clients use etcd's protocol instead of RALE's own
    * @param secured whether it has TLS and a shared secret
    */
-  static Rale own(Path home, boolean etcdProtocol, boolean secured) throws IOException {
+  static RaleCluster own(Path home, boolean etcdProtocol, boolean secured) throws IOException {
     return secured
-        ? new Rale("rale_tls", "RALE with TLS", home, Host.LOOPBACK, etcdProtocol, true)
-        : new Rale("rale", "RALE", home, Host.LOOPBACK, etcdProtocol, false);
+        ? new RaleCluster("rale_tls", "RALE with TLS", home, Host.LOOPBACK, etcdProtocol, true)
+        : new RaleCluster("rale", "RALE", home, Host.LOOPBACK, etcdProtocol, false);
   }
 
   /** Another built checkout. Its launcher replaces the first word of each node's command. */
-  static Rale other(Path checkout, Path home, boolean etcdProtocol) throws IOException {
+  static RaleCluster other(Path checkout, Path home, boolean etcdProtocol) throws IOException {
     String launcher = checkout.resolve("scripts/raled").toString();
     Host host =
         new Host(Host.LOOPBACK.ip(), List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", launcher));
-    return new Rale(checkout.toString(), checkout.toString(), home, host, etcdProtocol, false);
+    return new RaleCluster(
+        checkout.toString(), checkout.toString(), home, host, etcdProtocol, false);
   }
 
-  private Rale(
+  private RaleCluster(
       String key, String label, Path home, Host host, boolean etcdProtocol, boolean secured)
       throws IOException {
     this.key = key;

@@ -15,12 +15,12 @@ import org.rale.process.Cluster;
 import org.rale.process.Daemon;
 import org.rale.process.Until;
 
-/** A cluster under load, what is wrong with it right now, and what is told of that. */
-final class Stage {
-  /** Within this time of healing writes are acknowledged again. */
+/** A cluster under load, its current faults, and the run's output. */
+final class Testbed {
+  /** Writes must resume within this time after healing. */
   static final Duration HEALED = Duration.ofSeconds(10);
 
-  /** A node that is asked what it is doing may be the one that stands still. */
+  /** A short timeout for STATUS, because the node may be suspended. */
   private static final Duration BRIEF = Duration.ofMillis(500);
 
   final Cluster cluster;
@@ -31,7 +31,7 @@ final class Stage {
   private final Set<Daemon> killed = new LinkedHashSet<>();
   private final Map<String, Integer> faults = new TreeMap<>();
 
-  Stage(Cluster cluster, Recorder recorder) {
+  Testbed(Cluster cluster, Recorder recorder) {
     this.cluster = cluster;
     this.recorder = recorder;
   }
@@ -44,7 +44,7 @@ final class Stage {
     System.out.printf(Locale.ROOT, "chaos: %8.3f s  %s%n", recorder.now() / 1e6, line);
   }
 
-  /** Tells of a fault in one line, and counts it. */
+  /** Prints and counts a fault. */
   void fault(String kind, String line) {
     faults.merge(kind, 1, Integer::sum);
     recorder.trouble(line);
@@ -55,7 +55,7 @@ final class Stage {
     return faults;
   }
 
-  /** The node of the highest term among those that say that they lead, if any does. */
+  /** The node with the highest term among those that claim to lead. */
   Optional<Daemon> leader(List<Daemon> among) {
     Daemon leader = null;
     long highest = -1;
@@ -71,7 +71,7 @@ final class Stage {
           highest = term;
         }
       } catch (IOException e) {
-        // It does not say that it leads.
+        // An unreachable node does not count as a leader.
       }
     }
     return Optional.ofNullable(leader);
@@ -81,7 +81,7 @@ final class Stage {
     return leader(cluster.nodes);
   }
 
-  /** All at once. */
+  /** Kills all the nodes at once. */
   void kill(List<Daemon> nodes) throws IOException, InterruptedException {
     List<Daemon> alive = nodes.stream().filter(node -> !killed.contains(node)).toList();
     for (Daemon node : alive) {
@@ -111,7 +111,7 @@ final class Stage {
     }
   }
 
-  /** Each sync of these nodes takes so much longer until they are healed. */
+  /** Delays each sync of these nodes until they are healed. */
   void slowDown(List<Daemon> nodes, int ms) throws IOException {
     for (Daemon node : nodes) {
       if (!killed.contains(node) && !stopped.contains(node)) {
@@ -120,7 +120,7 @@ final class Stage {
     }
   }
 
-  /** Ends with 0, and starts again. */
+  /** Requires exit code 0 after SIGTERM, and starts the node again. */
   void restart(Daemon node) throws IOException, InterruptedException {
     node.signal("TERM");
     int code = node.exitCode();
@@ -135,12 +135,12 @@ final class Stage {
     for (Daemon node : cluster.nodes) {
       if (!killed.contains(node) && !node.isRunning()) {
         throw new AssertionError(
-            "node " + node.id + " ended by itself, with " + node.process().exitValue());
+            "node " + node.id + " exited by itself with code " + node.process().exitValue());
       }
     }
   }
 
-  /** Nothing is wrong any more; the links are free, and all processes run. */
+  /** Ends all faults: restores links and disks, and resumes or starts all processes. */
   void heal() throws IOException, InterruptedException {
     net.heal();
     disks.heal();
@@ -154,12 +154,12 @@ final class Stage {
   }
 
   /** Heals, demands writes in time, and waits until all nodes are heard and have caught up. */
-  void healAndGoOn() throws IOException, InterruptedException {
+  void healAndRecover() throws IOException, InterruptedException {
     heal();
-    goOn();
+    requireRecovery();
   }
 
-  void goOn() throws IOException, InterruptedException {
+  void requireRecovery() throws IOException, InterruptedException {
     long healed = recorder.now();
     requireWrites(healed);
     double secondsToWrite = (recorder.now() - healed) / 1e6;
@@ -177,7 +177,7 @@ final class Stage {
     requireRunning();
   }
 
-  /** Waits until the node is in order, and has applied what was committed. */
+  /** Waits until the node is healthy and has applied the committed index. */
   void requireCaughtUp(Daemon node, long committed) {
     Until.holds(
         "node " + node.id + " has caught up",

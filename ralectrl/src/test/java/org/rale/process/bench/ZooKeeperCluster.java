@@ -10,13 +10,13 @@ import java.util.List;
 import org.rale.process.Ports;
 import org.rale.process.Until;
 
-/** ZooKeeper, with the timeouts of its sample configuration and the heap of its launcher. */
-final class ZooKeeper implements Contender {
+/** ZooKeeperCluster, with the timeouts of its sample configuration and the heap of its launcher. */
+final class ZooKeeperCluster implements Contender {
   private final Path home;
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<ProcessHandle> nodes = new ArrayList<>();
 
-  ZooKeeper(Path home) {
+  ZooKeeperCluster(Path home) {
     this.home = home;
   }
 
@@ -28,7 +28,7 @@ final class ZooKeeper implements Contender {
   @Override
   public String label() throws IOException {
     String fromVersion = Contender.libraries(protocol()).split("/zookeeper-(?=[0-9])", 2)[1];
-    return "ZooKeeper " + fromVersion.substring(0, fromVersion.indexOf(".jar"));
+    return "ZooKeeperCluster " + fromVersion.substring(0, fromVersion.indexOf(".jar"));
   }
 
   @Override
@@ -51,7 +51,7 @@ final class ZooKeeper implements Contender {
       Path directory = Files.createDirectories(home.resolve("n" + id));
       int port = Ports.free();
       clientPorts.add(port);
-      // The port of its web page is the same for all.
+      // The admin server would use the same port on all nodes.
       String settings =
           """
           tickTime=2000
@@ -79,7 +79,7 @@ final class ZooKeeper implements Contender {
   public String address() {
     int[] leader = new int[1];
     Until.holds(
-        "a leader of ZooKeeper, and two that follow",
+        "a leader of ZooKeeperCluster, and two that follow",
         () -> {
           int followers = 0;
           for (int port : clientPorts) {

@@ -17,21 +17,21 @@ import org.rale.process.Client;
 import org.rale.process.Daemon;
 
 /**
- * A client that reads and changes keys at any node, one request at a time, and records what it was
- * told. Where it is not told what became of a change, it may send it again to another node under
- * the same client id and sequence, or leave it.
+ * A client that reads and changes keys at any node, one request at a time, and records each
+ * outcome. If the outcome of a change is unknown, it may retry at another node with the same client
+ * id and sequence.
  */
-final class Caller implements Runnable {
+final class RecordedClient implements Runnable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int MOST_ATTEMPTS = 5;
   private static final int THINK_MS = 30;
 
-  /** How long a request may take, and how long the caller waits for an answer beyond that. */
+  /** The requests' timeouts; a client waits {@link #GRACE_MS} longer for the reply. */
   private static final int[] TIMEOUTS_MS = {300, 1000, 3000};
 
   private static final int GRACE_MS = 500;
 
-  /** Nothing was done, and another node or moment may do better. */
+  /** These errors mean that nothing was changed. */
   private static final Set<String> REFUSALS =
       Set.of("NO_LEADER", "TIMEOUT", "SHUTTING_DOWN", "OVERLOADED", "NOT_MEMBER", "STORE_FULL");
 
@@ -43,13 +43,13 @@ final class Caller implements Runnable {
 
   private final int number;
   private final List<Daemon> nodes;
-  private final Keys keys;
+  private final KeyPool keys;
   private final Recorder recorder;
   private final Random random;
-  private final Duration patience;
+  private final Duration timeout;
   private final int timeoutMs;
 
-  /** The last revision of each key that this client was told. */
+  /** The last revision of each key that this client has seen. */
   private final Map<String, Long> known = new HashMap<>();
 
   private volatile boolean stopping;
@@ -59,14 +59,14 @@ final class Caller implements Runnable {
   private long sequence;
   private long values;
 
-  Caller(int number, List<Daemon> nodes, Keys keys, Recorder recorder, Random random) {
+  RecordedClient(int number, List<Daemon> nodes, KeyPool keys, Recorder recorder, Random random) {
     this.number = number;
     this.nodes = nodes;
     this.keys = keys;
     this.recorder = recorder;
     this.random = random;
     this.timeoutMs = TIMEOUTS_MS[number % TIMEOUTS_MS.length];
-    this.patience = Duration.ofMillis(timeoutMs + GRACE_MS);
+    this.timeout = Duration.ofMillis(timeoutMs + GRACE_MS);
     rename();
   }
 
@@ -79,7 +79,7 @@ final class Caller implements Runnable {
     stopping = true;
   }
 
-  /** What it met that no client should, or null. */
+  /** The unexpected reply or exception that stopped this client, or null. */
   Throwable fault() {
     return fault;
   }
@@ -167,7 +167,7 @@ final class Caller implements Runnable {
     JsonNode reply;
     try {
       if (connection == null) {
-        connection = nodes.get(random.nextInt(nodes.size())).connect(patience);
+        connection = nodes.get(random.nextInt(nodes.size())).connect(timeout);
       }
     } catch (IOException e) {
       return refused(op, e instanceof ConnectException ? "no listener" : "no route", uncertain);
@@ -231,7 +231,7 @@ final class Caller implements Runnable {
       try {
         connection.close();
       } catch (IOException e) {
-        // It was of no use any more.
+        // The connection is being discarded anyway.
       }
       connection = null;
     }

@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The keys that the clients use, a few at a time. Each is left for a new one before its history is
- * too long, or has too many open ends, to be judged; all of them are read in the end.
+ * The keys that the clients use, a few at a time. A key is replaced before its history grows too
+ * long to check, or has too many unknown outcomes. All keys are read at the end.
  */
-final class Keys {
+final class KeyPool {
   private static final int IN_USE = 6;
   private static final int MOST_OPS = 150;
   private static final int MOST_OPEN = 4;
 
-  /** One in so many operations goes to a key of any age. */
+  /** One in this many operations uses a key of any age. */
   private static final int OLD = 25;
 
   private final List<String> all = new ArrayList<>();
@@ -21,7 +21,7 @@ final class Keys {
   private final int[] ops = new int[IN_USE];
   private final int[] open = new int[IN_USE];
 
-  Keys() {
+  KeyPool() {
     for (int slot = 0; slot < IN_USE; slot++) {
       renew(slot);
     }

@@ -12,16 +12,16 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What a node costs while nobody asks it: the mean of all nodes of a cluster.
+ * The cost of an idle node, averaged over a cluster.
  *
  * @param corePercent the share of one core
- * @param residentMb memory, in MB
- * @param ownMb the part of it that is no mapped file, which the system could take back
- * @param wakeUps how often a second one of its threads slept and went on
+ * @param residentMb resident memory
+ * @param ownMb resident memory without mapped files, which the system can reclaim
+ * @param wakeUps voluntary context switches per second
  */
-record Resting(double corePercent, double residentMb, double ownMb, double wakeUps) {
+record IdleCost(double corePercent, double residentMb, double ownMb, double wakeUps) {
 
-  /** What a process has used since it began; the wake-ups are those of each thread. */
+  /** A process's usage since its start, with the wake-ups of each thread. */
   private record Use(Duration processor, Map<String, Long> wakeUps) {
     static Use of(ProcessHandle node) throws IOException {
       Map<String, Long> wakeUps = new HashMap<>();
@@ -32,7 +32,7 @@ record Resting(double corePercent, double residentMb, double ownMb, double wakeU
             wakeUps.put(
                 thread.toString(), number(thread.resolve("status"), "voluntary_ctxt_switches"));
           } catch (NoSuchFileException e) {
-            // It has ended since.
+            // The thread has ended meanwhile.
           }
         }
       }
@@ -52,7 +52,7 @@ record Resting(double corePercent, double residentMb, double ownMb, double wakeU
    * @param clusters the nodes of each
    * @return the same order
    */
-  static List<Resting> measure(List<List<ProcessHandle>> clusters, Duration time)
+  static List<IdleCost> measure(List<List<ProcessHandle>> clusters, Duration time)
       throws IOException, InterruptedException {
     Map<ProcessHandle, Use> before = new HashMap<>();
     long start = System.nanoTime();
@@ -63,7 +63,7 @@ record Resting(double corePercent, double residentMb, double ownMb, double wakeU
     }
     Thread.sleep(time.toMillis());
     double seconds = (System.nanoTime() - start) / 1e9;
-    List<Resting> all = new ArrayList<>();
+    List<IdleCost> all = new ArrayList<>();
     for (List<ProcessHandle> nodes : clusters) {
       double processor = 0;
       long kilobytes = 0;
@@ -82,7 +82,7 @@ record Resting(double corePercent, double residentMb, double ownMb, double wakeU
       }
       int count = nodes.size();
       all.add(
-          new Resting(
+          new IdleCost(
               100 * processor / seconds / count,
               kilobytes * 1024.0 / 1e6 / count,
               ownKilobytes * 1024.0 / 1e6 / count,

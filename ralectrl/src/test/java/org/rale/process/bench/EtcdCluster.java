@@ -11,13 +11,13 @@ import java.util.stream.Collectors;
 import org.rale.process.Ports;
 import org.rale.process.Until;
 
-/** The etcd of this machine's packages. */
-final class Etcd implements Contender {
+/** The etcd that is installed on this machine. */
+final class EtcdCluster implements Contender {
   private final Path home;
   private final List<ProcessHandle> nodes = new ArrayList<>();
   private final List<Integer> clientPorts = new ArrayList<>();
 
-  Etcd(Path home) {
+  EtcdCluster(Path home) {
     this.home = home;
   }
 
@@ -72,7 +72,7 @@ final class Etcd implements Contender {
     return "http://127.0.0.1:" + port;
   }
 
-  /** That of the one that leads, once there is one and all answer. */
+  /** The leader's address, once there is a leader and all nodes answer. */
   @Override
   public String address() {
     int[] port = new int[1];
@@ -95,7 +95,8 @@ final class Etcd implements Contender {
   private List<String> ctl(String... words) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("etcdctl"));
     command.add(
-        "--endpoints=" + clientPorts.stream().map(Etcd::url).collect(Collectors.joining(",")));
+        "--endpoints="
+            + clientPorts.stream().map(EtcdCluster::url).collect(Collectors.joining(",")));
     command.addAll(List.of(words));
     return output(command);
   }

@@ -9,16 +9,16 @@ import java.util.concurrent.FutureTask;
 import org.rale.process.Client;
 import org.rale.process.Daemon;
 
-/** How long writes took, one after the other, while something else went on. */
-record Probe(List<Double> millis) {
+/** The latencies of sequential writes during other work. */
+record LatencyProbe(List<Double> millis) {
 
-  /** What goes on meanwhile. */
+  /** The work that runs meanwhile. */
   @FunctionalInterface
   interface Work {
     void run() throws Exception;
   }
 
-  static Probe during(Daemon node, Work work) throws Exception {
+  static LatencyProbe during(Daemon node, Work work) throws Exception {
     FutureTask<Void> task =
         new FutureTask<>(
             () -> {
@@ -41,10 +41,10 @@ record Probe(List<Double> millis) {
     try {
       task.get();
     } catch (ExecutionException e) {
-      throw new AssertionError("what went on meanwhile failed", e.getCause());
+      throw new AssertionError("the concurrent work failed", e.getCause());
     }
     Collections.sort(millis);
-    return new Probe(millis);
+    return new LatencyProbe(millis);
   }
 
   private double quantile(double share) {

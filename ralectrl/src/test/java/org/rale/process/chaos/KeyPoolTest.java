@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** No key gets more than can be judged. */
-class KeysTest {
-  private final Keys keys = new Keys();
+/** No key's history grows too long to check. */
+class KeyPoolTest {
+  private final KeyPool keys = new KeyPool();
   private final Random random = new Random(1);
 
   @Test
