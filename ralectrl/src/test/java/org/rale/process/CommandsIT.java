@@ -268,7 +268,7 @@ class CommandsIT {
 
   @Test
   void stopIsForLocalUsers() throws Exception {
-    assertThat(ask("STOP")).startsWith("ERROR: STOP is taken over the control socket only");
+    assertThat(ask("STOP")).startsWith("ERROR: STOP is accepted only over the control socket");
     assertThat(json("{\"command\":\"STOP\"}").get("code").textValue()).isEqualTo("FORBIDDEN");
     assertThat(ask("PING")).isEqualTo("OK: PONG");
   }

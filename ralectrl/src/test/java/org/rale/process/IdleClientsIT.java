@@ -34,7 +34,7 @@ class IdleClientsIT {
       idle.add(node.connect());
       idle.add(Client.unix(node.socket()));
     }
-    Until.holds("no place is left", () -> node.ask("PING").contains("takes no more"));
+    Until.holds("no slot is left", () -> node.ask("PING").contains("accepts no more"));
   }
 
   private static long snapshotIndex(Daemon node) throws IOException {

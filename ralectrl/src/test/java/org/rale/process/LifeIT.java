@@ -63,7 +63,7 @@ class LifeIT {
   @Test
   void stopOverTheControlSocket() throws Exception {
     node.start();
-    assertThat(node.ask("STOP")).startsWith("ERROR: STOP is taken over the control socket only");
+    assertThat(node.ask("STOP")).startsWith("ERROR: STOP is accepted only over the control socket");
     try (Client client = Client.unix(node.socket())) {
       assertThat(client.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
       assertThat(client.ask("PUT k v")).isEqualTo("OK: v");

@@ -95,7 +95,7 @@ class StrangersIT {
     assertThat(head(http, "/metrics", LOGIN)).contains("200");
     assertThat(connect(node.dstorePort).ask("AUTH bob b1")).startsWith("OK");
     assertThat(head(connect(node.httpPort), "/metrics", LOGIN)).contains("200");
-    String closed = "a connection from 127.0.0.1 is closed: all places are taken";
+    String closed = "a connection from 127.0.0.1 is closed: all connection slots are taken";
     Until.holds("the log tells of it", () -> node.log().contains(closed));
     assertThat(node.log()).containsOnlyOnce(closed);
   }

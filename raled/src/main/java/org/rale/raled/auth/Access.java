@@ -33,25 +33,27 @@ public final class Access implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Access.class);
 
   private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final int PATIENCE_MS = 4_000;
+  private static final int TIMEOUT_MS = 4_000;
 
   /**
    * After the start, and after {@code require_auth} was turned on or a password ended, clients of
-   * etcd can keep leases alive without a login for so long. Patroni logs in when something else is
-   * refused, but gives up its primary when this is.
+   * etcd can keep leases alive without a login for this long. Patroni logs in when another call is
+   * refused, but demotes its primary when a renewal is.
    */
   private static final long GRACE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** What somebody gets who has to log in first. */
+  /** The refusal for a client that has not logged in. */
   public static final Failed NOT_LOGGED_IN =
       Permissions.forbidden(
-          "only users may do this",
+          "this request needs a login",
           "log in first: AUTH user password, \"auth\":\"USER:PASSWORD\" in JSON, or ralectrl"
               + " --api-key");
 
   public static final Failed BUSY =
       Failed.of(
-          ErrorCode.OVERLOADED, "too many clients log in at the same time", "try again later");
+          ErrorCode.OVERLOADED,
+          "too many clients are logging in at the same time",
+          "try again later");
 
   private final LongSupplier appliedIndex;
   private final CurrentUsers users;
@@ -81,7 +83,7 @@ public final class Access implements AutoCloseable {
   private long lookAgainNanos = System.nanoTime();
 
   /**
-   * @param node carries out what is allowed
+   * @param node reads and writes the key of the users
    * @param appliedIndex the revision of the node's table
    * @param required the setting {@code require_auth}
    * @param firstUserCommand makes the first user
@@ -132,14 +134,14 @@ public final class Access implements AutoCloseable {
     looking = true;
     lookAgainNanos = now + LOOK_AGAIN_NANOS;
     users.refresh(
-        PATIENCE_MS,
+        TIMEOUT_MS,
         response -> {
           if (CurrentUsers.tellsOfUsers(response) && !administratorKnown) {
             administratorKnown = true;
             if (users().users().values().stream().noneMatch(User::isAdmin)) {
               log.warn(
-                  "require_auth is on, and there is no administrator yet. Make one on this machine:"
-                      + " {}",
+                  "require_auth is on, and there is no administrator yet. Create one on this"
+                      + " machine: {}",
                   firstUserCommand);
             }
           }
@@ -240,8 +242,8 @@ public final class Access implements AutoCloseable {
   }
 
   /**
-   * Returns why the caller may not do this, or null if it may. What only {@code require_auth} would
-   * refuse is counted, too, so that one sees whether it can be turned on.
+   * Returns why the caller may not do this, or null if it may. Without {@code require_auth},
+   * refusals are only counted, so that the operator can see whether it is safe to turn on.
    */
   public @Nullable Failed refusal(Caller caller, Need need) {
     boolean nobody = caller.equals(Caller.NOBODY);
@@ -255,8 +257,8 @@ public final class Access implements AutoCloseable {
     if (refusal != null && !nobody && required && !users.isConfirmed()) {
       return new Failed(
           ErrorCode.SHUTTING_DOWN,
-          "this node can't tell now what user " + caller + " may do",
-          "it is in no cluster, or has heard no leader since its start",
+          "this node can't check the rights of user " + caller + " at present",
+          "it belongs to no cluster, or has not heard from a leader since it started",
           "ask another node, try again, or use its control socket",
           0);
     }
@@ -281,7 +283,7 @@ public final class Access implements AutoCloseable {
     return nowNanos - graceBegan < GRACE_NANOS;
   }
 
-  /** Ends the threads. Called when nobody can ask any more. */
+  /** Ends the threads. Called after the last connection has closed. */
   @Override
   public void close() {
     logins.close();

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.rale.access.StoredPassword;
 import org.rale.access.Users;
 
-/** What monitoring is told of logins and rights. */
+/** The metrics about logins and rights. */
 public final class AccessCounters {
   final LongAdder loginsFailed = new LongAdder();
   final LongAdder withoutLogin = new LongAdder();

@@ -14,7 +14,10 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
-/** Lets requests through whose callers may make them, and keeps the users out of all. */
+/**
+ * Passes on the requests whose callers have the rights for them, and hides the key of the users
+ * from every request.
+ */
 public final class Authorizer {
   /** The read by which {@code --rejoin} learns that a node still leads. It ignores the result. */
   private static final Request LEADER_CHECK = new Request.Keys(Bytes.EMPTY, 1);
@@ -43,7 +46,7 @@ public final class Authorizer {
       } else {
         reply.accept(
             Permissions.forbidden(
-                "this key has the users and roles", "use the commands USER and ROLE"));
+                "this key holds the users and roles", "use the commands USER and ROLE"));
       }
       return;
     }
@@ -59,7 +62,7 @@ public final class Authorizer {
     Consumer<Response> allowed = request.awaitsNews() ? judgedAgain(caller, hidden, reply) : reply;
     boolean required = access.isRequired();
     if (!required && caller.equals(Caller.NOBODY)) {
-      // Most clusters have no users, and what a request needs takes time to find out.
+      // Most clusters have no users, and working out the rights that a request needs takes time.
       if (!(request instanceof Request.Ping)) {
         access.counters().withoutLogin.increment();
       }

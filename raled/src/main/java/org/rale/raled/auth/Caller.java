@@ -5,26 +5,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.request.Request;
 
-/** Who sends a request. */
+/** The sender of a request. */
 public sealed interface Caller {
-  /** Somebody who has not shown who he is. */
+  /** A client that has shown no credentials. */
   Caller NOBODY = new Nobody();
 
-  /** May do everything: a client that has proved to be a member. */
+  /** A client that has proved to be a member. It has all rights. */
   Caller NODE = new Administrator(/* owner= */ false);
 
-  /** May everything: whoever can open the control socket. */
+  /** A client of the control socket. It has all rights. */
   Caller OWNER = new Administrator(/* owner= */ true);
 
   /**
-   * May everything.
+   * A caller with all rights.
    *
    * @param owner whether it may also remove the last administrator, and give the command STOP
    */
   record Administrator(boolean owner) implements Caller {}
 
   /**
-   * A user. What it may do follows from its roles at the time of the request.
+   * A user. Its rights follow from its roles at the time of the request.
    *
    * @param proof the stored password that the login matched: the login ends when the user no longer
    *     has it. Null for a user of a certificate
@@ -62,6 +62,6 @@ public sealed interface Caller {
     }
   }
 
-  /** Nobody in particular. */
+  /** An anonymous client. */
   record Nobody() implements Caller {}
 }

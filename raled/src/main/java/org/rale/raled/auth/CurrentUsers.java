@@ -30,7 +30,7 @@ final class CurrentUsers {
   private static final Logger log = LoggerFactory.getLogger(CurrentUsers.class);
 
   private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final int PATIENCE_MS = 2_000;
+  private static final int TIMEOUT_MS = 2_000;
 
   private final RequestHandler node;
   private final LongSupplier appliedIndex;
@@ -48,7 +48,7 @@ final class CurrentUsers {
   private volatile boolean confirmed;
 
   /**
-   * What was read.
+   * A version of the users and roles.
    *
    * @param revision of the key; 0 if it does not exist
    * @param fault why the document can't be read, or null. There are no users then
@@ -57,8 +57,9 @@ final class CurrentUsers {
 
   /**
    * @param appliedIndex the revision of the node's table
-   * @param reader parses what was found; it may take some milliseconds
-   * @param passwordEnded called when a password of a user no longer counts, and so its logins
+   * @param reader parses the document; it may take some milliseconds
+   * @param passwordEnded called when a user's password was removed or replaced, which ends its
+   *     logins
    */
   CurrentUsers(
       RequestHandler node, LongSupplier appliedIndex, Executor reader, Runnable passwordEnded) {
@@ -84,7 +85,7 @@ final class CurrentUsers {
       lookedNanos = now;
       look(
           /* local= */ true,
-          PATIENCE_MS,
+          TIMEOUT_MS,
           response -> {
             if (response instanceof Failed failed && !saysThereAreNone(failed)) {
               lookedAt = -1;
@@ -94,9 +95,7 @@ final class CurrentUsers {
     }
   }
 
-  /**
-   * Reads what the whole cluster has, and passes on the node's reply after {@link #known} has it.
-   */
+  /** Reads the users linearizably, and passes on the node's reply after {@link #known} has it. */
   void refresh(int timeoutMs, Consumer<Response> then) {
     look(
         /* local= */ false,
@@ -109,7 +108,7 @@ final class CurrentUsers {
         });
   }
 
-  /** Whether this reply to a {@link #refresh} says what the cluster has. */
+  /** Whether this reply to a {@link #refresh} is the cluster's current version. */
   static boolean tellsOfUsers(Response response) {
     return !(response instanceof Failed failed) || failed.code() == ErrorCode.KEY_NOT_FOUND;
   }
@@ -152,7 +151,8 @@ final class CurrentUsers {
       learn(new Known(value.revision(), UsersFormat.read(value.value()), null));
     } catch (MalformedException e) {
       log.error(
-          "the users and roles can't be read, and only the control socket takes administrators: {}",
+          "the users and roles can't be read, so administration is possible only over the control"
+              + " socket: {}",
           e.getMessage());
       learn(new Known(value.revision(), Users.NONE, String.valueOf(e.getMessage())));
     }

@@ -7,7 +7,7 @@ import java.util.Map;
 
 /**
  * Logins that were checked before, so that a client that comes often costs the slow hash only once.
- * What is kept of a password is worth nothing without a random key that this process never tells.
+ * The cached digest of a password is useless without a random key that never leaves this process.
  */
 final class LoginCache {
   /** More than the clients of a node. */
@@ -30,9 +30,9 @@ final class LoginCache {
   }
 
   /**
-   * Returns what a password is remembered by.
+   * Returns the digest under which a password is cached.
    *
-   * @param against what it was checked against
+   * @param against the stored hash or revision that it was checked against
    */
   String mark(String user, String password, String against) {
     return Base64.getEncoder()

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks passwords. The slow hash runs on a thread of its own, one at a time, so whoever floods the
- * port with logins costs the node one processor at most, and no other client's request.
+ * Checks passwords. The slow hash runs on a thread of its own, one at a time, so a flood of logins
+ * costs the node at most one processor, and delays no other request.
  */
 final class Logins implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Logins.class);
@@ -36,7 +36,7 @@ final class Logins implements AutoCloseable {
   /** A turn of all takes a few minutes. */
   private static final int MAX_WAITING_HOSTS = 256;
 
-  /** Each takes a place among the node's requests, which the users need. */
+  /** Each refresh is a request at the node, and must leave room for those of users. */
   private static final int MAX_REFRESHES = 64;
 
   /**
@@ -45,13 +45,13 @@ final class Logins implements AutoCloseable {
    */
   private static final int MAX_WAITING_OF_HOST = 32;
 
-  /** How long a refusal takes, in milliseconds, besides the hash. It slows down who floods. */
+  /** How long a refusal takes, in milliseconds, besides the hash. This slows down guessing. */
   private static final int REFUSAL_MS = 500;
 
   private static final int REFRESH_MS = 2_000;
   private static final int IDLE_S = 60;
 
-  private final ConnectionFailureLog strangers = new ConnectionFailureLog(log);
+  private final ConnectionFailureLog failures = new ConnectionFailureLog(log);
   private final CurrentUsers users;
   private final ScheduledExecutorService timer;
   private final AccessCounters counters;
@@ -145,12 +145,12 @@ final class Logins implements AutoCloseable {
 
   private void fail(Login login, SocketAddress from, Consumer<LoginResult> reply) {
     counters.loginsFailed.increment();
-    strangers.warn(
+    failures.warn(
         from,
         host(from)
             + " could not log in as \""
             + login.user()
-            + "\": there is no such user, or it has another password");
+            + "\": there is no such user, or the password is wrong");
     refuse(wrongPassword(login.user()), reply);
   }
 
@@ -163,7 +163,7 @@ final class Logins implements AutoCloseable {
   private static Failed cannotCheck(String user, Failed cause) {
     return new Failed(
         cause.code(),
-        "this node can't tell now whether there is a user " + user + " with this password",
+        "this node can't check the password of user " + user + " at present",
         cause.message(),
         "ask another node, or try again",
         0);
@@ -197,7 +197,7 @@ final class Logins implements AutoCloseable {
     return null;
   }
 
-  /** Computes the slow hash, and remembers what came of it. */
+  /** Computes the slow hash, and caches the result. */
   private Caller.@Nullable User hashed(Login login) {
     Caller.User known = remembered(login);
     if (known != null) {
@@ -256,8 +256,8 @@ final class Logins implements AutoCloseable {
   }
 
   /**
-   * Computes what is stored of a new password. If the user has it already, that stays as it is, and
-   * its logins with it, unless its hash has too few rounds.
+   * Hashes a new password. If the user has this password already, its hash is kept, and so its
+   * logins stay valid, unless that hash has too few rounds.
    *
    * @param reply gets null if too many log in at once
    */

@@ -11,7 +11,7 @@ import org.rale.request.AccessRight.Kind;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
-/** Judges whether a caller has what a request needs, and says what it lacks. */
+/** Checks whether a caller has the rights that a request needs, and names the missing one. */
 public final class Permissions {
 
   /**
@@ -47,7 +47,7 @@ public final class Permissions {
       return need instanceof Need.State
           ? null
           : forbidden(
-              "the client's certificate is for no member's address, so it may only add its own"
+              "the client's certificate names no member's address, so it may only add its own"
                   + " node",
               "an administrator can REMOVE the node's former entry, or log in as a user");
     }
@@ -87,12 +87,12 @@ public final class Permissions {
     }
     if (need instanceof Need.AnyWrite && !users.allowsAny(user, Kind.WRITE)) {
       return forbidden(
-          "user " + user.name() + " may write no key, and so grant no lease",
+          "user " + user.name() + " may not write any key, and so may not grant a lease",
           "an administrator can allow it: ROLE GRANT role WRITE prefix");
     }
     return need instanceof Need.Admin
         ? forbidden(
-            "user " + user.name() + " is no administrator",
+            "user " + user.name() + " is not an administrator",
             "an administrator can make it one: USER GRANT " + user.name() + " admin")
         : null;
   }

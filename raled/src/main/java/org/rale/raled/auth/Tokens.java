@@ -39,7 +39,7 @@ final class Tokens {
     return issue(user, password.hash());
   }
 
-  /** Creates the token by which a node proves to another one that it is of the cluster. */
+  /** Creates the token by which a node proves to another one that it belongs to the cluster. */
   String issueForNode(Users users) {
     return issue(AccessRequest.NODE, users.nodeKey());
   }
@@ -54,9 +54,9 @@ final class Tokens {
   }
 
   /**
-   * Returns whom the token stands for, or null if it is none or was revoked.
+   * Returns the token's user, or null if the token is malformed, expired or revoked.
    *
-   * @param ended whether it may have ended
+   * @param ended whether an expired token is accepted
    */
   Caller.@Nullable User caller(String token, Users users, boolean ended) {
     int end = token.lastIndexOf(SEPARATOR);

@@ -23,9 +23,9 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * Changes users and roles. A change is stored only if nobody else has made one since the document
- * was read, and otherwise begins again with the new one. So two administrators never undo what the
- * other has done.
+ * Changes users and roles. A change is stored only if the document is unchanged since it was read,
+ * and otherwise begins again with the new document. So two administrators never undo each other's
+ * changes.
  */
 final class UserAdministration {
   /** More than there are administrators. */
@@ -49,7 +49,7 @@ final class UserAdministration {
    * Carries out any request but a login. The caller's right is checked again against the cluster's
    * users, because those that a cut-off node knows may be old.
    *
-   * @param caller who must be an administrator
+   * @param caller must be an administrator
    */
   void submit(AccessRequest request, Caller caller, int timeoutMs, Consumer<AccessResponse> reply) {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
@@ -69,7 +69,7 @@ final class UserAdministration {
         });
   }
 
-  /** Returns what the user will log in with, or null if the request has no password. */
+  /** Returns the user's new login, or null if the request has no password. */
   private static AccessRequest.@Nullable Login login(AccessRequest request) {
     if (request instanceof AccessRequest.AddUser add && add.password() != null) {
       return new AccessRequest.Login(add.user(), add.password());
@@ -85,7 +85,7 @@ final class UserAdministration {
     private final @Nullable StoredPassword password;
     private final Caller caller;
 
-    /** When its time is over, as {@link System#nanoTime} counts. */
+    /** The deadline, as {@link System#nanoTime} counts. */
     private final long end;
 
     private final Consumer<AccessResponse> reply;
@@ -171,7 +171,7 @@ final class UserAdministration {
           Failed.of(
               ErrorCode.UNKNOWN_OUTCOME,
               "outcome unknown, not confirmed in time: " + made.message(),
-              "look at USER LIST and ROLE LIST, or give the command again");
+              "look at USER LIST and ROLE LIST, or repeat the command");
       default -> failed;
     };
   }
@@ -196,7 +196,7 @@ final class UserAdministration {
         ErrorCode.NOT_SUPPORTED,
         "the users and roles can't be read",
         known == null ? null : known.fault(),
-        "update this node if a later release has written them. To begin anew, delete them over the"
+        "update this node if a later release has written them. To start over, delete them over the"
             + " control socket: {\"command\":\"DELETE\",\"key_base64\":\"AA==\"}",
         0);
   }

@@ -36,7 +36,9 @@ import org.rale.request.Response.Failed;
 
 /** Serves clients of etcd. */
 public final class EtcdServer {
-  /** etcd's own limit, and what surrounds the request in it. In JSON, bytes are a third longer. */
+  /**
+   * etcd's own limit, plus its allowance for gRPC's overhead. In JSON, bytes are a third longer.
+   */
   private static final int MAX_REQUEST_BYTES = (3 << 19) + (512 << 10);
 
   public static final HttpPort.BodyLimit JSON_LIMIT =
@@ -60,8 +62,8 @@ public final class EtcdServer {
   }
 
   /**
-   * @param access judges what a caller may do
-   * @param view what the node knows of its cluster
+   * @param access checks the rights of callers
+   * @param view the node's view of its cluster
    * @param appliedIndex the revision of the node's table
    * @param loops the threads that the connections have
    * @param urls where clients reach the members
@@ -120,7 +122,7 @@ public final class EtcdServer {
     grpc.accept(connection, received);
   }
 
-  /** What is behind a path of HTTP/1.1, or null. */
+  /** Returns the route of a path of HTTP/1.1, or null. */
   public @Nullable Route route(String path) {
     return path.equals("/health") ? health : json.route(path);
   }
@@ -131,8 +133,8 @@ public final class EtcdServer {
   }
 
   /**
-   * Turns new calls away and ends those that last, such as watches, over gRPC and over JSON.
-   * Returns at once.
+   * Refuses new calls and ends long-lived ones, such as watches, over gRPC and over JSON. Returns
+   * at once.
    */
   public void beginStop() {
     calls.stop();

@@ -7,8 +7,8 @@ import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.io.FatalErrors;
 
 /**
- * Tells by its first bytes which protocol a connection speaks, and then removes itself. Everything
- * that is not HTTP/2 counts as HTTP/1.1, whose decoder refuses what is neither.
+ * Detects the version of HTTP by a connection's first bytes, and then removes itself. Everything
+ * that is not HTTP/2 counts as HTTP/1.1, whose decoder refuses any other protocol.
  */
 final class FirstRequest extends ChannelInboundHandlerAdapter {
   /** How HTTP/2 begins. No method of HTTP/1.1 does. */
@@ -16,7 +16,7 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
 
   private static final int TIMEOUT_MS = 30_000;
 
-  /** Gets the connection, with what was read from it and a pipeline without this handler. */
+  /** Gets the connection, with the input so far and a pipeline without this handler. */
   interface Decision {
     void http2(ChannelHandlerContext ctx, ByteBuf received);
 

@@ -21,8 +21,8 @@ import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 
 /**
- * Finds out who sends a request over HTTP/1.1: by user and password (basic authentication), by a
- * token, or by the certificate of the connection.
+ * Identifies the sender of a request over HTTP/1.1: by user and password (basic authentication), by
+ * a token, or by the certificate of the connection.
  */
 public final class HttpGate {
 
@@ -30,7 +30,7 @@ public final class HttpGate {
 
   private static final Failed LOG_IN =
       Permissions.forbidden(
-          "only users may see this",
+          "this page needs a login",
           "send user and password, as \"curl -u USER\" does, or a token");
 
   private final Access access;

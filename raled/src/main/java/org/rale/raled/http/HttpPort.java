@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 import org.rale.raled.io.Linger;
 import org.rale.raled.session.ClientSession;
 
-/** Serves the connections of {@code http_port}, which somebody else has accepted. */
+/** Serves the connections of {@code http_port}, once they are accepted. */
 public final class HttpPort {
   private static final int MAX_FIRST_LINE = 4 << 10;
   private static final int MAX_HEADERS = 16 << 10;
   private static final int MAX_PIECE = 64 << 10;
 
-  /** A client that takes nothing of an answer for so long is given up. */
+  /** A connection is closed if its client reads nothing of a response for this long. */
   private static final int WRITE_TIMEOUT_S = 30;
 
   /** Serves connections that speak HTTP/2. */
@@ -43,7 +43,7 @@ public final class HttpPort {
     /**
      * Called on the connection's event loop, with a pipeline that is empty behind the caller.
      *
-     * @param received what has been read from it
+     * @param received the input so far
      */
     void accept(Channel connection, ByteBuf received);
   }
@@ -72,7 +72,7 @@ public final class HttpPort {
   }
 
   /**
-   * @param routes finds what is behind a path; null: nothing
+   * @param routes returns the route of a path, or null
    * @param isOwnName whether browsers may use a host name, given in lower case and without a final
    *     dot
    */

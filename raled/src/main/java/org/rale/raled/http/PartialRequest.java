@@ -8,9 +8,9 @@ import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.limits.MemoryPool;
 
 /**
- * Watches over a request until it is complete. The connection is closed if the request stands
- * still, or if there is no memory for it. Between two requests, a connection may be silent for any
- * time and costs nothing.
+ * Watches over a request until it is complete. The connection is closed if the request stalls, or
+ * if there is no memory for it. Between two requests, a connection may be silent for any time and
+ * costs nothing.
  */
 final class PartialRequest extends ChannelInboundHandlerAdapter {
   private final MemoryPool.Account memory;

@@ -5,9 +5,9 @@ import io.netty.handler.codec.http.HttpMethod;
 import java.util.List;
 
 /**
- * What is behind a path.
+ * The endpoint of a path.
  *
- * @param methods those that the path takes; none: all. GET stands for HEAD too
+ * @param methods the methods that the path accepts; empty for all. GET includes HEAD
  */
 public record Route(List<HttpMethod> methods, Endpoint endpoint) {
   public Route {

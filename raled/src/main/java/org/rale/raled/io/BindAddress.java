@@ -32,7 +32,7 @@ public final class BindAddress {
    * such a line, with 127.0.1.1, into /etc/hosts.
    *
    * @param host {@code bind_ip}
-   * @param address what it was resolved to
+   * @param address the address that it resolves to
    */
   public static Optional<String> warning(String host, InetAddress address) {
     boolean isMeant = isNumeric(host) || host.toLowerCase(Locale.ROOT).startsWith("localhost");

@@ -36,10 +36,10 @@ import java.util.function.IntSupplier;
  * system for which Netty has no native library. Both support TCP, UDP and Unix sockets.
  *
  * <p>The first thread, {@code rale-loop}, has the node's turns, its datagrams, the links that it
- * dials, and what connects to {@code dstore_port} while that has few clients. So their requests
- * pass no other thread but the disk's. The second, {@code rale-net}, has all other connections: a
- * crowd of clients or a long reply over HTTP delays no heartbeat, and a node that hangs can still
- * say so.
+ * dials, and the connections to {@code dstore_port} while that port has few clients. So their
+ * requests pass through no other thread but the disk's. The second, {@code rale-net}, has all other
+ * connections: a flood of clients or a long reply over HTTP delays no heartbeat, and a node that
+ * hangs can still say so.
  *
  * <p>Epoll and NIO differ in one respect. Netty's NIO transport closes a Unix socket when its
  * client half-closes it (in 4.2.18, {@code AbstractNioByteChannel} allows half-closure for TCP
@@ -97,7 +97,7 @@ public final class EventLoops implements AutoCloseable {
   /**
    * Returns both event loops, for {@code dstore_port}. Called once.
    *
-   * @param open how many clients that port has, with the one that needs a loop
+   * @param open the number of that port's connections, including the new one
    */
   public EventLoopGroup chosenBy(IntSupplier open) {
     clients = open;

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Passes errors that must end the process (S-18) to the thread's uncaught exception handler.
- * Without this, Netty would log what its tasks and handlers throw, and continue.
+ * Without this, Netty would log the exceptions of its tasks and handlers, and continue.
  */
 public final class FatalErrors {
   private static final Logger log = LoggerFactory.getLogger(FatalErrors.class);
@@ -29,10 +29,7 @@ public final class FatalErrors {
     };
   }
 
-  /**
-   * Reports what a handler caught if it is an {@link Error}. An exception concerns only its
-   * connection.
-   */
+  /** Reports the cause if it is an {@link Error}. An exception concerns only its connection. */
   public static void reportIfError(Throwable cause) {
     if (cause instanceof Error) {
       report(cause);
@@ -40,12 +37,12 @@ public final class FatalErrors {
   }
 
   /**
-   * Closes the connection whose handler caught something. An {@link IOException} is not logged,
-   * since it only means that the client is gone.
+   * Closes the connection whose handler has caught an exception. An {@link IOException} is not
+   * logged, since it only means that the client is gone.
    */
   public static void endConnection(ChannelHandlerContext ctx, Throwable cause) {
     reportIfError(cause);
-    // What TLS finds wrong comes wrapped.
+    // Netty wraps the errors of TLS.
     Throwable origin = cause instanceof DecoderException ? cause.getCause() : cause;
     if (!(origin instanceof IOException)) {
       log.error("{}: unexpected failure, the connection is closed", ctx.channel(), cause);

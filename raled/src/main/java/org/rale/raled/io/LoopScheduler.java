@@ -27,7 +27,7 @@ public final class LoopScheduler implements Scheduler {
   private boolean ended;
 
   /**
-   * @param failed gets what a turn has thrown; no other one follows
+   * @param failed gets the exception of a failed turn; no further turn follows
    */
   public LoopScheduler(SingleThreadEventLoop loop, Consumer<Throwable> failed) {
     this.loop = loop;

@@ -26,18 +26,18 @@ public final class NativeCode {
   /** The libraries take a fifth of it. */
   private static final long ROOM_BYTES = 1 << 20;
 
-  /** What {@code os.arch} is where the jars have a library for epoll. */
+  /** The values of {@code os.arch} for which the jars have an epoll library. */
   private static final Set<String> ARCHITECTURES = Set.of("amd64", "aarch64");
 
   private NativeCode() {}
 
   /**
-   * Chooses the directory. Must be called before any of the libraries is used. What the operator
-   * has set stays as it is.
+   * Chooses the directory. Must be called before any of the libraries is used. A directory that the
+   * operator has set is kept.
    *
-   * @param own a directory of this node, for the case that the one for temporary files does not
-   *     permit it. If it is missing, the nearest one above it is taken. The last choice is memory,
-   *     which has room when the disks are full
+   * @param own a directory of this node, used if the directory for temporary files is unsuitable.
+   *     If it is missing, its nearest existing parent is used. The last choice is memory, which has
+   *     room when the disks are full
    */
   public static void chooseDirectory(Path own) {
     Path existing = own.toAbsolutePath().normalize();

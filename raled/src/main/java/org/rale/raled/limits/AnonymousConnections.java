@@ -15,30 +15,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections on which nobody has proved who he is, while {@code require_auth} is on. Anybody
+ * The connections that have shown no valid credentials while {@code require_auth} is on. Any host
  * can open them, so they give way to new ones, and get only a part of the {@link MemoryPool}. Any
  * thread may use this.
  */
 public final class AnonymousConnections {
-  /** The longest message of etcd's API that is parsed for a stranger. Every login fits. */
+  /**
+   * The longest message of etcd's API that is parsed for an anonymous connection. Every login fits.
+   */
   public static final int MAX_MESSAGE_BYTES = 16 << 10;
 
   private static final Logger log = LoggerFactory.getLogger(AnonymousConnections.class);
 
-  private static final AttributeKey<Stranger> STRANGER =
-      AttributeKey.valueOf(AnonymousConnections.class, "stranger");
+  private static final AttributeKey<Entry> ENTRY =
+      AttributeKey.valueOf(AnonymousConnections.class, "entry");
 
-  /** The strangers of one host that have the same kind of place. */
-  private record Crowd(ConnectionGate gate, Verdict place, String host) {}
+  /** The anonymous connections of one host that have the same kind of slot. */
+  private record Group(ConnectionGate gate, Verdict slot, String host) {}
 
-  private record Stranger(
-      AnonymousConnections all, Crowd crowd, Channel connection, Runnable leave) {}
+  private record Entry(AnonymousConnections all, Group group, Channel connection, Runnable leave) {}
 
   private final BooleanSupplier loginRequired;
   private final ConnectionFailureLog closed = new ConnectionFailureLog(log);
 
-  /** The oldest come first, also within a crowd. */
-  private final Map<Crowd, Set<Stranger>> crowds = new LinkedHashMap<>();
+  /** The oldest come first, also within a group. */
+  private final Map<Group, Set<Entry>> groups = new LinkedHashMap<>();
 
   public AnonymousConnections(BooleanSupplier loginRequired) {
     this.loginRequired = loginRequired;
@@ -47,36 +48,37 @@ public final class AnonymousConnections {
   /**
    * Adds a new connection, until it is closed or has shown valid credentials.
    *
-   * @param place what the gate has given it
-   * @param leave gives that back; any thread may run it, and more than once
+   * @param slot the kind of slot that the gate has given it
+   * @param leave releases the slot; any thread may run it, and more than once
    */
-  public void add(Channel connection, ConnectionGate gate, Verdict place, Runnable leave) {
-    Crowd crowd = new Crowd(gate, place, ClientHost.key(connection.remoteAddress()));
-    Stranger stranger = new Stranger(this, crowd, connection, leave);
+  public void add(Channel connection, ConnectionGate gate, Verdict slot, Runnable leave) {
+    Group group = new Group(gate, slot, ClientHost.key(connection.remoteAddress()));
+    Entry entry = new Entry(this, group, connection, leave);
     synchronized (this) {
-      crowds.computeIfAbsent(crowd, first -> new LinkedHashSet<>()).add(stranger);
+      groups.computeIfAbsent(group, first -> new LinkedHashSet<>()).add(entry);
     }
-    connection.attr(STRANGER).set(stranger);
-    connection.closeFuture().addListener(done -> remove(stranger));
+    connection.attr(ENTRY).set(entry);
+    connection.closeFuture().addListener(done -> remove(entry));
   }
 
-  /** Called when a password, token, certificate or secret on this connection was right. */
+  /** Called when the connection has shown a valid password, token, certificate or secret. */
   public static void remove(Channel connection) {
-    Stranger stranger = connection.attr(STRANGER).getAndSet(null);
-    if (stranger != null) {
-      stranger.all().remove(stranger);
+    Entry entry = connection.attr(ENTRY).getAndSet(null);
+    if (entry != null) {
+      entry.all().remove(entry);
     }
   }
 
-  /** Whether this connection is a stranger's. */
+  /** Whether this connection is anonymous. */
   public static boolean include(Channel connection) {
-    Stranger stranger = connection.attr(STRANGER).get();
-    return stranger != null && stranger.all().loginRequired.getAsBoolean();
+    Entry entry = connection.attr(ENTRY).get();
+    return entry != null && entry.all().loginRequired.getAsBoolean();
   }
 
   /**
-   * Does {@link ConnectionGate#enter}. If there is no place, the oldest stranger of the host that
-   * has the most is closed first. A deadline for logins would not do: strangers connect again.
+   * Does {@link ConnectionGate#enter}. If no slot is free, the oldest anonymous connection of the
+   * host with the most is closed first. A deadline for logins would not help, since an attacker
+   * connects again.
    */
   public Verdict enter(ConnectionGate gate) {
     if (!loginRequired.getAsBoolean()) {
@@ -84,51 +86,51 @@ public final class AnonymousConnections {
     }
     if (!gate.hasRoom()) {
       boolean anyHelps = !gate.isAtOwnLimit();
-      displace((other, place) -> place == Verdict.SERVE && (anyHelps || other == gate));
+      displace((other, slot) -> slot == Verdict.SERVE && (anyHelps || other == gate));
     }
     Verdict verdict = gate.enter();
     if (verdict != Verdict.CLOSE) {
       return verdict;
     }
-    displace((other, place) -> place == Verdict.LATE && other == gate);
+    displace((other, slot) -> slot == Verdict.LATE && other == gate);
     return gate.enter();
   }
 
   private void displace(BiPredicate<ConnectionGate, Verdict> helps) {
-    Stranger stranger = removeOldestOfLargest(helps);
-    if (stranger != null) {
-      stranger.leave().run();
+    Entry entry = removeOldestOfLargest(helps);
+    if (entry != null) {
+      entry.leave().run();
       closed.closing(
-          stranger.connection(),
-          "all places are taken, and its host has the most connections without a login",
+          entry.connection(),
+          "all connection slots are taken, and its host has the most connections without a login",
           "if these are your clients, raise max_connections or the limit of open files");
       // Past the handlers, which would wait for its calls or for a goodbye.
-      ChannelHandlerContext first = stranger.connection().pipeline().firstContext();
-      (first == null ? stranger.connection() : first).close();
+      ChannelHandlerContext first = entry.connection().pipeline().firstContext();
+      (first == null ? entry.connection() : first).close();
     }
   }
 
-  private synchronized @Nullable Stranger removeOldestOfLargest(
+  private synchronized @Nullable Entry removeOldestOfLargest(
       BiPredicate<ConnectionGate, Verdict> helps) {
-    Set<Stranger> largest = Set.of();
-    for (Map.Entry<Crowd, Set<Stranger>> each : crowds.entrySet()) {
-      Crowd crowd = each.getKey();
-      if (each.getValue().size() > largest.size() && helps.test(crowd.gate(), crowd.place())) {
+    Set<Entry> largest = Set.of();
+    for (Map.Entry<Group, Set<Entry>> each : groups.entrySet()) {
+      Group group = each.getKey();
+      if (each.getValue().size() > largest.size() && helps.test(group.gate(), group.slot())) {
         largest = each.getValue();
       }
     }
     if (largest.isEmpty()) {
       return null;
     }
-    Stranger oldest = largest.iterator().next();
+    Entry oldest = largest.iterator().next();
     remove(oldest);
     return oldest;
   }
 
-  private synchronized void remove(Stranger stranger) {
-    Set<Stranger> crowd = crowds.get(stranger.crowd());
-    if (crowd != null && crowd.remove(stranger) && crowd.isEmpty()) {
-      crowds.remove(stranger.crowd());
+  private synchronized void remove(Entry entry) {
+    Set<Entry> group = groups.get(entry.group());
+    if (group != null && group.remove(entry) && group.isEmpty()) {
+      groups.remove(entry.group());
     }
   }
 }

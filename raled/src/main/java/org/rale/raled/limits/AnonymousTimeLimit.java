@@ -20,7 +20,7 @@ public final class AnonymousTimeLimit {
 
   static final int FREE_BYTES = 2 << 10;
 
-  /** Work is paid off in so many times its length, so a host gets a tenth of the time. */
+  /** Work is charged at this multiple of its duration, so a host gets a tenth of the time. */
   private static final int PRICE = 10;
 
   private static final long CREDIT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -28,7 +28,7 @@ public final class AnonymousTimeLimit {
   /** One pause of the process must not use up the credit. */
   private static final long MAX_CHARGE_NANOS = CREDIT_NANOS / 3;
 
-  /** ClientHost share these by their hash, which bounds the memory. */
+  /** Hosts share these by their hash, which bounds the memory. */
   private final AtomicLongArray paidOffAt = new AtomicLongArray(1_021);
 
   private final LongSupplier clock;
@@ -39,7 +39,9 @@ public final class AnonymousTimeLimit {
     this.clock = () -> nanoClock.getAsLong() - began;
   }
 
-  /** Returns the handler for one connection, to stand before those that parse its input. */
+  /**
+   * Returns the handler for one connection, which goes before the handlers that parse its input.
+   */
   public ChannelHandler meter() {
     return new Meter();
   }

@@ -5,7 +5,7 @@ import java.net.SocketAddress;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the machines of clients apart, so that one of them can't take what all need. */
+/** Tells the machines of clients apart, so that one machine can't use up a shared resource. */
 final class ClientHost {
   /** One machine may use all addresses of its IPv6 network. */
   private static final int NETWORK_BYTES = 8;

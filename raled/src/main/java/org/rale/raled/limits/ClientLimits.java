@@ -1,7 +1,7 @@
 package org.rale.raled.limits;
 
 /**
- * Limits on what clients may use (S-16).
+ * The limits of each client connection (S-16).
  *
  * @param maxConnections the limit for each of {@code dstore_port} and the control socket; 0 means
  *     {@link #DEFAULT_CONNECTIONS}
@@ -13,9 +13,8 @@ public record ClientLimits(int maxConnections, int requestTimeoutMs, int maxValu
   public static final int DEFAULT_CONNECTIONS = 1_000;
 
   /**
-   * The most unanswered requests of one connection, including those that only wait for news. Beyond
-   * it, the connection's next lines stay unread. {@link FairShare} limits the requests that keep
-   * the node busy.
+   * The most unanswered requests of one connection, including watches. Beyond it, the connection's
+   * next lines stay unread. {@link FairShare} limits the requests that keep the node busy.
    */
   public static final int MAX_OUTSTANDING = 1_024;
 

@@ -10,10 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * Logs what goes wrong with connections before it is known whose they are. Each host gets a warning
- * a minute, and so do {@value #MAX_HOSTS} hosts at most: whoever can connect must not fill the log.
- * The hosts of members are not among them, and get a warning a minute for each reason. Any thread
- * may call this.
+ * Logs the failures of connections, at a limited rate, so that no client can fill the log. Each of
+ * at most {@value #MAX_HOSTS} hosts gets one warning a minute. The hosts of members are counted
+ * separately, and get one warning a minute for each reason. Any thread may call this.
  */
 public final class ConnectionFailureLog {
   static final int MAX_HOSTS = 20;
@@ -26,7 +25,7 @@ public final class ConnectionFailureLog {
   private final Logger log;
 
   /** When each host was last warned of. */
-  private final Map<String, Long> strangers = new HashMap<>();
+  private final Map<String, Long> others = new HashMap<>();
 
   /** The same by host and reason. */
   private final Map<String, Long> members = new HashMap<>();
@@ -53,7 +52,7 @@ public final class ConnectionFailureLog {
   }
 
   synchronized Level level(SocketAddress from) {
-    return level(strangers, host(from), MAX_HOSTS);
+    return level(others, host(from), MAX_HOSTS);
   }
 
   synchronized Level levelOfMember(SocketAddress from, String reason) {
@@ -66,7 +65,7 @@ public final class ConnectionFailureLog {
     return warned.size() >= max || warned.putIfAbsent(what, now) != null ? Level.DEBUG : Level.WARN;
   }
 
-  /** What the log calls the machine at this address. */
+  /** Returns the host of this address, for the log. */
   public static String host(SocketAddress from) {
     return from instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()

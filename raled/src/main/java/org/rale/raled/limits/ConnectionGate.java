@@ -22,19 +22,19 @@ public final class ConnectionGate {
 
   private final int max;
   private final int maxLate;
-  private final Semaphore sharedPlaces;
+  private final Semaphore sharedSlots;
   private final AtomicInteger served = new AtomicInteger();
   private final AtomicInteger late = new AtomicInteger();
 
   /**
    * @param max the most served connections
    * @param maxLate the most connections beyond those that are served
-   * @param sharedPlaces the connections that all listening sockets may serve together
+   * @param sharedSlots the connections that all listening sockets may serve together
    */
-  public ConnectionGate(int max, int maxLate, Semaphore sharedPlaces) {
+  public ConnectionGate(int max, int maxLate, Semaphore sharedSlots) {
     this.max = max;
     this.maxLate = maxLate;
-    this.sharedPlaces = sharedPlaces;
+    this.sharedSlots = sharedSlots;
   }
 
   /**
@@ -42,7 +42,7 @@ public final class ConnectionGate {
    * #leave} may be called by any.
    */
   public Verdict enter() {
-    if (served.get() < max && sharedPlaces.tryAcquire()) {
+    if (served.get() < max && sharedSlots.tryAcquire()) {
       served.incrementAndGet();
       return Verdict.SERVE;
     }
@@ -62,7 +62,7 @@ public final class ConnectionGate {
     switch (verdict) {
       case SERVE -> {
         served.decrementAndGet();
-        sharedPlaces.release();
+        sharedSlots.release();
       }
       case LATE -> late.decrementAndGet();
       case CLOSE -> {}
@@ -71,7 +71,7 @@ public final class ConnectionGate {
 
   /** Whether one more connection would be served. */
   boolean hasRoom() {
-    return !isAtOwnLimit() && sharedPlaces.availablePermits() > 0;
+    return !isAtOwnLimit() && sharedSlots.availablePermits() > 0;
   }
 
   boolean isAtOwnLimit() {

@@ -13,8 +13,8 @@ import java.util.Optional;
  */
 public record ConnectionSlots(int served, int late) {
   /**
-   * What the daemon has open before its first client: JAR files, logs, ports and {@code
-   * cluster.db}.
+   * The descriptors that the daemon has open before its first client: JAR files, logs, ports and
+   * {@code cluster.db}.
    */
   private static final int OPEN_AT_START = 48;
 

@@ -34,7 +34,7 @@ public final class FairQueue {
   /**
    * Returns false if there is no room for the task. Any thread may call this.
    *
-   * @param client null for the node's own work, which no number of hosts keeps out
+   * @param client null for the node's own work, which is accepted however many hosts wait
    */
   public boolean offer(@Nullable SocketAddress client, Runnable task) {
     String host = ClientHost.key(client);

@@ -35,7 +35,7 @@ public final class HandshakeThread {
 
   private HandshakeThread() {}
 
-  /** Returns what runs the steps of this connection. */
+  /** Returns the executor for the steps of this connection. */
   public static Executor executor(Channel connection) {
     return step -> {
       // A closed connection must not keep its memory until its turn.

@@ -67,7 +67,7 @@ final class ClientPorts {
   private static final int ACCEPT_AGAIN_MS = 100;
 
   private static final AttributeKey<CountedConnection> COUNTED_CONNECTION =
-      AttributeKey.valueOf(ClientPorts.class, "guest");
+      AttributeKey.valueOf(ClientPorts.class, "counted");
 
   private static final WriteBufferWaterMark REPLY_WATER_MARK =
       new WriteBufferWaterMark(ClientLimits.RESUME_UNREAD_BYTES, ClientLimits.MAX_UNREAD_BYTES);
@@ -82,8 +82,8 @@ final class ClientPorts {
   private final ConnectionGate httpGate;
   private final AtomicInteger plain = new AtomicInteger();
   private final ConnectionFailureLog failures = new ConnectionFailureLog(log);
-  private final AnonymousConnections strangers;
-  private final AnonymousTimeLimit strangersTime = new AnonymousTimeLimit(System::nanoTime);
+  private final AnonymousConnections anonymous;
+  private final AnonymousTimeLimit anonymousTime = new AnonymousTimeLimit(System::nanoTime);
   private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
   private volatile @Nullable Sessions sessions;
   private volatile @Nullable Consumer<Channel> httpConnections;
@@ -93,13 +93,13 @@ final class ClientPorts {
     this.transport = transport;
     this.layers = layers;
     this.parser = new CommandParser(limits.maxValueBytes());
-    this.strangers = new AnonymousConnections(() -> layers.security().settings().requireAuth());
+    this.anonymous = new AnonymousConnections(() -> layers.security().settings().requireAuth());
     int files = OpenFiles.limit();
-    ConnectionSlots places = ConnectionSlots.within(files);
+    ConnectionSlots slots = ConnectionSlots.within(files);
     ConnectionSlots.warning(files, limits.maxConnections()).ifPresent(log::warn);
-    Semaphore shared = new Semaphore(places.served());
-    this.tcpGate = new ConnectionGate(limits.maxConnections(), places.late(), shared);
-    this.controlGate = new ConnectionGate(limits.maxConnections(), places.late(), shared);
+    Semaphore shared = new Semaphore(slots.served());
+    this.tcpGate = new ConnectionGate(limits.maxConnections(), slots.late(), shared);
+    this.controlGate = new ConnectionGate(limits.maxConnections(), slots.late(), shared);
     this.httpGate = new ConnectionGate(limits.maxConnections(), 0, shared);
   }
 
@@ -188,7 +188,7 @@ final class ClientPorts {
 
   /**
    * Lets the connected clients have the replies that are under way, then closes their connections.
-   * Waits up to {@code timeoutMs} for the replies, then closes what is left.
+   * Waits up to {@code timeoutMs} for the replies, then closes the remaining connections.
    */
   void finish(long timeoutMs) {
     clients.forEach(TextConnection::finish);
@@ -227,7 +227,7 @@ final class ClientPorts {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
       Channel channel = (Channel) message;
-      ConnectionGate.Verdict verdict = strangers.enter(gate);
+      ConnectionGate.Verdict verdict = anonymous.enter(gate);
       if (verdict == ConnectionGate.Verdict.CLOSE) {
         channel.unsafe().closeForcibly();
       } else {
@@ -245,7 +245,7 @@ final class ClientPorts {
       FatalErrors.reportIfError(cause);
       if (!warned) {
         warned = true;
-        log.warn("no connection can be accepted, and it is tried again: {}", cause.toString());
+        log.warn("could not accept a connection, retrying: {}", cause.toString());
       }
       ctx.channel().config().setAutoRead(false);
       ctx.executor()
@@ -284,7 +284,7 @@ final class ClientPorts {
         openSession(channel, Caller.OWNER);
         enter(channel.pipeline());
       } else {
-        strangers.add(channel, gate, verdict, this::leave);
+        anonymous.add(channel, gate, verdict, this::leave);
         channel
             .pipeline()
             .addLast(
@@ -345,7 +345,7 @@ final class ClientPorts {
         channel.closeFuture().addListener(closed -> plain.decrementAndGet());
       }
       openSession(channel, transport.callers().of(channel));
-      ctx.pipeline().addLast(strangersTime.meter());
+      ctx.pipeline().addLast(anonymousTime.meter());
       boolean refused = layers.refusesClient(channel);
       if (gate == httpGate && refused) {
         ctx.pipeline().addLast(new PlainHttpRefusal());

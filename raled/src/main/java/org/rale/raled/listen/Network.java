@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * All sockets of a node. The daemon uses it in this order:
  *
  * <ol>
- *   <li>{@link #bind} binds the ports, or fails with the name of the one that is taken.
+ *   <li>{@link #bind} binds the ports, or fails with the name of the port that is in use.
  *   <li>The library starts the {@link #transport}.
  *   <li>{@link #open} begins to accept connections.
  *   <li>At the end, {@link #finishClients} comes first, then the library is closed, then {@link
@@ -116,9 +116,9 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Returns what runs the node's turns on the thread that has its links.
+   * Returns the scheduler that runs the node's turns on the thread of its links.
    *
-   * @param failed gets what a turn has thrown; no other one follows
+   * @param failed gets the exception of a failed turn; no further turn follows
    */
   public Scheduler scheduler(Consumer<Throwable> failed) {
     return new LoopScheduler(loops.peerLoop(), failed);

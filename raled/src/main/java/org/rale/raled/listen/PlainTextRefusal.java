@@ -8,7 +8,7 @@ import org.rale.protocol.ReplyRenderer;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
-/** What a client gets that speaks plain text to a port that takes TLS only. */
+/** The errors for a client that speaks plain text to a port that requires TLS. */
 final class PlainTextRefusal {
   static final String MESSAGE = "this port takes TLS only";
 

@@ -14,10 +14,10 @@ import org.rale.raled.security.Tls;
 import org.rale.wire.HandshakeCodec;
 
 /**
- * Tells by the first byte what a connection carries: a layer such as TLS, a link of another node,
- * which begins with a byte that no text contains, or a client's requests. Then it adds the right
- * handlers to the pipeline, passes that byte on to them, and removes itself. Behind a layer, the
- * same question is asked again.
+ * Detects the protocol of a connection by its first byte: a layer such as TLS, a link of another
+ * node, which begins with a byte that no text contains, or a client's requests. Then it adds the
+ * right handlers to the pipeline, passes that byte on to them, and removes itself. Behind a layer,
+ * the same question is asked again.
  *
  * <p>If no byte arrives in time, the connection counts as a client's. A client may wait before it
  * asks something, but a node sends its Hello at once.
@@ -49,22 +49,22 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   }
 
   private final Decision decision;
-  private final int patienceMs;
+  private final int timeoutMs;
   private final boolean behindLayer;
   private boolean begun;
   private boolean decided;
   private boolean inputEnded;
 
   /**
-   * @param patienceMs how long to wait for the first byte
+   * @param timeoutMs how long to wait for the first byte
    */
-  ProtocolDetector(Decision decision, int patienceMs) {
-    this(decision, patienceMs, false);
+  ProtocolDetector(Decision decision, int timeoutMs) {
+    this(decision, timeoutMs, false);
   }
 
-  private ProtocolDetector(Decision decision, int patienceMs, boolean behindLayer) {
+  private ProtocolDetector(Decision decision, int timeoutMs, boolean behindLayer) {
     this.decision = decision;
-    this.patienceMs = patienceMs;
+    this.timeoutMs = timeoutMs;
     this.behindLayer = behindLayer;
   }
 
@@ -88,7 +88,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     begun = true;
     ChannelTimers.schedule(
         ctx.channel(),
-        patienceMs,
+        timeoutMs,
         () -> {
           if (inputEnded && !decided) {
             ctx.close();
@@ -119,8 +119,8 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     ChannelHandler layer = decision.layer(ctx, first);
     if (layer != null) {
       // The layer has a deadline of its own for its handshake.
-      int patience = Tls.HANDSHAKE_MS + NODE_SPEAKS_WITHIN_MS;
-      ctx.pipeline().addLast(layer, new ProtocolDetector(decision, patience, true));
+      int timeout = Tls.HANDSHAKE_MS + NODE_SPEAKS_WITHIN_MS;
+      ctx.pipeline().addLast(layer, new ProtocolDetector(decision, timeout, true));
     } else if (HandshakeCodec.beginsLink(first)) {
       decision.node(ctx);
     } else {
@@ -132,7 +132,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (event instanceof ChannelInputShutdownEvent && !decided) {
       inputEnded = true;
-      // A layer may still be at work on what has arrived.
+      // A layer may still be processing the input that has arrived.
       if (!behindLayer) {
         ctx.close();
       }

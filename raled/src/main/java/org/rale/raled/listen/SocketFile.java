@@ -71,7 +71,7 @@ final class SocketFile {
       checkLength(socket);
       return socket;
     } catch (IOException e) {
-      throw failed("could not make a directory beside it", e);
+      throw failed("could not create a directory beside it", e);
     }
   }
 
@@ -82,9 +82,9 @@ final class SocketFile {
       fileKey = attributes(socket).fileKey();
       Files.move(socket, path);
     } catch (FileAlreadyExistsException e) {
-      throw failed("another process made it just now", e);
+      throw failed("another process has just created it", e);
     } catch (IOException e) {
-      throw failed("could not put it in its place", e);
+      throw failed("could not move it to its path", e);
     } finally {
       removePrivateDirectory(socket);
     }
@@ -123,7 +123,7 @@ final class SocketFile {
     } catch (NoSuchFileException e) {
       return;
     } catch (IOException e) {
-      throw failed("could not look at it", e);
+      throw failed("could not inspect it", e);
     }
     if (found.isSymbolicLink()) {
       throw inTheWay("is a symbolic link, which is never followed");
@@ -148,7 +148,7 @@ final class SocketFile {
       Object mode = Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
       return mode instanceof Integer bits && (bits & TYPE_MASK) == TYPE_SOCKET;
     } catch (IOException e) {
-      throw failed("could not look at it", e);
+      throw failed("could not inspect it", e);
     }
   }
 
@@ -161,7 +161,8 @@ final class SocketFile {
     } catch (ConnectException e) {
       return;
     } catch (IOException e) {
-      throw failed("a socket is there that does not let this user ask who serves it", e);
+      throw failed(
+          "this user may not connect to the existing socket to see whether it is in use", e);
     }
     throw new PortException(
         "control socket "

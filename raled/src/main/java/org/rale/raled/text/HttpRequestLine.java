@@ -33,7 +33,7 @@ final class HttpRequestLine {
    * It counts as HTTP only in the form that browsers send: with a path and a carriage return.
    *
    * @param length without the line feed
-   * @param parsed what the line means as a command
+   * @param parsed the line as a command
    */
   static boolean matches(byte[] bytes, int start, int length, ParsedLine parsed) {
     int tail = Math.min(length, VERSION.length());

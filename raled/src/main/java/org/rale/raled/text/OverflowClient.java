@@ -13,7 +13,7 @@ import org.rale.raled.io.FatalErrors;
 import org.rale.request.Request;
 
 /**
- * Handles a client that connects when all places are taken.
+ * Handles a client that connects when all connection slots are taken.
  *
  * <p>An operator must get through even then. So if the client sends exactly one line, and that is
  * STATUS or STOP, it is served. Its login, if it needs one, must be in that line. Any other client
@@ -26,7 +26,7 @@ public final class OverflowClient extends ChannelInboundHandlerAdapter {
   /** More than either request needs, with a login in it. */
   private static final int MAX_LINE_BYTES = 4_096;
 
-  /** What to do with the client. The handler that is added to the pipeline receives the line. */
+  /** Serves or refuses the client. The handler that is added to the pipeline receives the line. */
   public interface Decision {
     void serve(ChannelHandlerContext ctx);
 

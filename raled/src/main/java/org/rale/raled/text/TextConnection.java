@@ -73,8 +73,8 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   private @Nullable ReplyWriter writer;
 
   /**
-   * The number of lines taken so far. The next two fields hold what {@link #checkStall} found at
-   * its previous run.
+   * The number of lines taken so far. The next two fields hold the counts at the previous run of
+   * {@link #checkStall}.
    */
   private long linesTaken;
 
@@ -103,8 +103,9 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     Failed failed =
         Failed.of(
             ErrorCode.OVERLOADED,
-            "this node has " + max + " connections, and takes no more",
-            "close some, or raise max_connections (its log says where open files are the limit)");
+            "this node has " + max + " connections, and accepts no more",
+            "close some, or raise max_connections (the log says if the limit of open files is"
+                + " lower)");
     return ReplyRenderer.render(json ? new Form.Json(null, null) : PLAIN, failed);
   }
 
@@ -148,7 +149,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
         Failed failed =
             Failed.of(
                 ErrorCode.OVERLOADED,
-                "too many long lines arrive at once, and there is no memory for this one",
+                "too many long lines are arriving at once, and there is no memory for this one",
                 "try again later; the connection is closed");
         end(ReplyRenderer.render(PLAIN, failed));
       }
@@ -270,8 +271,8 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   private static Failed stopRefused() {
     return Failed.of(
         ErrorCode.FORBIDDEN,
-        "STOP is taken over the control socket only",
-        "give it on the node's own machine: ralectrl --socket PATH STOP");
+        "STOP is accepted only over the control socket",
+        "run it on the node's own machine: ralectrl --socket PATH STOP");
   }
 
   /** Ends the connection with a reply that belongs to no request. */

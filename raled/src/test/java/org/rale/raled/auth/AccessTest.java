@@ -92,7 +92,7 @@ final class AccessTest {
           "LEASE KEEPALIVE 1",
           "WATCH-LEADER"
         }) {
-      isRefused(nobody, line, "only users may do this; log in first: AUTH user password");
+      isRefused(nobody, line, "this request needs a login; log in first: AUTH user password");
     }
     assertThat(node.access.counters().withoutLogin()).isEqualTo(13);
   }
@@ -121,7 +121,7 @@ final class AccessTest {
     isRefused(bob, "WATCH o", "user bob may not read keys that begin with o");
     isRefused(bob, "WAIT other", "user bob may not read key other");
     for (String line : new String[] {"COMPACT 1", "BACKUP", "TRANSFER", "REMOVE 1", "USER LIST"}) {
-      isRefused(bob, line, "user bob is no administrator");
+      isRefused(bob, line, "user bob is not an administrator");
     }
     assertThat(
             bob.ask(
@@ -138,7 +138,7 @@ final class AccessTest {
     done("USER ADD carl c1 reader");
     Client carl = node.client("carl", "c1");
     succeeds(carl, "KEYS", "GET other");
-    isRefused(carl, "LEASE GRANT 10", "user carl may write no key");
+    isRefused(carl, "LEASE GRANT 10", "user carl may not write any key");
   }
 
   @Test
@@ -161,7 +161,7 @@ final class AccessTest {
       assertThat(client.ask("KEYS")).contains("\"keys\":[\"jobs/1\",\"other\"],\"count\":2");
       assertThat(client.ask("{\"command\":\"RANGE\"}")).doesNotContain("rale_users");
       assertThat(client.ask("{\"command\":\"GET\",\"key_base64\":\"AA==\"}"))
-          .contains("FORBIDDEN", "this key has the users and roles");
+          .contains("FORBIDDEN", "this key holds the users and roles");
       assertThat(client.ask("{\"command\":\"PUT\",\"key_base64\":\"AA==\",\"value\":\"\"}"))
           .contains("FORBIDDEN");
     }
@@ -214,7 +214,7 @@ final class AccessTest {
     Client client = node.client(Caller.NOBODY);
     isRefused(client, "AUTH bob b2", "there is no user bob with this password");
     isRefused(client, "AUTH eve b1", "there is no user eve with this password");
-    isRefused(client, "GET jobs/1", "only users may do this");
+    isRefused(client, "GET jobs/1", "this request needs a login");
     assertThat(node.access.counters().loginsFailed()).isEqualTo(2);
     done("USER PASSWORD bob b2");
     assertThat(client.ask("AUTH bob b2")).isEqualTo("OK: logged in as bob");
@@ -313,7 +313,7 @@ final class AccessTest {
       cutOff.login(new AccessRequest.Login("bob", new Secret("b1")), FROM, login::complete);
       Failed failure = ((LoginResult.Refused) login.get(20, TimeUnit.SECONDS)).failure();
       assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
-      assertThat(failure.text()).contains("can't tell now", "no leader is known");
+      assertThat(failure.text()).contains("can't check the password", "no leader is known");
     }
   }
 

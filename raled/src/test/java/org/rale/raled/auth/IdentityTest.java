@@ -37,7 +37,7 @@ class IdentityTest {
 
       GuardedNode.Client wrong = node.client(Caller.NODE);
       assertThat(wrong.ask("AUTH bob another")).startsWith("ERROR");
-      assertThat(wrong.ask("GET k")).contains("only users may do this");
+      assertThat(wrong.ask("GET k")).contains("this request needs a login");
     }
   }
 

@@ -125,7 +125,7 @@ final class SocketFileTest {
       Files.writeString(path(), "quick");
       assertThatThrownBy(() -> file.publish(place))
           .isInstanceOf(PortException.class)
-          .hasMessageContaining("another process made it just now");
+          .hasMessageContaining("another process has just created it");
     }
     assertThat(names()).containsExactly("control.sock");
   }

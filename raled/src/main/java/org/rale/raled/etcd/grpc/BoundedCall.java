@@ -15,10 +15,10 @@ import org.rale.raled.session.ClientSession;
  * requests while its client doesn't read, and ends when there is no room.
  */
 final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-  /** What a client may send on a call without being asked. */
+  /** The flow-control window of a call. */
   static final int WINDOW_BYTES = 1 << 20;
 
-  /** About what grpc and the services keep of a call. */
+  /** The approximate memory that grpc and the services keep for a call. */
   private static final int CALL_BYTES = 1 << 10;
 
   /** An only answer up to this length is counted with its call, and so is never refused. */
@@ -77,7 +77,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         : Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
   }
 
-  /** Holds the memory of the call, and so much of input that grpc may keep for it. */
+  /** Holds the memory of the call, and this much input that grpc may buffer for it. */
   private boolean hold(long inputBytes) {
     long bytes = inputBytes + CALL_BYTES + (streams ? READY_BYTES : SHORT_ANSWER_BYTES);
     boolean hasRoom = GrpcConnection.holdRequest(session, bytes - ownBytes);
@@ -141,7 +141,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private void abort(Status status) {
     aborted = true;
     close(status, new Metadata());
-    // The service is in the midst of its work.
+    // Later, because the service is the caller of this method.
     session.execute(() -> service.onCancel());
   }
 
@@ -150,7 +150,7 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     if (!closed) {
       closed = true;
       if (streams || unreadBytes > 0) {
-        // The end may wait behind unread answers, and grpc would keep what comes until then.
+        // The end may wait behind unread answers, and grpc would buffer all input until then.
         super.request(Integer.MAX_VALUE);
       }
       super.close(status, trailers);

@@ -9,7 +9,9 @@ import org.rale.raled.session.ClientSession;
 
 /** Bounds the parts of a connection that flow control does not. Confined to its event loop. */
 final class GrpcConnection extends ChannelDuplexHandler {
-  /** About what is kept of a stream that its client has not ended, even if its call was refused. */
+  /**
+   * The approximate memory of a stream that its client has not ended, even if its call was refused.
+   */
   private static final long STREAM_BYTES = 4 << 10;
 
   private final ClientSession session;

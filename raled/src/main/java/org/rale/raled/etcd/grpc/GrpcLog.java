@@ -8,7 +8,7 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /** grpc uses the logs of the JDK, which would go past those of the daemon to standard error. */
 final class GrpcLog {
-  /** Kept here, since the JDK forgets the settings of a logger that nobody holds. */
+  /** Kept here, since the JDK forgets the settings of a logger without references. */
   private static final Logger GRPC = Logger.getLogger("io.grpc");
 
   private static final Logger MESSAGES = Logger.getLogger("io.grpc.netty.NettyServerStream");
@@ -16,8 +16,8 @@ final class GrpcLog {
   private GrpcLog() {}
 
   /**
-   * Passes grpc's warnings to the log of the daemon. At level info it tells of each client that
-   * sends something else than gRPC.
+   * Passes grpc's warnings to the log of the daemon. At level info it reports each client that
+   * sends something other than gRPC.
    */
   static void join() {
     GRPC.setLevel(Level.WARNING);

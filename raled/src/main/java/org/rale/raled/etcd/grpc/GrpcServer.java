@@ -26,17 +26,17 @@ import org.rale.raled.etcd.service.CurrentClient;
 import org.rale.raled.session.Client;
 import org.rale.raled.session.ClientSession;
 
-/** Serves gRPC on connections that somebody else has accepted. */
+/** Serves gRPC on connections that {@code http_port} has accepted. */
 public final class GrpcServer {
-  /** What etcd permits too. Its clients send one every 10 s; grpc's default is 5 minutes. */
+  /** As in etcd. Its clients send one every 10 s; grpc's default is 5 minutes. */
   private static final int SHORTEST_PING_INTERVAL_S = 5;
 
-  /** How often a silent client is asked whether it lives. One that has vanished frees its place. */
+  /** How often a silent client is pinged, so that a vanished client frees its slot. */
   private static final int PING_INTERVAL_S = 60;
 
   /**
-   * The most calls of one connection. Beyond it a client holds further calls back and tells nobody,
-   * so this is far more than the watches of any program.
+   * The most calls of one connection. Beyond it a client silently holds further calls back, so this
+   * is far more than the watches of any program.
    */
   private static final int MAX_CALLS = 10_000;
 
@@ -46,7 +46,7 @@ public final class GrpcServer {
   private final AcceptedChannels port = new AcceptedChannels();
   private final Server server;
 
-  /** grpc tells only the addresses of a connection. */
+  /** grpc reports only the addresses of a connection. */
   private final Map<Ends, ClientSession> connections = new ConcurrentHashMap<>();
 
   /**
@@ -90,7 +90,7 @@ public final class GrpcServer {
    * Serves a connection. Must be called on its event loop, and its pipeline must be empty behind
    * the handler that calls this.
    *
-   * @param received what has been read from it
+   * @param received the input so far
    */
   public void accept(Channel connection, ByteBuf received) {
     Ends ends = new Ends(connection.remoteAddress(), connection.localAddress());
@@ -136,7 +136,7 @@ public final class GrpcServer {
     }
   }
 
-  /** Keeps what has been read until the server's handlers are there. */
+  /** Buffers the input until the server's handlers are in the pipeline. */
   private static final class Waiting extends ChannelInboundHandlerAdapter {
     private final ByteBuf received;
     private boolean passedOn;

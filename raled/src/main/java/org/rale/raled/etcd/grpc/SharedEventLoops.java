@@ -82,7 +82,7 @@ final class SharedEventLoops extends AbstractEventExecutorGroup implements Event
     return loops.terminationFuture();
   }
 
-  /** The event loops belong to the whole daemon, and nobody else may stop them. */
+  /** The event loops belong to the whole daemon, so grpc must not stop them. */
   @Override
   public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
     throw new IllegalStateException("the server does not own these threads");

@@ -49,7 +49,7 @@ public final class JsonRoutes {
     return new HttpPort.BodyLimit(maxBytes, JsonText.httpStatus(status), JsonText.error(status));
   }
 
-  /** What is behind a path, or null. */
+  /** Returns the route of a path, or null. */
   public @Nullable Route route(String path) {
     if (path.equals("/version")) {
       return Route.get(

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.Edit;
 import org.rale.access.Users;
@@ -56,7 +57,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   /**
-   * As long as nobody has to log in, a wrong password is no error: clients go on without a token,
+   * Without {@code require_auth}, a wrong password is not an error: clients go on without a token,
    * as they do at an etcd without users.
    */
   @Override
@@ -186,7 +187,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
               PermissionCodec.prefix(request.getPerm().getKey(), request.getPerm().getRangeEnd());
           List<AccessRight> granted =
               PermissionCodec.rights(request.getPerm().getPermType(), prefix);
-          // The list brings this node up to date with what the role has.
+          // The list brings this node up to date with the role's rights.
           submit(new AccessRequest.ListRoles(), call, list -> replace(role, prefix, granted, call));
         });
   }
@@ -310,12 +311,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         .build();
   }
 
-  private interface Wish {
-    AccessRequest get();
-  }
-
-  private void change(Wish wish, StreamObserver<AuthResponse> call) {
-    guarded(call, () -> submit(wish.get(), done -> done(), call));
+  private void change(Supplier<AccessRequest> request, StreamObserver<AuthResponse> call) {
+    guarded(call, () -> submit(request.get(), done -> done(), call));
   }
 
   private static void guarded(StreamObserver<?> call, Runnable work) {

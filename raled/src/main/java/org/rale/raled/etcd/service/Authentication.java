@@ -14,7 +14,7 @@ import org.rale.raled.etcd.proto.AuthGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
 import org.rale.raled.session.Client;
 
-/** Finds out who sends a call, by its token or the certificate of its connection. */
+/** Identifies the sender of a call, by its token or the certificate of its connection. */
 public final class Authentication implements ServerInterceptor {
   /** The header in which clients send their token. */
   public static final Metadata.Key<String> TOKEN =
@@ -33,7 +33,7 @@ public final class Authentication implements ServerInterceptor {
     MethodDescriptor<Q, A> method = call.getMethodDescriptor();
     String token = headers.get(TOKEN);
     if (token != null) {
-      // Some clients don't log in again when a renewal is refused, but give up what they hold.
+      // Some clients don't log in again when a renewal is refused, but give up their locks.
       boolean renews = method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
       Caller ofToken =
           client.session().authenticator().checkToken(token, /* evenIfExpired= */ renews);

@@ -17,8 +17,8 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * Tells a client who leads an election, and then each other leader and each new value. Confined to
- * the connection's event loop.
+ * Sends a client the leader of an election, and then each new leader and each new value. Confined
+ * to the connection's event loop.
  */
 final class ElectionObserver {
 
@@ -48,7 +48,7 @@ final class ElectionObserver {
     call.setOnReadyHandler(this::await);
   }
 
-  /** Reads who contends now. */
+  /** Reads the current candidates. */
   void begin() {
     asking = true;
     node.submit(

@@ -43,7 +43,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> call) {
     ServerCallStreamObserver<CampaignResponse> client =
         (ServerCallStreamObserver<CampaignResponse>) call;
-    LockContender contest =
+    LockContender contender =
         new LockContender(
             node,
             client,
@@ -61,8 +61,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                 .setLease(won.lease()))
                         .build(),
                     call));
-    client.setOnCancelHandler(contest::leave);
-    contest.enter(Ranges.bytes(request.getValue()));
+    client.setOnCancelHandler(contender::leave);
+    contender.enter(Ranges.bytes(request.getValue()));
   }
 
   @Override

@@ -72,7 +72,7 @@ public enum EtcdError {
   }
 
   /**
-   * Returns what a client of etcd is told instead of a failure of this node.
+   * Translates a failure of this node into etcd's error.
    *
    * <p>Code UNAVAILABLE means that another node may do better.
    */
@@ -102,7 +102,7 @@ public enum EtcdError {
   }
 
   /**
-   * Returns the refusal of something that etcd has and RALE has not.
+   * Returns the refusal of a feature of etcd that RALE lacks.
    *
    * @param instead a sentence that says what to use
    */

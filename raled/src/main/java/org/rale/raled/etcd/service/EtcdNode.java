@@ -28,7 +28,7 @@ import org.rale.request.Response.Failed;
 public final class EtcdNode {
 
   /** How long a request may take, and so wait for a leader, in milliseconds. */
-  public static final int PATIENCE_MS = 5_000;
+  public static final int TIMEOUT_MS = 5_000;
 
   private static final Request READ_NOTHING =
       new Request.Read(new Step.Branch(List.of()), /* local= */ false);
@@ -45,7 +45,7 @@ public final class EtcdNode {
 
   /**
    * @param requests takes the requests that the node makes for itself
-   * @param access judges what a caller may do
+   * @param access checks the rights of callers
    * @param appliedIndex the revision of this node's table
    */
   public EtcdNode(
@@ -71,7 +71,7 @@ public final class EtcdNode {
 
   /**
    * Submits a request for the current call, which may take as long as the client waits, and {@link
-   * #PATIENCE_MS} at most.
+   * #TIMEOUT_MS} at most.
    *
    * @param reply gets the response on the calling thread, later
    */
@@ -125,7 +125,7 @@ public final class EtcdNode {
     return response -> context.run(() -> reply.accept(response));
   }
 
-  /** Runs the work for the current call, on its event loop, after so many milliseconds. */
+  /** Runs the work for the current call, on its event loop, after a delay. */
   static void later(int delayMs, Runnable work) {
     CurrentClient.get()
         .session()
@@ -137,7 +137,7 @@ public final class EtcdNode {
   /**
    * Submits the request of a call that has one answer, and gives that answer.
    *
-   * @param kind what the node replies if the request succeeds
+   * @param kind the type of the response if the request succeeds
    * @param answer may throw a {@link StatusRuntimeException}, with which the call then ends
    */
   public <R extends Response, A> void answer(
@@ -173,16 +173,16 @@ public final class EtcdNode {
   public static int timeLeftMs() {
     Deadline deadline = Context.current().getDeadline();
     if (deadline == null) {
-      return PATIENCE_MS;
+      return TIMEOUT_MS;
     }
     long left = deadline.timeRemaining(TimeUnit.MILLISECONDS);
-    return (int) Math.max(1, Math.min(PATIENCE_MS, left));
+    return (int) Math.max(1, Math.min(TIMEOUT_MS, left));
   }
 
   /**
-   * The highest revision that this node has told of. Its own table may be behind that for a moment,
-   * because a follower answers a change as soon as the leader has applied it. Clients expect a node
-   * to know what it has told them.
+   * The highest revision that this node has reported. Its own table may be behind that for a
+   * moment, because a follower answers a change as soon as the leader has applied it. Clients
+   * expect a node to know the revisions that it has reported.
    */
   public long revision() {
     return Math.max(appliedIndex(), highestRevision.get());

@@ -19,8 +19,8 @@ import org.rale.request.Response.Failed;
  * the requests. Confined to the connection's event loop.
  *
  * <p>Patroni demotes a primary after a single error that it does not know. So there are only two
- * answers besides success: none of a lease that has ended, whose answer has no time to live, and
- * code UNAVAILABLE, after which clients try another node.
+ * answers besides success: an answer without a time to live, for a lease that has ended, and code
+ * UNAVAILABLE, after which clients try another node.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** The most requests that one client has under way. Further ones are read later. */

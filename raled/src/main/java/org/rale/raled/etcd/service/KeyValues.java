@@ -29,7 +29,7 @@ final class KeyValues {
         .build();
   }
 
-  /** Shares the bytes, which nobody changes. */
+  /** Shares the bytes, which are immutable. */
   static ByteString string(Bytes bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes.shared());
   }

@@ -30,20 +30,20 @@ final class KeyWatch {
   /** The length from which a client that asked for fragments gets another one. */
   private static final int FRAGMENT_BYTES = 1 << 20;
 
-  /** When a client that asked for it is told that there was no change. */
+  /** The interval of progress notifications. */
   private static final long PROGRESS_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final EtcdNode node;
   private final WatchStream stream;
   private final long id;
-  private final WatchCreateRequest wish;
+  private final WatchCreateRequest options;
   private final KeyRange range;
   private final Bytes prefix;
 
   /** The lowest revision that the client wants to hear of. */
   private final long start;
 
-  /** The revision up to which the client was told everything. */
+  /** The revision up to which all changes were sent to the client. */
   private long position;
 
   private long lastMessage = System.nanoTime();
@@ -53,29 +53,29 @@ final class KeyWatch {
   /**
    * @param revision the newest one that the client may know
    */
-  KeyWatch(EtcdNode node, WatchStream stream, long id, WatchCreateRequest wish, long revision) {
+  KeyWatch(EtcdNode node, WatchStream stream, long id, WatchCreateRequest options, long revision) {
     this.node = node;
     this.stream = stream;
     this.id = id;
-    this.wish = wish;
-    this.range = range(wish);
+    this.options = options;
+    this.range = range(options);
     this.prefix = Ranges.commonPrefix(range);
-    this.start = wish.getStartRevision() > 0 ? wish.getStartRevision() : revision + 1;
+    this.start = options.getStartRevision() > 0 ? options.getStartRevision() : revision + 1;
     this.position = start - 1;
   }
 
-  static KeyRange range(WatchCreateRequest wish) {
+  static KeyRange range(WatchCreateRequest options) {
     // Without a key, the range begins at the first one.
-    return wish.getKey().isEmpty()
-        ? new KeyRange(Bytes.EMPTY, Ranges.of(Ranges.ZERO, wish.getRangeEnd()).end())
-        : Ranges.of(wish.getKey(), wish.getRangeEnd());
+    return options.getKey().isEmpty()
+        ? new KeyRange(Bytes.EMPTY, Ranges.of(Ranges.ZERO, options.getRangeEnd()).end())
+        : Ranges.of(options.getKey(), options.getRangeEnd());
   }
 
   long id() {
     return id;
   }
 
-  /** Says how far the client was told. A start in the future is no revision of this node. */
+  /** The header with the watch's position. A start in the future is not a revision of this node. */
   ResponseHeader header() {
     return node.header(Math.min(position, node.revision()));
   }
@@ -86,7 +86,7 @@ final class KeyWatch {
   }
 
   Request.Watch request() {
-    return new Request.Watch(prefix, position, wish.getPrevKv(), range);
+    return new Request.Watch(prefix, position, options.getPrevKv(), range);
   }
 
   /** Asks for further changes, unless that is under way or the client does not read. */
@@ -107,7 +107,7 @@ final class KeyWatch {
       return;
     }
     if (response instanceof Response.Events events) {
-      tell(events);
+      send(events);
       stream.advanced();
       proceed();
     } else {
@@ -155,7 +155,7 @@ final class KeyWatch {
         : "rpc error: code = InvalidArgument desc = " + status.getDescription();
   }
 
-  private void tell(Response.Events events) {
+  private void send(Response.Events events) {
     position = events.revision();
     WatchResponse.Builder message =
         WatchResponse.newBuilder()
@@ -164,7 +164,7 @@ final class KeyWatch {
     long bytes = 0;
     for (KeyChange change : events.changes()) {
       if (isWanted(change)) {
-        if (wish.getFragment() && bytes >= FRAGMENT_BYTES) {
+        if (options.getFragment() && bytes >= FRAGMENT_BYTES) {
           stream.send(message.setFragment(true).build());
           message.clearFragment().clearEvents();
           bytes = 0;
@@ -176,7 +176,7 @@ final class KeyWatch {
     }
     long now = System.nanoTime();
     boolean progressIsDue =
-        wish.getProgressNotify()
+        options.getProgressNotify()
             && now - lastMessage >= PROGRESS_NANOS
             && hasStarted(message.getHeader().getRevision());
     if (message.getEventsCount() > 0 || progressIsDue) {
@@ -189,7 +189,7 @@ final class KeyWatch {
     FilterType unwanted = change.item() == null ? FilterType.NODELETE : FilterType.NOPUT;
     return change.revision() >= start
         && range.contains(change.key())
-        && !wish.getFiltersList().contains(unwanted);
+        && !options.getFiltersList().contains(unwanted);
   }
 
   private static Event event(KeyChange change) {

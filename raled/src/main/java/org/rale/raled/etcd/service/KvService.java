@@ -119,7 +119,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         });
   }
 
-  /** Whether a transaction has reads, and all are content with what this node knows. */
+  /** Whether a transaction has reads, and all of them are serializable. */
   private static boolean isSerializable(TxnRequest request) {
     return request.getSuccessCount() + request.getFailureCount() > 0
         && Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
@@ -157,9 +157,10 @@ public final class KvService extends KVGrpc.KVImplBase {
   }
 
   /**
-   * @param serializable whether a state that is a little old will do. It may not be older than what
-   *     this node has told, nor older than {@link Freshness} allows. A follower always asks the
-   *     leader, since it would learn of the last commit only with the next heartbeat
+   * @param serializable whether a state that is a little old will do. It may not be older than any
+   *     revision that this node has reported, nor older than {@link Freshness} allows. A follower
+   *     always asks the leader, since it would learn of the last commit only with the next
+   *     heartbeat
    */
   private <A> void read(
       Step.Branch txn,

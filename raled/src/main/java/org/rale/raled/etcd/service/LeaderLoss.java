@@ -9,7 +9,7 @@ import org.rale.replica.ClusterView;
 /** Notices when this node has known no leader for longer than an election takes. */
 final class LeaderLoss {
   /** How long to wait for another leader, in milliseconds. */
-  static final int PATIENCE_MS = 2_000;
+  static final int TIMEOUT_MS = 2_000;
 
   private final EventExecutor timer;
   private final Runnable lost;
@@ -41,8 +41,7 @@ final class LeaderLoss {
     changes = change;
     if (none) {
       try {
-        timer.schedule(
-            FatalErrors.guarded(() -> check(change)), PATIENCE_MS, TimeUnit.MILLISECONDS);
+        timer.schedule(FatalErrors.guarded(() -> check(change)), TIMEOUT_MS, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException e) {
         // The daemon has stopped its threads, and all connections are closed.
         leaderless = false;

@@ -25,7 +25,7 @@ import org.rale.request.Response.Failed;
 
 /** Leases, which etcd counts in seconds. */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  /** What etcd raises a shorter time to. */
+  /** etcd raises a shorter time to this one. */
   private static final long SHORTEST_TTL_S = 2;
 
   private static final long LONGEST_TTL_S = StoreLimits.MAX_LEASE_TTL_MS / 1_000;

@@ -24,14 +24,14 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * A client's part in a contest for a lock or an election. Each contender has a key under the name,
- * on a lease of its own, and the one whose key is oldest has won. Clients of etcd that build their
- * locks themselves use the same keys, so both exclude each other. Confined to the connection's
- * event loop.
+ * One client's attempt to win a lock or an election. Each contender has a key under the name, on a
+ * lease of its own, and the one whose key is oldest has won. Clients of etcd that build their locks
+ * themselves use the same keys, so both exclude each other. Confined to the connection's event
+ * loop.
  *
- * <p>If the call fails or its client leaves, the key is deleted, so that it holds up nobody. It
- * stays until the client asks again or its lease ends if its put has an unknown outcome, or if this
- * node stops or can't change anything for minutes.
+ * <p>If the call fails or its client leaves, the key is deleted, so that it blocks no other client.
+ * It stays until the client asks again or its lease ends if its put has an unknown outcome, or if
+ * this node stops or can't change anything for minutes.
  *
  * <p>A client that gives a call up may ask again, at any node, and the two calls may be served in
  * either order. They share the key, and only the call that has put it last may delete it. A call
@@ -41,7 +41,7 @@ import org.rale.request.Response.Failed;
  */
 final class LockContender {
 
-  /** The time of a contender that brings no lease. Nobody keeps it alive. */
+  /** The time of a contender that brings no lease. That lease is never renewed. */
   private static final long OWN_LEASE_MS = 60_000;
 
   /** How often the deletion of a key is tried: with the pauses, for five minutes at least. */
@@ -80,7 +80,7 @@ final class LockContender {
 
   /**
    * @param name of the lock or election
-   * @param lease 0: the contest grants one
+   * @param lease 0 to grant a new one
    * @param won called when the key is the oldest
    */
   LockContender(
@@ -97,7 +97,7 @@ final class LockContender {
     this.won = won;
   }
 
-  /** The prefix of all keys of a contest. */
+  /** The prefix of all keys of a lock or an election. */
   static Bytes under(Bytes name) {
     return joined(name, "/");
   }
@@ -143,14 +143,14 @@ final class LockContender {
   }
 
   /**
-   * What has ended the call, such as the lack of a leader, may keep the key from going too. The
-   * node deletes it in its own name, because the caller's login may be what has ended.
+   * The cause that ended the call, such as the lack of a leader, may also prevent the deletion. The
+   * node deletes the key in its own name, because the caller's login may have expired.
    */
   private void withdraw(Step.Branch deletion, int attemptsLeft) {
     node.submit(
         Caller.NODE,
         change(deletion),
-        EtcdNode.PATIENCE_MS,
+        EtcdNode.TIMEOUT_MS,
         response -> {
           if (attemptsLeft > 1
               && response instanceof Failed failed
@@ -194,7 +194,7 @@ final class LockContender {
     Step read = new Step.Read(KeyRange.of(key), 1, 0);
     node.submit(
         change(new Step.Branch(created(key, expected), List.of(put), List.of(read))),
-        EtcdNode.PATIENCE_MS,
+        EtcdNode.TIMEOUT_MS,
         response -> {
           if (!(response instanceof Response.NestedTxn done)) {
             fail((Failed) response);
@@ -224,12 +224,12 @@ final class LockContender {
     Step oldest = new Step.Branch(isOldest(), List.of(), List.of());
     RangeCompare exist =
         RangeCompare.number(contenders, Target.CREATED_REVISION, Relation.GREATER, 0);
-    Step anybody = new Step.Branch(List.of(exist), List.of(), List.of());
+    Step anyContender = new Step.Branch(List.of(exist), List.of(), List.of());
     node.submit(
         new Request.Read(
-            new Step.Branch(created(key, created), List.of(oldest), List.of(oldest, anybody)),
+            new Step.Branch(created(key, created), List.of(oldest), List.of(oldest, anyContender)),
             /* local= */ false),
-        EtcdNode.PATIENCE_MS,
+        EtcdNode.TIMEOUT_MS,
         response -> {
           if (ended) {
             return;

@@ -26,7 +26,7 @@ public final class LockService extends LockGrpc.LockImplBase {
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> call) {
     ServerCallStreamObserver<LockResponse> client = (ServerCallStreamObserver<LockResponse>) call;
-    LockContender contest =
+    LockContender contender =
         new LockContender(
             node,
             client,
@@ -39,8 +39,8 @@ public final class LockService extends LockGrpc.LockImplBase {
                         .setKey(KeyValues.string(won.key()))
                         .build(),
                     call));
-    client.setOnCancelHandler(contest::leave);
-    contest.enter(Bytes.EMPTY);
+    client.setOnCancelHandler(contender::leave);
+    contender.enter(Bytes.EMPTY);
   }
 
   @Override

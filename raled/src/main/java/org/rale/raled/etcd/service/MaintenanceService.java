@@ -23,7 +23,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Field;
 
-/** The state of this node, and what operators ask of it. */
+/** etcd's Maintenance service: the state of this node, and operators' commands. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   /** The release of etcd whose interface this is: three numbers, as clients parse them. */
   public static final String ETCD_VERSION = "3.5.0";
@@ -81,7 +81,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     return Long.parseLong(value);
   }
 
-  /** There are no alarms that somebody would have to disarm. */
+  /** RALE has no alarms that would need to be disarmed. */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> call) {
     EtcdNode.answer(AlarmResponse.newBuilder().setHeader(node.header()).build(), call);

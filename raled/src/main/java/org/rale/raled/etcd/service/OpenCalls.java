@@ -26,19 +26,19 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * Stands before all services. It turns calls away while the node can't serve them, and ends those
- * that last when the node stops, has lost its leader, or has fallen behind: a client must never
- * wait for news from a node that will hear none.
+ * Intercepts the calls of all services. It refuses calls while the node can't serve them, and ends
+ * long-lived calls when the node stops, has lost its leader, or has fallen behind: a client must
+ * never wait for changes at a node that will learn of none.
  */
 public final class OpenCalls implements ServerInterceptor {
   /**
-   * With this, a client asks to be turned away by a node that knows no leader. It is not for the
-   * moment of an election: some clients give up what they hold after a single error.
+   * With this, a client asks to be refused by a node that knows no leader. A short election does
+   * not count, because some clients give up their locks after a single error.
    */
   private static final Metadata.Key<String> NEEDS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** The pause between two probes of a node whose clients wait for news, in milliseconds. */
+  /** The pause between two probes of a node whose clients wait for changes, in milliseconds. */
   private static final int PROBE_PAUSE_MS = 1_000;
 
   private final EtcdNode node;
@@ -60,7 +60,7 @@ public final class OpenCalls implements ServerInterceptor {
     leaderLoss.viewChanged(view);
   }
 
-  /** Turns new calls away, and ends those that last. Other calls get their answer. */
+  /** Refuses new calls, and ends long-lived ones. Other calls get their answer. */
   public void stop() {
     stopping = true;
     lasting.forEach(call -> call.end(EtcdError.STOPPED.status()));
@@ -212,7 +212,7 @@ public final class OpenCalls implements ServerInterceptor {
               end(whenLeaderless);
             }
           },
-          LeaderLoss.PATIENCE_MS,
+          LeaderLoss.TIMEOUT_MS,
           TimeUnit.MILLISECONDS);
     }
 

@@ -69,7 +69,7 @@ final class TxnReader {
           case GREATER -> org.rale.dstore.Compare.Relation.GREATER;
           case LESS -> org.rale.dstore.Compare.Relation.LESS;
           case NOT_EQUAL -> org.rale.dstore.Compare.Relation.NOT_EQUAL;
-          case UNRECOGNIZED -> throw EtcdError.unimplemented("this comparison is not known");
+          case UNRECOGNIZED -> throw EtcdError.unimplemented("unknown comparison");
         };
     return switch (compare.getTarget()) {
       case VERSION -> RangeCompare.number(range, Target.VERSION, relation, compare.getVersion());
@@ -79,7 +79,7 @@ final class TxnReader {
       case MOD -> RangeCompare.number(range, Target.REVISION, relation, compare.getModRevision());
       case LEASE -> RangeCompare.number(range, Target.LEASE, relation, compare.getLease());
       case VALUE -> RangeCompare.value(range, relation, Ranges.bytes(compare.getValue()));
-      case UNRECOGNIZED -> throw EtcdError.unimplemented("this comparison is not known");
+      case UNRECOGNIZED -> throw EtcdError.unimplemented("unknown comparison");
     };
   }
 

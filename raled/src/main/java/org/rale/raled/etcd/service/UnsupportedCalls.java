@@ -7,7 +7,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.util.Map;
 
-/** Refuses what etcd has and RALE has not, with a sentence that says what to use instead. */
+/** Refuses the calls of etcd that RALE lacks, and names the alternative. */
 public final class UnsupportedCalls implements ServerInterceptor {
   private static final String MEMBERS =
       "the members of this cluster are changed by \"ralectrl ADD\" and \"ralectrl REMOVE\"";
@@ -22,11 +22,11 @@ public final class UnsupportedCalls implements ServerInterceptor {
           "etcdserverpb.Cluster/MemberUpdate",
           MEMBERS,
           "etcdserverpb.Cluster/MemberPromote",
-          "a learner of this cluster gets its vote by itself, once it has kept up",
+          "a learner of this cluster is promoted automatically, once it has caught up",
           "etcdserverpb.Maintenance/Snapshot",
-          "this node has no database of etcd: \"ralectrl BACKUP\" makes a backup",
+          "this node has no etcd database: \"ralectrl BACKUP\" makes a backup",
           "etcdserverpb.Maintenance/Downgrade",
-          "the nodes of this cluster are updated, or set back, one by one");
+          "the nodes of this cluster are upgraded or downgraded one by one");
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(

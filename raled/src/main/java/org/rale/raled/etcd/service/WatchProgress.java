@@ -6,8 +6,8 @@ import org.rale.raled.etcd.proto.WatchResponse;
 import org.rale.request.Response;
 
 /**
- * Answers a client that asks how far its watches are: once they have told all changes up to the
- * present, it is told that revision.
+ * Answers a progress request: once all watches of the stream have sent all changes up to the
+ * present, the client gets that revision.
  *
  * <p>A watch that waits for a change does not know how far the table is meanwhile. So each one is
  * looked up again, without waiting.
@@ -17,7 +17,7 @@ final class WatchProgress {
   private final EtcdNode node;
   private final WatchStream stream;
 
-  /** The revision up to which each watch was found to have nothing to tell. */
+  /** The revision up to which each watch was found to have nothing to send. */
   private final Map<KeyWatch, Long> seen = new HashMap<>();
 
   private boolean wanted;
@@ -45,7 +45,7 @@ final class WatchProgress {
     }
   }
 
-  /** A watch has told some changes, which may have been the last ones. */
+  /** A watch has sent some changes, which may have been the last ones. */
   void check() {
     moved = true;
     if (wanted && underWay == 0) {
@@ -81,7 +81,7 @@ final class WatchProgress {
     for (KeyWatch watch : stream.watches()) {
       Long upTo = seen.get(watch);
       if (upTo == null || upTo < newest || !watch.hasStarted(Math.min(upTo, node.revision()))) {
-        // It has changes to tell, and calls check() then, unless it has done so meanwhile.
+        // It has changes to send, and calls check() then, unless it has done so meanwhile.
         if (moved) {
           lookUp();
         }

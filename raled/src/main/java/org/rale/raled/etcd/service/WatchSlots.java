@@ -13,22 +13,22 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * Shares out the node's places for requests that wait for a change. A watch, lock or election
- * without a place polls, so none of them fails because there are many others.
+ * Allocates the node's slots for requests that wait for a change. A watch, lock or election without
+ * a slot polls, so none of them fails because there are many others.
  */
 final class WatchSlots {
   /** With {@link #LOOKS} this leaves some of the node's 1,024 to clients of the text protocol. */
-  private static final int PLACES = 832;
+  private static final int SLOTS = 832;
 
   private static final int LOOKS = 64;
 
-  /** How long a request keeps its place, even if its client has gone. */
+  /** How long a request keeps its slot, even if its client has gone. */
   private static final int WAIT_MS = 10_000;
 
   private static final int POLL_MS = 100;
 
   private final EtcdNode node;
-  private final Semaphore places = new Semaphore(PLACES);
+  private final Semaphore slots = new Semaphore(SLOTS);
 
   /** Each watch, lock and election has at most two entries here. Guarded by this object. */
   private final Deque<Runnable> waitingLooks = new ArrayDeque<>();
@@ -45,7 +45,7 @@ final class WatchSlots {
    * @param reply gets events, maybe none, or a failure other than OVERLOADED
    */
   void await(Request.Watch request, Consumer<Response> reply) {
-    if (!places.tryAcquire()) {
+    if (!slots.tryAcquire()) {
       poll(request, reply);
       return;
     }
@@ -53,7 +53,7 @@ final class WatchSlots {
         request,
         WAIT_MS,
         response -> {
-          places.release();
+          slots.release();
           if (failsWith(response, ErrorCode.OVERLOADED)) {
             poll(request, reply);
           } else {

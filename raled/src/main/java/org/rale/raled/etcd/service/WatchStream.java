@@ -22,8 +22,8 @@ import org.rale.request.Response.Failed;
 /**
  * The watches of one client's stream. Confined to the connection's event loop.
  *
- * <p>A stream never stays open if it will tell nothing: some clients don't notice that their watch
- * was cancelled. So a stream whose client can't create another watch ends with its last one.
+ * <p>A stream never stays open if it will send nothing more: some clients don't notice that their
+ * watch was cancelled. So a stream whose client can't create another watch ends with its last one.
  */
 final class WatchStream implements StreamObserver<WatchRequest> {
   private static final long NONE = -1;
@@ -139,7 +139,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     return watches.values();
   }
 
-  /** Whether the client reads what it gets. Until then, nothing is looked up for it. */
+  /** Whether the client reads its messages. Until then, nothing is looked up for it. */
   boolean isReady() {
     return !ended && unsent.isEmpty() && call.isReady();
   }
@@ -163,7 +163,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** A watch has told all changes up to a higher revision. */
+  /** A watch has sent all changes up to a higher revision. */
   void advanced() {
     progress.check();
   }

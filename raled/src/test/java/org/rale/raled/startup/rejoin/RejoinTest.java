@@ -335,11 +335,11 @@ class RejoinTest {
   @Test
   void aServerThatTakesUsersAloneSaysSo() throws Exception {
     leader.noStatus =
-        Optional.of(Failed.of(ErrorCode.FORBIDDEN, "only users may do this", "log in first"));
+        Optional.of(Failed.of(ErrorCode.FORBIDDEN, "this request needs a login", "log in first"));
     refused(
         rejoin(leader.server()),
         ExitCode.FAILED,
-        "only users may do this; log in first; --rejoin needs the shared_secret");
+        "this request needs a login; log in first; --rejoin needs the shared_secret");
   }
 
   @Test
