@@ -10,7 +10,7 @@ import java.util.List;
 import org.rale.process.Ports;
 import org.rale.process.Until;
 
-/** ZooKeeperCluster, with the timeouts of its sample configuration and the heap of its launcher. */
+/** ZooKeeper, with the timeouts of its sample configuration and the heap of its launcher. */
 final class ZooKeeperCluster implements Contender {
   private final Path home;
   private final List<Integer> clientPorts = new ArrayList<>();
@@ -28,7 +28,7 @@ final class ZooKeeperCluster implements Contender {
   @Override
   public String label() throws IOException {
     String fromVersion = Contender.libraries(protocol()).split("/zookeeper-(?=[0-9])", 2)[1];
-    return "ZooKeeperCluster " + fromVersion.substring(0, fromVersion.indexOf(".jar"));
+    return "ZooKeeper " + fromVersion.substring(0, fromVersion.indexOf(".jar"));
   }
 
   @Override
@@ -79,7 +79,7 @@ final class ZooKeeperCluster implements Contender {
   public String address() {
     int[] leader = new int[1];
     Until.holds(
-        "a leader of ZooKeeperCluster, and two that follow",
+        "a leader of ZooKeeper, and two that follow",
         () -> {
           int followers = 0;
           for (int port : clientPorts) {
