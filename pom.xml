@@ -96,10 +96,15 @@
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
     <!-- -DskipTests leaves out all tests, -DskipITs those with real daemons. -->
     <skipTests>false</skipTests>
-    <!-- What a module adds to the compiler's Error Prone options, and modules and profiles to the
-         test JVM's. -->
+    <!-- Unit tests run in two JVMs, each class in one of them. A JVM ends before the optimizing compiler
+         would pay off, and has about one core, so its collector needs no threads. -->
+    <test.forks>2</test.forks>
+    <test.jit.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m</test.jit.args>
+    <test.heap.args>-XX:+UseSerialGC -Xms1g -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.heap.args>
+    <!-- Tests with real daemons that run at a time, per core. They wait most of the time. -->
+    <test.processes.per.core>3</test.processes.per.core>
+    <!-- What a module adds to the compiler's Error Prone options, and a profile to the test JVM's. -->
     <errorprone.module.args />
-    <test.module.args />
     <coverage.args />
   </properties>
 
@@ -362,11 +367,11 @@
             <includes>
               <include>**/*Test.java</include>
             </includes>
-            <forkCount>1</forkCount>
+            <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
             <!-- StartAttachListener: Jazzer attaches to the virtual machine, which sends QUIT to one that does
                  not listen for that. Where raled's main program was tested before, QUIT ends it. -->
-            <argLine>@{coverage.args} -Xmx1g ${test.module.args} -XX:+StartAttachListener</argLine>
+            <argLine>@{coverage.args} -Xmx1g ${test.jit.args} ${test.heap.args} -XX:+StartAttachListener</argLine>
             <systemPropertyVariables>
               <!-- Here the fuzz tests only replay what is kept, so no class is to be instrumented. -->
               <jazzer.hooks>false</jazzer.hooks>
@@ -387,7 +392,17 @@
             <skipTests>${skipTests}</skipTests>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
-            <argLine>@{coverage.args} -Xmx1g</argLine>
+            <argLine>@{coverage.args} -Xmx1g ${test.jit.args} -XX:+UseSerialGC</argLine>
+            <properties>
+              <configurationParameters>
+                junit.jupiter.execution.parallel.enabled = true
+                junit.jupiter.execution.parallel.mode.default = concurrent
+                junit.jupiter.execution.parallel.mode.classes.default = concurrent
+                junit.jupiter.execution.parallel.config.dynamic.factor = ${test.processes.per.core}
+                junit.jupiter.execution.parallel.config.dynamic.max-pool-size-factor = 1
+                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+              </configurationParameters>
+            </properties>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>

@@ -14,15 +14,6 @@
   <name>librale</name>
   <description>The library: everything that decides.</description>
 
-  <properties>
-    <!-- Each canary loads the whole program anew, so the slow compiler never pays. The heap is laid out
-         as for scripts/sim. -->
-    <test.module.args>
-      -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m
-      -XX:+UseParallelGC -Xms1g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off
-    </test.module.args>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -82,6 +73,23 @@
   <build>
     <finalName>librale</finalName>
     <plugins>
+      <!-- The profile slow-tests runs these. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration>
+              <excludes>
+                <exclude>**/CanaryTest.java</exclude>
+                <exclude>**/KilledTest.java</exclude>
+                <exclude>**/PowerLossTest.java</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The judge of histories, for the tests of real daemons. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -116,4 +124,67 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- What mvn verify adds to mvn test. With -Dtest, the phase test has already run the named classes,
+         slow or not. -->
+    <profile>
+      <id>slow-tests</id>
+      <activation>
+        <property>
+          <name>!test</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <!-- Long enough for the optimizing compiler. -->
+              <execution>
+                <id>faults</id>
+                <phase>integration-test</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>**/KilledTest.java</include>
+                    <include>**/PowerLossTest.java</include>
+                    <include>**/SimulationTest.java</include>
+                  </includes>
+                  <argLine>@{coverage.args} -Xmx1g ${test.parallel.heap.args}</argLine>
+                  <systemPropertyVariables>
+                    <rale.sim.seeds>300</rale.sim.seeds>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <!-- Each canary loads the whole program again, so the optimizing compiler never pays off. -->
+              <execution>
+                <id>canaries</id>
+                <phase>integration-test</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>**/CanaryTest.java</include>
+                  </includes>
+                  <forkCount>1</forkCount>
+                  <argLine>@{coverage.args} -Xmx1g ${test.jit.args} ${test.parallel.heap.args}</argLine>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+      <properties>
+        <!-- For tests that use all cores; as in scripts/sim. -->
+        <test.parallel.heap.args>
+          -XX:+UseParallelGC -Xms1g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off
+        </test.parallel.heap.args>
+      </properties>
+    </profile>
+  </profiles>
 </project>

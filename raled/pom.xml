@@ -17,6 +17,12 @@
   <properties>
     <!-- Netty reports failures to listeners and to exceptionCaught: a write's future is rarely kept. -->
     <errorprone.module.args>-Xep:FutureReturnValueIgnored:OFF</errorprone.module.args>
+    <!-- Only code of the optimizing compiler uses the processor's SHA instructions, and a password hash takes
+         seconds without them. The high thresholds keep that compiler away from most other code. -->
+    <test.jit.args>
+      -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
+      -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000
+    </test.jit.args>
   </properties>
 
   <dependencies>

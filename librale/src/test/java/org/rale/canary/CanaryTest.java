@@ -57,7 +57,10 @@ final class CanaryTest {
             + canary.bug());
   }
 
-  /** Otherwise a canary might die of the cage. */
+  /**
+   * A finding must come from the patch, not from the seed or the class loader. SimulationTest runs
+   * the simulator's first 300 seeds without a patch, so a few of those are enough here.
+   */
   @ParameterizedTest
   @EnumSource(Trial.class)
   void nothingIsFoundWhereNoBugIs(Trial trial) {
@@ -66,6 +69,7 @@ final class CanaryTest {
         .filter(canary -> canary.trial() == trial)
         .flatMapToLong(Canary::seeds)
         .distinct()
+        .filter(seed -> trial != Trial.SIMULATION || seed <= 3 || seed > 300)
         .forEach(seed -> assertThat(trial.run(program, seed)).isEmpty());
   }
 }

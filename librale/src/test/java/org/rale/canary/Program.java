@@ -29,6 +29,10 @@ final class Program extends ClassLoader {
   private static final String OURS = "org.rale.";
   private static final String SOURCES = "librale/src/main/java/";
 
+  /** Opening the jars of the class path takes longer than compiling a patch. Not thread-safe. */
+  private static final JavaFileManager CLASS_PATH =
+      ToolProvider.getSystemJavaCompiler().getStandardFileManager(null, null, null);
+
   private final Map<String, byte[]> replaced;
 
   private Program(Map<String, byte[]> replaced) {
@@ -60,25 +64,21 @@ final class Program extends ClassLoader {
     return new Program(compile(sources));
   }
 
-  private static Map<String, byte[]> compile(List<JavaFileObject> sources) {
+  private static synchronized Map<String, byte[]> compile(List<JavaFileObject> sources) {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
     Map<String, Compiled> classes = new HashMap<>();
     StringWriter complaints = new StringWriter();
-    try (JavaFileManager files =
-        new ForwardingJavaFileManager<>(javac.getStandardFileManager(null, null, null)) {
+    JavaFileManager files =
+        new ForwardingJavaFileManager<>(CLASS_PATH) {
           @Override
           public JavaFileObject getJavaFileForOutput(
               Location location, String name, JavaFileObject.Kind kind, FileObject sibling) {
             return classes.computeIfAbsent(name, Compiled::new);
           }
-        }) {
-      List<String> options =
-          List.of("-proc:none", "-nowarn", "-classpath", System.getProperty("java.class.path"));
-      if (!javac.getTask(complaints, files, null, options, null, sources).call()) {
-        throw new IllegalStateException("the patched sources do not compile:\n" + complaints);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+        };
+    List<String> options = List.of("-proc:none", "-nowarn");
+    if (!javac.getTask(complaints, files, null, options, null, sources).call()) {
+      throw new IllegalStateException("the patched sources do not compile:\n" + complaints);
     }
     Map<String, byte[]> bytes = new HashMap<>();
     classes.forEach((name, compiled) -> bytes.put(name, compiled.bytes.toByteArray()));

@@ -69,6 +69,9 @@ record Contents(
   }
 
   private Contents committed(long index) {
+    if (index == commit) {
+      return this;
+    }
     try {
       DStore store = new DStore();
       if (commit > 0) {

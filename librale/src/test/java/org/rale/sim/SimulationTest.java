@@ -8,11 +8,11 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Many seeds; {@code -Drale.sim.seeds} says how many and {@code -Drale.sim.from} from which on. See
- * {@code scripts/sim}.
+ * A few seeds in {@code mvn test}, 300 in {@code mvn verify}. {@code -Drale.sim.seeds} sets their
+ * number and {@code -Drale.sim.from} the first. See also {@code scripts/sim}.
  */
 final class SimulationTest {
-  private static final long SEEDS = Long.getLong("rale.sim.seeds", 300);
+  private static final long SEEDS = Long.getLong("rale.sim.seeds", 6);
   private static final long FROM = Long.getLong("rale.sim.from", 1);
 
   @Test
@@ -40,6 +40,8 @@ final class SimulationTest {
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
                 "org.rale.sim.Simulator",

@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.access.Need;
 import org.rale.bytes.Bytes;
@@ -26,6 +27,7 @@ import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 
 /** What clients may do, over the protocol that they speak. */
+@ExtendWith(CheapHashes.class)
 final class AccessTest {
   private static final InetSocketAddress FROM = new InetSocketAddress("127.0.0.1", 1);
 

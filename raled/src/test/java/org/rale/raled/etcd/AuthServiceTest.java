@@ -22,10 +22,12 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.auth.CheapHashes;
 import org.rale.raled.etcd.proto.AuthGrpc;
 import org.rale.raled.etcd.proto.AuthRequest;
 import org.rale.raled.etcd.proto.AuthRoleAddRequest;
@@ -57,6 +59,7 @@ import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;
 
 /** Users, roles and tokens, as clients of etcd know them. */
+@ExtendWith(CheapHashes.class)
 class AuthServiceTest {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);

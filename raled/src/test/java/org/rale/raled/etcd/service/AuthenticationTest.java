@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.rale.access.StoredPassword;
 import org.rale.access.Users;
 import org.rale.access.Users.User;
@@ -22,6 +23,7 @@ import org.rale.access.UsersFormat;
 import org.rale.bytes.Bytes;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.auth.CheapHashes;
 import org.rale.raled.auth.LoginResult;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
@@ -36,6 +38,7 @@ import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 
 /** Whom a call is taken to come from. */
+@ExtendWith(CheapHashes.class)
 class AuthenticationTest {
   private static final Caller HOST = Caller.User.ofCertificate("host1");
   private static final Secret PASSWORD = new Secret("b1");
