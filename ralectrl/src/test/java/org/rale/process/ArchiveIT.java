@@ -15,12 +15,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** scripts/archive in an installation: its archives are used where they fit, and never seen. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class ArchiveIT {
   private static final List<String> PROGRAMS = List.of("raled", "ralectrl");
 
@@ -44,7 +46,7 @@ class ArchiveIT {
     }
     for (String program : PROGRAMS) {
       Path target = Path.of("..", program, "target");
-      copyInto(Path.of("../conf/package", program + ".classes"), lib);
+
       copyInto(target.resolve(program + ".jar"), lib);
       try (var jars = Files.newDirectoryStream(target.resolve("lib"))) {
         for (Path jar : jars) {

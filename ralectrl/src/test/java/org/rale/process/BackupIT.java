@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
@@ -23,6 +27,9 @@ import org.rale.clusterdb.ClusterDbFile;
 /** ralectrl BACKUP, raled --restore and raled --force-new-cluster. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BackupIT {
+  private static final int KEYS = 40;
+  private static final int VALUE_BYTES = 200_000;
+
   @TempDir Path home;
 
   /** What a line of JSON says, as text. */
@@ -159,39 +166,57 @@ class BackupIT {
     }
   }
 
-  /** Sends a BACKUP that is under way a signal; returns its exit code. */
+  /**
+   * Sends a BACKUP that is under way a signal, and returns its exit code. A proxy holds back the
+   * second half of the data, so the BACKUP can't finish first.
+   */
   private static int end(Daemon node, Path backup, String signal) throws Exception {
-    // Whoever runs the tests in the background may ignore some, and processes inherit that.
-    ProcessBuilder builder =
-        new ProcessBuilder(
-            "env",
-            "--default-signal=INT,TERM,HUP",
-            Path.of("../scripts/ralectrl").toAbsolutePath().normalize().toString(),
-            "--server",
-            "127.0.0.1:" + node.dstorePort,
-            "BACKUP",
-            backup.toString());
-    Quick.environment(builder);
-    Process ralectrl = builder.start();
-    Path partial = backup.resolveSibling(backup.getFileName() + ".partial");
-    // A whole header page and more: the file of a run before this one is emptied first.
-    while ((!Files.exists(partial) || Files.size(partial) < 100_000) && ralectrl.isAlive()) {
-      Thread.onSpinWait();
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try (ServerSocket proxy = new ServerSocket(0, 1, loopback)) {
+      String server = "--server=127.0.0.1:" + proxy.getLocalPort();
+      List<String> words =
+          List.of(Cli.RALECTRL.toString(), server, "--timeout=600", "BACKUP", backup.toString());
+      ProcessBuilder builder = new ProcessBuilder(Host.LOOPBACK.command(words));
+      Quick.environment(builder);
+      Process ralectrl = builder.start();
+      try (Socket front = proxy.accept();
+          Socket back = new Socket(loopback, node.dstorePort)) {
+        forward(front, back, Long.MAX_VALUE);
+        forward(back, front, (long) KEYS * VALUE_BYTES / 2);
+        Path partial = backup.resolveSibling(backup.getFileName() + ".partial");
+        Until.holds("the backup is under way", () -> Files.size(partial) > VALUE_BYTES);
+        new ProcessBuilder("kill", "-" + signal, "" + ralectrl.pid()).start().waitFor();
+        return ralectrl.waitFor();
+      } finally {
+        ralectrl.destroyForcibly();
+      }
     }
-    // So that it can't come to its end.
-    node.signal("STOP");
-    assertThat(ralectrl.isAlive()).isTrue();
-    new ProcessBuilder("kill", "-" + signal, "" + ralectrl.pid()).start().waitFor();
-    int code = ralectrl.waitFor();
-    node.signal("CONT");
-    return code;
+  }
+
+  /** Copies about {@code limit} bytes in the background. */
+  private static void forward(Socket from, Socket to, long limit) {
+    Runnable copy =
+        () -> {
+          byte[] buffer = new byte[1 << 16];
+          try {
+            int count;
+            for (long sent = 0;
+                sent < limit && (count = from.getInputStream().read(buffer)) > 0;
+                sent += count) {
+              to.getOutputStream().write(buffer, 0, count);
+            }
+          } catch (IOException e) {
+            // The test has closed the sockets.
+          }
+        };
+    new Thread(copy).start();
   }
 
   private static void fill(Daemon node) throws IOException {
     node.start();
     node.ask("ADD " + node.words());
-    for (int i = 0; i < 40; i++) {
-      assertThat(node.ask("PUT k" + i + " " + "v".repeat(1_000_000))).startsWith("OK: ");
+    for (int i = 0; i < KEYS; i++) {
+      assertThat(node.ask("PUT k" + i + " " + "v".repeat(VALUE_BYTES))).startsWith("OK: ");
     }
   }
 
@@ -199,7 +224,7 @@ class BackupIT {
   void aBackupThatIsKilledLeavesNoFileOfThatNameAndTheNextOneIsWhole() throws Exception {
     Path backup = home.resolve("backup");
     Path partial = home.resolve("backup.partial");
-    try (Daemon node = new Daemon(home, 1).heap(256)) {
+    try (Daemon node = new Daemon(home, 1)) {
       fill(node);
       assertThat(end(node, backup, "KILL")).isEqualTo(137);
       assertThat(backup).doesNotExist();
@@ -216,7 +241,7 @@ class BackupIT {
   @Test
   void aBackupThatIsInterruptedTakesItsPartialFileAway() throws Exception {
     Path backup = home.resolve("backup");
-    try (Daemon node = new Daemon(home, 1).heap(256)) {
+    try (Daemon node = new Daemon(home, 1)) {
       fill(node);
       for (String signal : new String[] {"INT", "TERM", "HUP"}) {
         assertThat(end(node, backup, signal)).as(signal).isGreaterThan(128);

@@ -12,10 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** BENCH beside real nodes. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(1)
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BenchIT {
   private static final String RALECTRL =
       Path.of("../scripts/ralectrl").toAbsolutePath().normalize().toString();
@@ -57,6 +63,14 @@ class BenchIT {
     Until.holds("keys", () -> node.ask("KEYS " + prefix).contains("\"" + prefix));
   }
 
+  private static long applied(Daemon node) throws IOException {
+    return Long.parseLong(node.status().get("last_applied"));
+  }
+
+  private static void interrupt(Process process) throws Exception {
+    new ProcessBuilder("sh", "-c", "kill -INT " + process.pid()).start().waitFor();
+  }
+
   @Test
   void allOperationsAtAllNodes() throws Exception {
     for (Daemon node : cluster.nodes) {
@@ -89,7 +103,7 @@ class BenchIT {
                 "--warm-up",
                 "0",
                 "--seconds",
-                "5",
+                "3600",
                 "--keys",
                 "100",
                 "--outstanding",
@@ -100,6 +114,9 @@ class BenchIT {
                 "json"));
     awaitKeys(leader, "die/");
     dying.kill9();
+    long applied = applied(leader);
+    Until.holds("it writes through the leader", () -> applied(leader) > applied + 100);
+    interrupt(process);
     JsonNode json = ended(process);
     assertThat(json.get("server").textValue()).isEqualTo(address(leader));
     assertThat(json.get("errors_by_kind").get(0).get("kind").textValue())
@@ -128,7 +145,10 @@ class BenchIT {
                 "-o",
                 "json"));
     awaitKeys(cluster.leader(), "int/");
-    new ProcessBuilder("sh", "-c", "kill -INT " + process.pid()).start().waitFor();
+    // With 64 requests under way, some of so many have been answered.
+    long applied = applied(cluster.leader());
+    Until.holds("it has measured some", () -> applied(cluster.leader()) > applied + 200);
+    interrupt(process);
     JsonNode json = ended(process);
     assertThat(json.get("interrupted").booleanValue()).isTrue();
     assertThat(json.get("operations").longValue()).isPositive();

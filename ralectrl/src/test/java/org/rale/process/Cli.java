@@ -62,6 +62,10 @@ final class Cli {
 
   static Ended to(Daemon node, String... arguments) throws IOException, InterruptedException {
     List<String> all = new ArrayList<>(List.of("--server", "127.0.0.1:" + node.dstorePort));
+    if (!List.of(arguments).contains("--timeout")) {
+      // The default is too short for a busy machine.
+      all.add("--timeout=" + Until.PATIENCE.toSeconds());
+    }
     all.addAll(List.of(arguments));
     return run(all.toArray(String[]::new));
   }

@@ -35,6 +35,14 @@ public final class Cluster implements AutoCloseable {
     return of(home).form();
   }
 
+  /** See {@link Daemon#shortTimeouts}. */
+  public Cluster shortTimeouts() throws IOException {
+    for (Daemon node : nodes) {
+      node.shortTimeouts();
+    }
+    return this;
+  }
+
   /** From their next start on, all have TLS, a shared secret and logins. */
   public void secure(Path files) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("new", files.toString()));

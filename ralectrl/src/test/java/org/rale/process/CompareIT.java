@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.assertj.core.api.Assertions;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** scripts/bench/compare, without peers: those would have to be fetched. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class CompareIT {
   private static final String SCRIPT =
       Path.of("../scripts/bench/compare").toAbsolutePath().normalize().toString();
@@ -63,7 +65,7 @@ class CompareIT {
 
   @ParameterizedTest
   @CsvSource({
-    "--beside consul, '--beside knows etcd, zookeeper and sofajraft, not \"consul\"'",
+    "--beside consul, '--beside takes etcd, zookeeper or the path of a checkout, not \"consul\"'",
     "--protocol etcd --beside zookeeper, zookeeper does not speak the protocol of etcd",
     "--tls --direct, '--direct is for jetcd: add --protocol etcd or --beside etcd'",
     "--seconds 0, '--seconds needs a number from 1 to 9999999, not \"0\"'",

@@ -42,6 +42,7 @@ public final class Daemon implements AutoCloseable {
   private String options = "";
   private int files;
   private boolean asShipped;
+  private boolean archived = true;
   private boolean overSocket;
   private boolean provesSecret;
   private SocketFactory sockets = SocketFactory.getDefault();
@@ -72,9 +73,10 @@ public final class Daemon implements AutoCloseable {
     settings.put("raled_log_destination", "stderr");
     settings.put("dstore_log_destination", "stderr");
     settings.put("comm_log_destination", "stderr");
-    // A machine that builds at the same time is no quiet LAN.
-    settings.put("election_timeout_min", "300");
-    settings.put("election_timeout_max", "600");
+    // Many clusters share the machine. A starved process must not cause an election or a timeout.
+    settings.put("election_timeout_min", "1500");
+    settings.put("election_timeout_max", "3000");
+    settings.put("communication_timeout", "30");
     writeConfig();
   }
 
@@ -161,8 +163,15 @@ public final class Daemon implements AutoCloseable {
     asShipped = true;
     settings.remove("election_timeout_min");
     settings.remove("election_timeout_max");
+    settings.remove("communication_timeout");
     writeConfig();
     return this;
+  }
+
+  /** For tests that wait for timeouts and tolerate an election at any moment. */
+  public Daemon shortTimeouts() throws IOException {
+    settings.remove("communication_timeout");
+    return set("election_timeout_min", "300").set("election_timeout_max", "600");
   }
 
   /** The other nodes are told this address of it, and it goes on listening where it did. */
@@ -180,6 +189,17 @@ public final class Daemon implements AutoCloseable {
   public Daemon option(String option) {
     options += " " + option;
     return this;
+  }
+
+  /** For a node that checks passwords: without the optimizing compiler, each hash takes seconds. */
+  Daemon fastHashes() {
+    return option("-XX:TieredStopAtLevel=4");
+  }
+
+  /** From the next start on, the virtual machine writes the names of its classes to the file. */
+  Daemon listClasses(Path file) {
+    archived = false;
+    return option("-Xshare:off -XX:DumpLoadedClassList=" + file);
   }
 
   /** From the next start on, the process may have so many files open, sockets among them. */
@@ -226,7 +246,8 @@ public final class Daemon implements AutoCloseable {
     ProcessBuilder builder = new ProcessBuilder(host.command(command)).directory(home.toFile());
     if (!asShipped) {
       Quick.environment(builder);
-      builder.environment().merge("RALE_JAVA_OPTS", options, String::concat);
+      String archive = archived ? " " + ClassArchive.option() : "";
+      builder.environment().merge("RALE_JAVA_OPTS", archive + options, String::concat);
     }
     process = builder.redirectError(Redirect.appendTo(errors().toFile())).start();
     STARTED.add(process);

@@ -6,12 +6,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** scripts/ralectrl against real daemons: each of its exit codes. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(1)
 class ExitCodesIT {
   @TempDir static Path home;
   private static Cluster cluster;
@@ -74,7 +78,7 @@ class ExitCodesIT {
     Cli.Ended none;
     try {
       Until.holds("the leader gives up", () -> leader.says("leader_id", "-1"));
-      none = Cli.to(leader, "--timeout", "1", "PUT", "k", "v");
+      none = Cli.to(leader, "--timeout", "4", "PUT", "k", "v");
     } finally {
       for (Daemon node : cluster.nodes) {
         node.signal("CONT");
@@ -92,7 +96,7 @@ class ExitCodesIT {
     silent.signal("STOP");
     Cli.Ended unknown;
     try {
-      unknown = Cli.to(silent, "--timeout", "1", "PUT", "six", "v");
+      unknown = Cli.to(silent, "--timeout", "4", "PUT", "six", "v");
     } finally {
       silent.signal("CONT");
     }

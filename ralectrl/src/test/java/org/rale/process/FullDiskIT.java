@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Node 1 has its directory on a file system of a few megabytes; root alone can make one. */
 @Timeout(120)
 class FullDiskIT {
-  private static final String VALUE = "x".repeat(1_000);
+  private static final String VALUE = "x".repeat(5_000);
 
   @TempDir private Path home;
   private String small = "";
@@ -32,7 +32,8 @@ class FullDiskIT {
 
   @AfterEach
   void unmount() throws Exception {
-    run("umount", small);
+    // Lazily: a process that another test is just starting may have inherited a descriptor.
+    run("umount", "--lazy", small);
   }
 
   private void makeRoom() throws Exception {
@@ -49,7 +50,7 @@ class FullDiskIT {
 
   @Test
   void aNodeWithAFullDiskAcknowledgesNothingSaysWhyAndNeedsOnlyRoom() throws Exception {
-    try (Daemon node = new Daemon(home, 1)) {
+    try (Daemon node = new Daemon(home, 1).shortTimeouts()) {
       node.start();
       node.ask("ADD " + node.words());
       int acknowledged = fill(node);
@@ -71,7 +72,7 @@ class FullDiskIT {
     assumeTrue(
         run("umount", small) == 0 && run("mount", "-o", "loop", image.toString(), small) == 0);
     Path filler = Path.of(small, "filler");
-    try (Daemon node = new Daemon(home, 1)) {
+    try (Daemon node = new Daemon(home, 1).shortTimeouts()) {
       node.start();
       node.ask("ADD " + node.words());
       assertThat(node.ask("PUT k0 " + VALUE)).isEqualTo("OK: " + VALUE);
@@ -86,7 +87,7 @@ class FullDiskIT {
 
   @Test
   void aFullDiskIsToldByCheckAndKeepsNoNodeFromStarting() throws Exception {
-    try (Daemon node = new Daemon(home, 1)) {
+    try (Daemon node = new Daemon(home, 1).shortTimeouts()) {
       node.start();
       node.ask("ADD " + node.words());
       node.signal("TERM");
@@ -110,11 +111,11 @@ class FullDiskIT {
 
   @Test
   void S_11_aLeaderWhoseDiskIsFullLeadsNoMoreAndIsBackWhenItHasRoom() throws Exception {
-    try (Cluster cluster = Cluster.formed(home).whole()) {
+    try (Cluster cluster = Cluster.of(home).shortTimeouts().form().whole()) {
       Daemon full = cluster.node(1);
       Until.holds(
           "node 1 leads",
-          () -> full.says("role", "leader") || !full.ask("TRANSFER 1").startsWith("OK"));
+          () -> full.says("role", "leader") || full.ask("TRANSFER 1").startsWith("OK"));
       // It passes requests on when another one leads: its clients notice nothing.
       int acknowledged = 0;
       try (Client client = full.connect()) {

@@ -16,12 +16,15 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever comes in at the ports, the cluster goes on. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HostileIT {
   @TempDir static Path home;
   private static Cluster cluster;
@@ -63,8 +66,8 @@ class HostileIT {
   }
 
   @RepeatedTest(5)
-  void S_17_garbageOnTheDstorePortHurtsNobody() throws Exception {
-    Random random = new Random(17);
+  void S_17_garbageOnTheDstorePortHurtsNobody(RepetitionInfo repetition) throws Exception {
+    Random random = new Random(repetition.getCurrentRepetition());
     for (int i = 0; i < 20; i++) {
       byte[] bytes = new byte[1 + random.nextInt(3000)];
       random.nextBytes(bytes);

@@ -19,15 +19,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The port for clients of etcd, as Patroni uses it. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class HttpPortIT {
   private static final String MEMBERS = "/v3/cluster/member/list";
   private static final int TTL_S = 10;
+  private static final int RENEWAL_PERIOD_MS = 100;
 
   @TempDir Path home;
 
@@ -54,7 +57,7 @@ class HttpPortIT {
   private Cluster formed() throws IOException {
     Cluster cluster = Cluster.of(home);
     for (Daemon node : cluster.nodes) {
-      node.http();
+      node.http().set("communication_timeout", "5");
     }
     return cluster.form();
   }
@@ -141,10 +144,10 @@ class HttpPortIT {
         if (answer.statusCode() == 200) {
           assertThat(answer.body()).contains("\"TTL\":\"" + TTL_S + "\"");
           kept++;
-        } else {
-          // After this one a client asks again.
+        } else { // After this one a client asks again.
           assertThat(answer.body()).contains("\"grpc_code\":14");
         }
+        Thread.sleep(RENEWAL_PERIOD_MS);
       }
       assertThat(kept).isPositive();
       assertThat(post(asked, "/v3/lease/revoke", "{\"ID\":" + lease + "}").statusCode())

@@ -57,6 +57,7 @@ class IdentityIT {
         new Daemon(home, 1)
             .http()
             .secure(ca)
+            .fastHashes()
             .set("http_host_names", "rale.test, proxy.test")
             .start()) {
       assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");

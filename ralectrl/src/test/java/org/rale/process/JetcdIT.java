@@ -33,12 +33,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A Java program that knows etcd and not RALE, over gRPC. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class JetcdIT {
   private static final int TTL_S = 6;
   private static final int LONG_TTL_S = 600;
@@ -53,7 +55,7 @@ class JetcdIT {
   void jetcdFindsTheMembersAndItsLeaseOutlivesTheLeader() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
-        node.http();
+        node.http().shortTimeouts();
       }
       cluster.form();
       String[] urls =
@@ -108,7 +110,7 @@ class JetcdIT {
         assertThat(get(kv.txn().If(isBlue).Then(green).commit()).isSucceeded()).isFalse();
         assertThat(next(seen, "PUT color/sea")).isEqualTo("PUT color/sea green, was blue");
 
-        long lease = get(client.getLeaseClient().grant(TTL_S)).getID();
+        long lease = get(client.getLeaseClient().grant(LONG_TTL_S)).getID();
         PutOption leased = PutOption.builder().withLeaseId(lease).build();
         get(kv.put(bytes("color/fire"), bytes("red"), leased));
         get(client.getLeaseClient().revoke(lease));

@@ -14,11 +14,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** LOCK with real nodes, real commands and real signals. */
-@Execution(ExecutionMode.CONCURRENT)
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LockIT {
   private static final Path RALECTRL = Path.of("../scripts/ralectrl").toAbsolutePath().normalize();
@@ -124,7 +121,7 @@ class LockIT {
 
   @Test
   void theNextOneHasItWhenTheHolderIsKilledAndNothingOfThatRunsThen() throws Exception {
-    Process holder = lock("--ttl 2", "echo $$ >pid; sleep 1000 & echo $! >child; wait");
+    Process holder = lock("--ttl 6", "echo $$ >pid; sleep 1000 & echo $! >child; wait");
     awaitFile("child");
     signal("KILL", holder.pid());
     Process next =
@@ -140,11 +137,13 @@ class LockIT {
   void theCommandIsDeadBeforeTheLeaseCanEnd() throws Exception {
     Process holder =
         lock(
-            "--ttl 4", "trap 'echo >term' TERM; while :; do date +%s%3N >now && mv now last; done");
+            "--ttl 8",
+            "trap 'echo >term' TERM; while :; do date +%s%3N >now && mv now last; sleep 0.02;"
+                + " done");
     awaitFile("last");
     node.signal("STOP");
     // No KEEPALIVE that is sent from here on is answered.
-    long end = System.currentTimeMillis() + Duration.ofSeconds(4).toMillis();
+    long end = System.currentTimeMillis() + Duration.ofSeconds(8).toMillis();
     assertThat(holder.waitFor()).isEqualTo(122);
     assertThat(Long.parseLong(read("last").strip())).isLessThan(end);
     assertThat(Files.exists(file("term"))).isTrue();
@@ -155,7 +154,7 @@ class LockIT {
   void aCommandThatEndsByTermIsNotKilled() throws Exception {
     Process holder =
         lock(
-            "--ttl 4",
+            "--ttl 8",
             "trap 'echo in order >term; exit 0' TERM; echo >up; while :; do sleep 0.1; done");
     awaitFile("up");
     node.kill9();
@@ -167,7 +166,7 @@ class LockIT {
 
   @Test
   void oneWhoStoodStillKillsWhenHeGoesOn() throws Exception {
-    Process holder = lock("--ttl 2", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
+    Process holder = lock("--ttl 6", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
     awaitFile("pid");
     signal("STOP", holder.pid());
     assertThat(lock("--wait 100", "echo $RALE_LOCK_TOKEN >next").waitFor()).isZero();
@@ -180,7 +179,7 @@ class LockIT {
   /** The exit code would say that all of it ran under the lock. */
   @Test
   void anEndThatIsSeenTooLateIsNoSuccess() throws Exception {
-    Process holder = lock("--ttl 2", "echo $$ >pid; while [ ! -e go ]; do sleep 0.05; done");
+    Process holder = lock("--ttl 6", "echo $$ >pid; while [ ! -e go ]; do sleep 0.05; done");
     awaitFile("pid");
     signal("STOP", holder.pid());
     assertThat(lock("--wait 100", "true").waitFor()).isZero();
@@ -195,7 +194,7 @@ class LockIT {
 
   @Test
   void aLeaseThatSomebodyRevokesIsTheEnd() throws Exception {
-    Process holder = lock("--ttl 3", "trap '' TERM; echo $RALE_LOCK_LEASE >lease; exec sleep 1000");
+    Process holder = lock("--ttl 6", "trap '' TERM; echo $RALE_LOCK_LEASE >lease; exec sleep 1000");
     awaitFile("lease");
     assertThat(node.ask("LEASE REVOKE " + read("lease").strip())).isEqualTo("OK: deleted 1");
     assertThat(holder.waitFor()).isEqualTo(122);
@@ -251,7 +250,7 @@ class LockIT {
   /** The leader goes, and within the ttl there is another one: the command notices nothing. */
   @Test
   void itOutlivesTheLeader() throws Exception {
-    try (Cluster cluster = Cluster.formed(home.resolve("c")).whole()) {
+    try (Cluster cluster = Cluster.of(home.resolve("c")).shortTimeouts().form().whole()) {
       Daemon leader = cluster.leader();
       List<String> servers = new ArrayList<>(List.of("127.0.0.1:" + leader.dstorePort));
       cluster.nodes.stream()

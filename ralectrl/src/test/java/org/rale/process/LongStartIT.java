@@ -28,6 +28,7 @@ class LongStartIT {
   private static final int ENTRIES = 400;
   private static final int VALUE_BYTES = 1 << 20;
   private static final int STARTS = 10;
+  private static final int POLL_MS = 5;
 
   @TempDir private Path home;
 
@@ -84,7 +85,7 @@ class LongStartIT {
         return node.status();
       } catch (IOException e) {
         // Its port is not there yet: it comes before the file is read.
-        Thread.onSpinWait();
+        Thread.sleep(POLL_MS);
       }
     }
   }

@@ -85,7 +85,13 @@ class MonitoringIT {
 
   @Test
   void onlyAnAdministratorManagesNodesOverHttpAndOnlyWithRequireAuth() throws Exception {
-    try (Daemon one = new Daemon(home, 1).http().overSocket().set("require_auth", "true").start();
+    try (Daemon one =
+            new Daemon(home, 1)
+                .http()
+                .overSocket()
+                .set("require_auth", "true")
+                .fastHashes()
+                .start();
         Daemon open = new Daemon(home, 2).http().start()) {
       for (String line :
           List.of(

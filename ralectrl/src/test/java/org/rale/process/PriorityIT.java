@@ -3,15 +3,14 @@ package org.rale.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Leadership goes to the node of higher priority, and stays where an operator puts it. */
-@Execution(ExecutionMode.CONCURRENT)
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class PriorityIT {
   @TempDir Path home;
 

@@ -7,12 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code raled --rejoin}: a node whose cluster.db is damaged, lost or refused. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class RejoinIT {
   @TempDir Path home;
 
@@ -42,7 +44,7 @@ class RejoinIT {
   void S_05_aVoterWhoseFileIsDamagedUnderLoadExitsWith3AndRejoinBringsItBack() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       Ledger ledger = new Ledger();
-      Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1));
+      Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1)).paced();
       Thread thread = new Thread(writer, "writer");
       thread.start();
       Until.holds("some writes", () -> ledger.acknowledgements() > 200);

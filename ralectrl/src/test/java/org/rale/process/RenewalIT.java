@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Random;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,9 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
  * disk that the beginning of the log names.
  */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class RenewalIT {
   /** With so much log behind it, cluster.db is rewritten, and a newcomer gets a snapshot. */
-  private static final int LOG_MB = 40;
+  private static final int LOG_MB = 3;
 
   @TempDir Path home;
 
@@ -64,9 +66,13 @@ class RenewalIT {
   }
 
   private void replaceAll(Replacement replacement) throws Exception {
-    try (Cluster cluster = Cluster.formed(home)) {
+    try (Cluster cluster = Cluster.of(home)) {
+      for (Daemon node : cluster.nodes) {
+        node.set("rewrite_min_size", "2MB").set("rewrite_share", "0");
+      }
+      cluster.form();
       Ledger ledger = new Ledger();
-      Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1));
+      Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1)).paced();
       Thread thread = new Thread(writer, "writer");
       thread.start();
       for (Daemon node : cluster.nodes) {

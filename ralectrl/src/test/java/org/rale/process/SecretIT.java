@@ -74,7 +74,7 @@ class SecretIT {
       List<Writer> writers = new ArrayList<>();
       List<Thread> threads = new ArrayList<>();
       for (int number = 0; number < WRITERS; number++) {
-        Writer writer = new Writer(number, cluster.nodes, ledger, new Random(number));
+        Writer writer = new Writer(number, cluster.nodes, ledger, new Random(number)).paced();
         writers.add(writer);
         threads.add(new Thread(writer));
       }

@@ -69,7 +69,7 @@ class ShellIT {
     Path other = Certificates.ofThreeNodes(home.resolve("other"));
     Path login = Files.writeString(home.resolve("login"), "bob:no:line-end");
     try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1)) {
-      node.tls(ca).set("require_auth", "true").overSocket().start();
+      node.tls(ca).set("require_auth", "true").fastHashes().overSocket().start();
       assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
       assertThat(node.ask("USER ADD bob no:line-end admin")).startsWith("OK");
       String rale = functionWithTls() + "RALE_PORT=" + node.dstorePort + "\nRALE_TLS_CA_FILE=";

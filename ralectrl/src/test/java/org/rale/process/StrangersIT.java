@@ -41,7 +41,7 @@ class StrangersIT {
   void start() throws IOException {
     cluster = Cluster.of(home, List.of(Host.LOOPBACK));
     node = cluster.node(1).http().heap(128).set("max_connections", "" + PLACES);
-    node.set("require_auth", "true").overSocket();
+    node.set("require_auth", "true").fastHashes().overSocket();
     cluster.form();
     assertThat(node.ask("USER ADD bob b1 admin")).startsWith("OK");
   }

@@ -21,7 +21,7 @@ class SurvivorIT {
 
   @Test
   void aSurvivorNamesTheMissingQuorumNeverLeadsAndFollowsWhenOthersAreBack() throws Exception {
-    try (Cluster cluster = Cluster.formed(home).whole()) {
+    try (Cluster cluster = Cluster.of(home).shortTimeouts().form().whole()) {
       cluster.put("k", "v");
       Daemon leader = cluster.leader();
       Daemon left = cluster.follower();

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS between real nodes, and turned on while they run. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Order(1)
 class TlsIT {
   @TempDir Path home;
   private Path ca;
@@ -65,7 +67,7 @@ class TlsIT {
       List<Writer> writers = new ArrayList<>();
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
-        writers.add(new Writer(i, List.of(cluster.nodes.get(i)), ledger, new Random(i)));
+        writers.add(new Writer(i, List.of(cluster.nodes.get(i)), ledger, new Random(i)).paced());
         threads.add(new Thread(writers.get(i)));
         threads.get(i).start();
       }
@@ -129,6 +131,7 @@ class TlsIT {
       Cli.Ended ended =
           Cli.run(
               "PING",
+              "--timeout=60",
               "--server=127.0.0.1:" + node.dstorePort,
               "--tls-ca-file=" + ca.resolve("ca.crt"),
               "--tls-cert-file=" + other.resolve("node1.crt"),

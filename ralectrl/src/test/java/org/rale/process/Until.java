@@ -8,8 +8,13 @@ import java.util.concurrent.locks.LockSupport;
 public final class Until {
   public static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** Between two questions, so that the asking does not slow down what it waits for. */
-  private static final Duration PAUSE = Duration.ofMillis(25);
+  /**
+   * Between two questions lies a twentieth of the time waited so far, within these bounds, so that
+   * polling doesn't slow down the processes.
+   */
+  private static final long MIN_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
+
+  private static final long MAX_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
 
   private Until() {}
 
@@ -18,9 +23,9 @@ public final class Until {
    * without an answer.
    */
   public static void holds(String what, Callable<Boolean> question) {
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long start = System.nanoTime();
     Exception last = null;
-    while (System.nanoTime() < end) {
+    while (System.nanoTime() - start < PATIENCE.toNanos()) {
       try {
         if (question.call()) {
           return;
@@ -29,7 +34,8 @@ public final class Until {
       } catch (Exception e) {
         last = e;
       }
-      LockSupport.parkNanos(PAUSE.toNanos());
+      long pause = (System.nanoTime() - start) / 20;
+      LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, Math.min(pause, MAX_PAUSE_NANOS)));
     }
     throw new AssertionError("not within " + PATIENCE.toSeconds() + " s: " + what, last);
   }

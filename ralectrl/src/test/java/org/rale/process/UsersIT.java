@@ -46,7 +46,7 @@ class UsersIT {
   void requireAuthIsTurnedOnWhileTheClusterRunsAndCountsOnEveryNode() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
-        node.http();
+        node.http().fastHashes();
       }
       cluster.form();
       cluster.put("jobs/1", "x");

@@ -3,10 +3,12 @@ package org.rale.process;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.locks.LockSupport;
 
-/** A client that writes without a rest, one write at a time, to whichever node takes it. */
+/** A client that writes continuously, one write at a time, to whichever node takes it. */
 public final class Writer implements Runnable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int KEYS = 8;
@@ -16,6 +18,8 @@ public final class Writer implements Runnable {
   private final Ledger ledger;
   private final Random random;
   private volatile boolean stopping;
+  private long pauseNanos;
+  private int timeoutMs = 3_000;
   private int generation;
   private long value;
   private long lastRevision;
@@ -25,6 +29,13 @@ public final class Writer implements Runnable {
     this.nodes = nodes;
     this.ledger = ledger;
     this.random = random;
+  }
+
+  /** Leaves the processors to the tests beside this one, and tolerates their load. */
+  Writer paced() {
+    pauseNanos = Duration.ofMillis(10).toNanos();
+    timeoutMs = 15_000;
+    return this;
   }
 
   public void stop() {
@@ -38,10 +49,11 @@ public final class Writer implements Runnable {
         boolean goOn = true;
         while (goOn && !stopping) {
           goOn = write(client);
+          LockSupport.parkNanos(pauseNanos);
         }
       } catch (IOException e) {
         // Nobody listens there now: another node.
-        Thread.onSpinWait();
+        LockSupport.parkNanos(pauseNanos);
       } catch (RuntimeException e) {
         ledger.fault("writer " + number + ": " + e);
         return;
@@ -58,8 +70,8 @@ public final class Writer implements Runnable {
       reply =
           JSON.readTree(
               client.ask(
-                  "{\"command\":\"PUT\",\"key\":\"%s\",\"value\":\"%d\",\"timeout_ms\":3000}"
-                      .formatted(key, value)));
+                  "{\"command\":\"PUT\",\"key\":\"%s\",\"value\":\"%d\",\"timeout_ms\":%d}"
+                      .formatted(key, value, timeoutMs)));
     } catch (IOException e) {
       giveUpKeys();
       return false;

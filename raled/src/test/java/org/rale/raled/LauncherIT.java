@@ -7,6 +7,8 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.nio.file.WatchKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
@@ -46,8 +49,8 @@ class LauncherIT {
   private Path installed;
   private Path pidFile;
 
-  /** The daemon of the test before may still be ending. */
-  private static int nextPort = 7400;
+  /** Tests run side by side, each with ports of its own. */
+  private static final AtomicInteger NEXT_PORT = new AtomicInteger(7400);
 
   private int ralePort;
   private int dstorePort;
@@ -67,8 +70,8 @@ class LauncherIT {
     Path bin = Files.createDirectories(dir.resolve("usr/bin"));
     installed = copy("raled", bin);
     pidFile = dir.resolve("raled.pid");
-    ralePort = nextPort++;
-    dstorePort = nextPort++;
+    ralePort = NEXT_PORT.getAndIncrement();
+    dstorePort = NEXT_PORT.getAndIncrement();
   }
 
   @AfterEach
@@ -84,10 +87,17 @@ class LauncherIT {
     }
   }
 
-  private static Path copy(String script, Path to) throws IOException {
-    Path copy = Files.copy(SCRIPTS.resolve(script), to.resolve(script));
-    assertThat(copy.toFile().setExecutable(true)).isTrue();
-    return copy;
+  private static Path copy(String script, Path to) {
+    return executable(SCRIPTS.resolve(script), to.resolve(script));
+  }
+
+  /**
+   * Another process writes the file. A child that another test is just starting would inherit our
+   * descriptor, and a file that is open for writing can't be executed.
+   */
+  private static Path executable(Path from, Path to) {
+    assertThat(succeeds("install", from.toString(), to.toString())).isTrue();
+    return to;
   }
 
   private ProcessBuilder command(Path launcher, String... args) {
@@ -234,13 +244,16 @@ class LauncherIT {
   void aSecondStopDoesNotWait() throws Exception {
     Process process = startNode("communication_timeout = 3600\n");
     assertThat(process.inputReader().readLine()).isEqualTo(ready(1));
-    try (Socket socket = new Socket(OwnAddress.TEXT, dstorePort)) {
+    try (Socket socket = new Socket(OwnAddress.TEXT, dstorePort);
+        ServerSocket absent =
+            new ServerSocket(dstorePort + 1_000, 1, InetAddress.getByName(OwnAddress.TEXT))) {
       BufferedReader replies =
           new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
       socket.getOutputStream().write(request("ADD 1 default %s %d %d", 0));
       assertThat(replies.readLine()).isEqualTo("OK: node 1 added");
-      // Nobody listens there, and ADD waits for whom it is given.
+      // No node answers there, so ADD keeps waiting. Its connection shows that it is under way.
       socket.getOutputStream().write(request("ADD 2 absent %s %d %d", 1_000));
+      absent.accept().close();
       kill("INT", process.pid());
       line(process.errorReader(), "SIGINT: stopping");
       assertThat(process.isAlive()).isTrue();
@@ -385,8 +398,8 @@ class LauncherIT {
   private Path fakeJava(String version) throws IOException {
     Path home = Files.createDirectories(dir.resolve("java " + version));
     Path java = Files.createDirectory(home.resolve("bin")).resolve("java");
-    Files.writeString(java, "#!/bin/sh\nprintf '%s\\n' \"$$\" \"$@\"\n");
-    assertThat(java.toFile().setExecutable(true)).isTrue();
+    executable(
+        Files.writeString(home.resolve("text"), "#!/bin/sh\nprintf '%s\\n' \"$$\" \"$@\"\n"), java);
     Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
     return home;
   }
