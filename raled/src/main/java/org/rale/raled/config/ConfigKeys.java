@@ -155,8 +155,8 @@ final class ConfigKeys {
           "max_size",
           Kinds.size(0, 1L << 40),
           "0",
-          "The maximum size of the live data, including pending writes; 0 means unlimited."
-              + " DELETE always works.");
+          "The maximum size of the live data, including pending writes. With 0, only the smallest"
+              + " voter's heap limits it. DELETE always works.");
   static final ConfigKey<Long> MAX_VALUE_SIZE =
       DATA.define(
           "max_value_size",

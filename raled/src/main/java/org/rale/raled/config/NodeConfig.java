@@ -21,7 +21,7 @@ import org.rale.raled.security.SecuritySettings;
  * @param httpIp the address that it listens on, in the same forms
  * @param founders empty if the cluster is founded by ADD
  * @param dataDirectory like all paths, relative to the working directory
- * @param maxSizeBytes 0 means unlimited
+ * @param maxSizeBytes 0 means that only the heap limits the data
  * @param maxValueBytes 1 to 1 MiB
  * @param rewrite when {@code cluster.db} is rewritten
  * @param maxConnections how many clients may be connected at a time, at least 1
