@@ -31,7 +31,7 @@ public record AccessClient(List<ServerAddress> servers, Access access, Duration 
    */
   public Reply ask(AccessRequest request) throws Failure {
     Deadline deadline = Deadline.in(timeout);
-    AttemptLog log = new AttemptLog(request, Client.seconds(timeout));
+    AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
     for (int index = 0; index < servers.size() && !deadline.isOver(); index++) {
       Deadline part = deadline.part(servers.size() - index);
       Reply reply = attempt(servers.get(index), request, part, log);
@@ -51,7 +51,7 @@ public record AccessClient(List<ServerAddress> servers, Access access, Duration 
           connection.exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
       IOException error = exchange.error();
       if (error != null) {
-        log.noReply(server, Client.reason(error), exchange.timedOut());
+        log.noReply(server, ClusterClient.reason(error), exchange.timedOut());
         if (request.changes() && exchange.sent()) {
           throw log.failure();
         }
@@ -64,12 +64,13 @@ public record AccessClient(List<ServerAddress> servers, Access access, Duration 
         return new Reply(response, json);
       }
       ServerReply refusal = new ServerReply(refused.failure(), json);
-      if (!Client.shouldTryNextServer(refusal, RetryRule.NEVER)) {
+      if (!ClusterClient.shouldTryNextServer(refusal, RetryRule.NEVER)) {
         throw AttemptLog.asFailure(refusal, List.of());
       }
       log.refused(server, refusal);
     } catch (IOException e) {
-      log.unreached(server, Client.reason(e), e instanceof ServerConnection.TimeoutException);
+      log.unreached(
+          server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
     }
     return null;
   }

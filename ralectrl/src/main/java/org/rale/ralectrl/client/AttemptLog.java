@@ -52,7 +52,7 @@ final class AttemptLog {
   /** Notes that the server did not receive the request. */
   void unreached(ServerAddress server, String reason, boolean deadlinePassed) {
     notes.add(server + ": " + reason);
-    if (reason.equals(Client.PERMISSION_DENIED)) {
+    if (reason.equals(ClusterClient.PERMISSION_DENIED)) {
       advice =
           "Run as raled's user or as a member of the socket's group, or specify a server with"
               + " --server.";

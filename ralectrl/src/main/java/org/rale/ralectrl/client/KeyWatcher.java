@@ -72,7 +72,7 @@ public final class KeyWatcher implements Closeable {
     Deadline deadline = Deadline.in(timeout);
     Request.Watch request = new Request.Watch(prefix, revision);
     while (true) {
-      AttemptLog log = new AttemptLog(request, Client.seconds(timeout));
+      AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
       ServerReply tooOld = null;
       int tooOldReplies = 0;
       for (int left = servers.size(); left > 0; left--) {
@@ -85,7 +85,7 @@ public final class KeyWatcher implements Closeable {
             // Another server may remember more changes.
             tooOld = reply;
             tooOldReplies++;
-          } else if (!Client.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
+          } else if (!ClusterClient.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
             throw AttemptLog.asFailure(reply, List.of());
           }
           log.refused(servers.get(current), reply);

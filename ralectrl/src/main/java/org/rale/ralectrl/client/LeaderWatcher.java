@@ -70,7 +70,7 @@ public final class LeaderWatcher implements Closeable {
   private ServerReply ask() throws Failure {
     Deadline deadline = Deadline.in(timeout);
     while (true) {
-      AttemptLog log = new AttemptLog(new Request.WatchLeader(), Client.seconds(timeout));
+      AttemptLog log = new AttemptLog(new Request.WatchLeader(), ClusterClient.seconds(timeout));
       for (int left = servers.size(); left > 0; left--) {
         ServerReply reply = ask(deadline.part(left), log);
         if (reply != null) {
@@ -91,7 +91,7 @@ public final class LeaderWatcher implements Closeable {
     if (reply == null || !(reply.response() instanceof Response.Failed)) {
       return reply;
     }
-    if (!Client.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
+    if (!ClusterClient.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
       throw AttemptLog.asFailure(reply, List.of());
     }
     log.refused(servers.get(current), reply);

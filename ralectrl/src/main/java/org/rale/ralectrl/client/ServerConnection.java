@@ -173,7 +173,7 @@ public final class ServerConnection implements Closeable {
 
   /** Explains to the user why a connection can't be opened, or was lost. */
   public static String reason(IOException e) {
-    return Client.reason(e);
+    return ClusterClient.reason(e);
   }
 
   /**

@@ -41,7 +41,7 @@ public final class SingleServerClient implements Closeable {
    */
   public ServerReply ask(Request request) throws Failure {
     Deadline deadline = Deadline.in(timeout);
-    AttemptLog log = new AttemptLog(request, Client.seconds(timeout));
+    AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
     for (int attempt = 0; attempt < MAX_ATTEMPTS && !deadline.isOver(); attempt++) {
       ServerReply reply = attempt(request, deadline, log);
       if (reply == null) {
@@ -69,7 +69,8 @@ public final class SingleServerClient implements Closeable {
         connection = open;
       }
     } catch (IOException e) {
-      log.unreached(server, Client.reason(e), e instanceof ServerConnection.TimeoutException);
+      log.unreached(
+          server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
       return null;
     }
     ServerConnection.Exchange exchange =
@@ -82,7 +83,8 @@ public final class SingleServerClient implements Closeable {
     } catch (IOException e) {
       error = e;
     }
-    log.noReply(server, error == null ? "no answer" : Client.reason(error), exchange.timedOut());
+    log.noReply(
+        server, error == null ? "no answer" : ClusterClient.reason(error), exchange.timedOut());
     return null;
   }
 

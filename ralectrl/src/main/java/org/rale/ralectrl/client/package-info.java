@@ -2,8 +2,9 @@
  * Sends requests to the servers of a cluster: tries one server after another, with one deadline for
  * all attempts, and retries what may be retried.
  *
- * <p>Start with {@link org.rale.ralectrl.client.Client}. It blocks, and uses neither threads of its
- * own nor Netty: a program that runs for a tenth of a second should not spend time on loading them.
+ * <p>Start with {@link org.rale.ralectrl.client.ClusterClient}. It blocks, and uses neither threads
+ * of its own nor Netty: a program that runs for a tenth of a second should not spend time on
+ * loading them.
  */
 @NullMarked
 package org.rale.ralectrl.client;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.rale.ralectrl.client.Access;
 import org.rale.ralectrl.client.AccessClient;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.Failure;
@@ -79,7 +79,7 @@ public record CommandContext(
       Class<R> type,
       Text<R> text)
       throws Failure, IOException {
-    ServerReply reply = new Client(servers, access, timeout(defaultTimeout)).ask(request);
+    ServerReply reply = new ClusterClient(servers, access, timeout(defaultTimeout)).ask(request);
     R response = reply.as(type);
     if (output.isJson()) {
       output.line(reply.json());
@@ -167,7 +167,8 @@ public record CommandContext(
   private boolean isMember(ServerAddress server) throws Failure {
     Duration each = timeout(REQUEST_TIMEOUT).dividedBy(servers().size());
     try {
-      ServerReply reply = new Client(List.of(server), access, each).ask(new Request.Status());
+      ServerReply reply =
+          new ClusterClient(List.of(server), access, each).ask(new Request.Status());
       return reply.as(Response.StatusReport.class).fields().stream()
           .anyMatch(field -> field.name().equals("cluster_size") && !field.value().equals("0"));
     } catch (Failure e) {

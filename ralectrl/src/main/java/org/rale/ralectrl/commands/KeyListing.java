@@ -14,7 +14,7 @@ import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StepResult.KeyItem;
 import org.rale.protocol.JsonLine;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
@@ -30,7 +30,7 @@ import org.rale.request.Response;
  *
  * @param values whether to print the values too
  */
-record KeyListing(Client client, Output output, boolean values) {
+record KeyListing(ClusterClient client, Output output, boolean values) {
 
   /**
    * Prints the keys of the range.

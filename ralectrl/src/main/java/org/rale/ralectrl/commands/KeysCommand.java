@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Limits;
@@ -46,8 +46,8 @@ final class KeysCommand implements Command {
     int max =
         limit == null ? Limits.MAX_KEYS : ValueParser.count("--limit", limit, Limits.MAX_KEYS);
     long revision = ValueParser.pastRevision(arguments.text(REVISION));
-    Client client =
-        new Client(
+    ClusterClient client =
+        new ClusterClient(
             context.servers(), context.access(), context.timeout(CommandContext.REQUEST_TIMEOUT));
     KeyListing listing = new KeyListing(client, context.output(), arguments.has(VALUES));
     boolean ranged = arguments.has(START) || arguments.has(END);

@@ -3,7 +3,7 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.ExitCode;
@@ -36,7 +36,7 @@ final class LeaderCommand implements Command {
     Duration each = context.timeout(CommandContext.REQUEST_TIMEOUT).dividedBy(servers.size());
     for (int index = 0; ; index++) {
       try {
-        show(new Client(List.of(servers.get(index)), context.access(), each), context);
+        show(new ClusterClient(List.of(servers.get(index)), context.access(), each), context);
         return;
       } catch (Failure e) {
         if (index == servers.size() - 1 || e.exitCode() != ExitCode.UNAVAILABLE) {
@@ -52,7 +52,7 @@ final class LeaderCommand implements Command {
   }
 
   /** Asks one node for its own id and for the leader, and compares them. */
-  private void show(Client node, CommandContext context) throws Failure, IOException {
+  private void show(ClusterClient node, CommandContext context) throws Failure, IOException {
     Response.StatusReport status = node.ask(new Request.Status()).as(Response.StatusReport.class);
     ServerReply reply = node.ask(new Request.WatchLeader());
     Response.Leader leader = reply.as(Response.Leader.class);

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.rale.ralectrl.client.Access;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
@@ -122,8 +122,8 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
     }
   }
 
-  private static Client client(ServerAddress.Unix socket, Deadline deadline) {
-    return new Client(
+  private static ClusterClient client(ServerAddress.Unix socket, Deadline deadline) {
+    return new ClusterClient(
         List.of(socket), Access.OPEN, Duration.ofMillis(Math.max(1, deadline.leftMs())));
   }
 

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.rale.InstalledFiles;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.lock.Lock;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -63,8 +63,8 @@ final class LockCommand implements Command {
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
     Lock.Plan plan = plan(arguments);
-    Client client =
-        new Client(
+    ClusterClient client =
+        new ClusterClient(
             context.servers(), context.access(), context.timeout(CommandContext.REQUEST_TIMEOUT));
     try {
       requireExecutable(plan.command().get(0), context.environment());

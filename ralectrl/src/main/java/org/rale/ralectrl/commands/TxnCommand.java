@@ -6,7 +6,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -45,7 +45,7 @@ final class TxnCommand implements Command {
     }
     Request.Change request = TxnDocument.read(arguments.positions().get(0), context.input());
     ServerReply reply =
-        new Client(
+        new ClusterClient(
                 context.servers(),
                 context.access(),
                 context.timeout(CommandContext.REQUEST_TIMEOUT))

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.rale.InstalledFiles;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.Failure;
@@ -64,7 +64,7 @@ final class WaitCommand implements Command {
   private static ServerReply await(Request.Wait request, CommandContext context) throws Failure {
     Duration timeout = context.timeout(CommandContext.LONG_TIMEOUT);
     Deadline end = Deadline.in(timeout);
-    Client client = new Client(context.servers(), context.access(), timeout);
+    ClusterClient client = new ClusterClient(context.servers(), context.access(), timeout);
     while (true) {
       try {
         long requestMs = Math.max(1, Math.min(REQUEST_MS, end.leftMs()));

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.lock.LockStore.State;
 import org.rale.ralectrl.output.ExitCode;
@@ -172,7 +172,7 @@ final class Acquisition {
     throw Failure.of(
         ExitCode.UNAVAILABLE,
         ErrorCode.TIMEOUT,
-        "the servers respond too slowly for a lock TTL of %s".formatted(Client.seconds(ttl)),
+        "the servers respond too slowly for a lock TTL of %s".formatted(ClusterClient.seconds(ttl)),
         List.of(),
         "Increase --ttl.");
   }

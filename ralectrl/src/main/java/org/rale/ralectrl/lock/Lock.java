@@ -14,7 +14,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
@@ -56,7 +56,7 @@ public final class Lock {
     }
   }
 
-  public Lock(Plan plan, Client client, Output output) {
+  public Lock(Plan plan, ClusterClient client, Output output) {
     this.plan = plan;
     this.store = new LockStore(client);
     this.output = output;
@@ -139,7 +139,7 @@ public final class Lock {
         warn(
             "the lock \"%s\" was not released because some of the command's processes may remain;"
                     .formatted(plan.name())
-                + " it expires within %s".formatted(Client.seconds(plan.ttl())));
+                + " it expires within %s".formatted(ClusterClient.seconds(plan.ttl())));
       }
     }
     // If the lease may have expired while the REVOKE was under way, the lock was not lost: the
@@ -176,7 +176,7 @@ public final class Lock {
       }
       warn(
           "the lock \"%s\" could not be released, and expires within %s: %s"
-              .formatted(plan.name(), Client.seconds(plan.ttl()), e.text()));
+              .formatted(plan.name(), ClusterClient.seconds(plan.ttl()), e.text()));
     }
     return true;
   }

@@ -10,7 +10,7 @@ import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
-import org.rale.ralectrl.client.Client;
+import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -21,9 +21,9 @@ import org.rale.request.Response;
  * another until one replies.
  */
 final class LockStore {
-  private final Client client;
+  private final ClusterClient client;
 
-  LockStore(Client client) {
+  LockStore(ClusterClient client) {
     this.client = client;
   }
 

@@ -27,7 +27,7 @@ import org.rale.request.Response;
  *
  * <p>This class is thread-safe.
  */
-public final class Client {
+public final class ClusterClient {
   /**
    * How often to go through the servers. The second pass takes place only if a server may have
    * received the request, but the outcome is unknown.
@@ -47,7 +47,7 @@ public final class Client {
    * @param addresses the servers, at least one, in the order to try them
    * @param timeout the time limit of a request, for all servers together
    */
-  public Client(List<ServerAddress> addresses, Access access, Duration timeout) {
+  public ClusterClient(List<ServerAddress> addresses, Access access, Duration timeout) {
     this.addresses = List.copyOf(addresses);
     this.access = access;
     this.timeout = timeout;
