@@ -43,7 +43,7 @@ final class Thinning {
   /** While a branch is split: its parts by their byte plus 1, and at 0 the keys that end there. */
   private final Branch[] parts = new Branch[257];
 
-  private final List<PastEntry> kept = new ArrayList<>();
+  private final List<PastEntry> kept;
   private final List<byte[]> crowded = new ArrayList<>();
 
   /** The entries whose keys have a certain prefix, linked in their order. */
@@ -52,6 +52,9 @@ final class Thinning {
     int last;
     int count;
     long bytes;
+
+    /** The position of this branch in {@link #parts}. */
+    int part;
 
     void add(int position) {
       if (count++ == 0) {
@@ -63,8 +66,7 @@ final class Thinning {
       bytes += sizes[position];
     }
 
-    List<PastEntry> entries() {
-      List<PastEntry> list = new ArrayList<>(count);
+    List<PastEntry> addTo(List<PastEntry> list) {
       for (int i = 0, at = first; i < count; i++, at = next[at]) {
         list.add(entries.get(at));
       }
@@ -75,6 +77,7 @@ final class Thinning {
   private Thinning(List<PastEntry> entries, long maxBytes) {
     this.tinyShare = maxBytes / TINY_SHARES;
     this.entries = entries;
+    kept = new ArrayList<>(entries.size());
     keys = new byte[entries.size()][];
     sizes = new int[entries.size()];
     next = new int[entries.size()];
@@ -108,17 +111,16 @@ final class Thinning {
    */
   private long thin(Branch branch, int common, long room) {
     if (branch.bytes <= room) {
-      kept.addAll(branch.entries());
+      branch.addTo(kept);
       return branch.bytes;
     }
     int depth = firstDifference(branch, common);
     if (depth == Integer.MAX_VALUE) {
-      return keepNewest(branch.entries(), room);
+      return keepNewest(branch.addTo(new ArrayList<>(branch.count)), room);
     }
     List<Branch> branches = split(branch, depth);
     long share = share(branches, room);
-    if (share < tinyShare
-        && branches.stream().filter(each -> each.bytes > share).count() >= CROWD) {
+    if (share < tinyShare && countAbove(branches, share) >= CROWD) {
       crowded.add(Arrays.copyOf(keys[branch.first], depth));
     } else if (share > History.CHANGE_BYTES) {
       int keptBefore = kept.size();
@@ -136,8 +138,16 @@ final class Thinning {
       return drop(rest);
     }
     List<PastEntry> all = new ArrayList<>(branch.count);
-    branches.forEach(each -> all.addAll(each.entries()));
+    branches.forEach(each -> each.addTo(all));
     return drop(all);
+  }
+
+  private static int countAbove(List<Branch> branches, long share) {
+    int count = 0;
+    for (Branch each : branches) {
+      count += each.bytes > share ? 1 : 0;
+    }
+    return count;
   }
 
   /** Returns the first position at which keys differ; the largest int if they are all the same. */
@@ -153,14 +163,18 @@ final class Thinning {
   /** Distributes the entries by the byte at this depth. The branch is unusable afterwards. */
   private List<Branch> split(Branch branch, int depth) {
     List<Branch> branches = new ArrayList<>();
-    Arrays.fill(parts, null);
+
     for (int i = 0, at = branch.first; i < branch.count; i++, at = next[at]) {
       int part = depth < keys[at].length ? 1 + (keys[at][depth] & 0xff) : 0;
       if (parts[part] == null) {
         parts[part] = new Branch();
+        parts[part].part = part;
         branches.add(parts[part]);
       }
       parts[part].add(at);
+    }
+    for (Branch each : branches) {
+      parts[each.part] = null;
     }
     return branches;
   }
