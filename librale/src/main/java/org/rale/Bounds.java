@@ -58,12 +58,15 @@ final class Bounds {
       return Failed.of(
           ErrorCode.BAD_REQUEST,
           "the ttl is " + grant.ttlMs() + " ms",
-          "it goes from " + StoreLimits.MIN_LEASE_TTL_MS + " to " + StoreLimits.MAX_LEASE_TTL_MS);
+          "it must be from "
+              + StoreLimits.MIN_LEASE_TTL_MS
+              + " to "
+              + StoreLimits.MAX_LEASE_TTL_MS);
     }
     return command instanceof StoreCommand.OfLeader
         ? Failed.of(
             ErrorCode.BAD_REQUEST,
-            "leaders alone let leases expire and choose their ids",
+            "only the leader expires leases and chooses their ids",
             "grant or revoke the lease instead")
         : null;
   }
@@ -80,7 +83,8 @@ final class Bounds {
   private static @Nullable Failed refuseLease(long lease) {
     return lease >= 0
         ? null
-        : Failed.of(ErrorCode.LEASE_NOT_FOUND, "lease not found: " + lease, "no lease is negative");
+        : Failed.of(
+            ErrorCode.LEASE_NOT_FOUND, "lease not found: " + lease, "lease ids are never negative");
   }
 
   private static @Nullable Failed refuseRevision(long revision) {
@@ -93,7 +97,9 @@ final class Bounds {
     return fault == null
         ? null
         : Failed.of(
-            ErrorCode.BAD_REQUEST, "the transaction has " + fault, "make several transactions");
+            ErrorCode.BAD_REQUEST,
+            "the transaction has " + fault,
+            "split it into several transactions");
   }
 
   private static @Nullable Failed refuse(Step.Branch txn, int maxValueBytes) {

@@ -89,10 +89,10 @@ final class Engine {
     long cut = opened.recovered().cutBytes();
     if (cut > 0) {
       LOG.warn(
-          "cluster.db ended with a part of a batch, and its {} bytes were cut off. A loss of power"
-              + " leaves that, and nothing of it was acknowledged. A copy that was cut short can"
-              + " look the same, and then acknowledged writes are missing: if the file was copied,"
-              + " stop this node and start it with --rejoin",
+          "cluster.db ended with a part of a batch, and its {} bytes were cut off. A power loss"
+              + " causes that, and none of those bytes were acknowledged. A copy that was cut short"
+              + " can look the same, and then acknowledged writes are missing: if the file was"
+              + " copied, stop this node and start it with --rejoin",
           cut);
     }
   }
@@ -138,7 +138,7 @@ final class Engine {
       callback.accept(response);
     } catch (RuntimeException e) {
       // The callback is not part of this node, so its exception must not end the node.
-      LOG.error("the reply to a request of node {} was not taken", nodeId, e);
+      LOG.error("a reply callback of node {} failed", nodeId, e);
     }
   }
 
@@ -236,7 +236,7 @@ final class Engine {
                 meter.read()));
       } catch (RuntimeException e) {
         // As with replies, the callback is not part of this node.
-        LOG.error("the metrics of node {} were not taken", nodeId, e);
+        LOG.error("a metrics callback of node {} failed", nodeId, e);
       }
     }
   }

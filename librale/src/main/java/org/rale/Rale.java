@@ -140,7 +140,7 @@ public final class Rale implements AutoCloseable {
           Failed.of(
               ErrorCode.NOT_SUPPORTED,
               "a node inside a program has no users and no connections",
-              "whoever can call it may do everything");
+              "every caller has all rights");
       return text(ReplyRenderer.render(parsed.form(), refusal));
     }
     CompletableFuture<Response> reply = new CompletableFuture<>();

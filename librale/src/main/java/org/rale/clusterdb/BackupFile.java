@@ -111,7 +111,7 @@ public final class BackupFile implements Closeable {
     new Recovery(file, name, header, sum, Opening.WHOLE.progress()).judge(size, /* inUse= */ false);
     if (sum.read.value() != received.value()) {
       throw ClusterDbException.damaged(
-          name, 0, Layout.HEADER_BYTES, "Its pieces are not those that were written.");
+          name, 0, Layout.HEADER_BYTES, "Its content differs from what was written.");
     }
     return size;
   }

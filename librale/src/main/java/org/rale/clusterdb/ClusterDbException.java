@@ -144,11 +144,10 @@ public final class ClusterDbException extends Exception {
         Kind.BACKUP,
         file,
         "file \"" + file + "\" is a backup, not the cluster.db of a node",
-        "A backup holds the table of a cluster and the votes of nobody, so no node can go on with"
-            + " it.",
-        "Move it out of the data directory. Where the cluster has other members, raled --rejoin"
-            + " --server HOST:PORT brings the node back; where it is lost, raled --restore BACKUP"
-            + " starts a new one.",
+        "A backup holds the table of a cluster but no votes, so no node can start with" + " it.",
+        "Move it out of the data directory. If the cluster has other members, raled --rejoin"
+            + " --server HOST:PORT brings the node back; if the cluster is lost, raled --restore"
+            + " BACKUP starts a new one.",
         -1);
   }
 

@@ -140,7 +140,7 @@ public final class ClusterDbFile implements Closeable {
                 + entry.index()
                 + " holds "
                 + e.getMessage()
-                + ": the node stops when it is to apply it, once it is committed.");
+                + ": the node will stop when that entry is committed.");
       }
     }
   }

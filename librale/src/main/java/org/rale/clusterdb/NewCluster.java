@@ -65,7 +65,7 @@ public final class NewCluster {
       throw ClusterDbException.refused(
           name,
           "there is no file \"" + name + "\"",
-          "A new cluster is forced of what a node of the old one holds.",
+          "A new cluster is created from the data of a node of the old cluster.",
           "Name the data directory of a node that was in the cluster, or restore a backup with"
               + " --restore.");
     }
@@ -84,7 +84,7 @@ public final class NewCluster {
       throw ClusterDbException.refused(
           name,
           "file \"" + name + "\" is of no cluster",
-          "Node " + nodeId + " never entered one, so there is no majority that it could miss.",
+          "Node " + nodeId + " never joined one, so it has no majority to lose.",
           "Start it without --force-new-cluster.");
     }
     if (source.membership().voters().equals(List.of(nodeId))) {
@@ -109,8 +109,8 @@ public final class NewCluster {
       throw ClusterDbException.refused(
           name,
           "there is a file \"" + name + "\" already",
-          "A backup is restored where there is nothing yet, and nothing is overwritten.",
-          "Where the backup was restored before, start without --restore. Else name an empty"
+          "A restore never overwrites an existing file.",
+          "If the backup was restored before, start without --restore. Otherwise name an empty"
               + " directory, or move the file away.");
     }
     try (ClusterDbFile file = ClusterDbFile.open(path)) {
@@ -119,10 +119,10 @@ public final class NewCluster {
             path.toString(),
             "file \""
                 + path
-                + "\" is no backup, but the cluster.db of node "
+                + "\" is not a backup, but the cluster.db of node "
                 + file.identity().nodeId(),
-            "What BACKUP writes is committed as a whole; the file of a node need not be.",
-            "Use a file that ralectrl BACKUP wrote. Where the nodes are lost but for this file, put"
+            "A backup holds only committed data; the file of a node may not.",
+            "Use a file that ralectrl BACKUP wrote. If this file is all that is left, put"
                 + " it into its node's data directory and use --force-new-cluster.");
       }
       return read(file);

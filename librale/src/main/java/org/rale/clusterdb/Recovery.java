@@ -172,9 +172,9 @@ final class Recovery {
         if (ahead.zerosFrom() > batchEnd && isCutShort(size)) {
           throw cutShort(
               size,
-              "Where this file is all there is, truncate -s "
+              "If there is no other copy, truncate -s "
                   + formerSize
-                  + " FILE lets it open without what is missing. ");
+                  + " FILE lets it open without the missing data. ");
         }
         return ahead.zerosFrom() - batchEnd;
       }
@@ -305,7 +305,7 @@ final class Recovery {
       return false;
     }
     if (reader.batch() != batch + 1) {
-      fault = "one of batch " + reader.batch() + " stands there";
+      fault = "one of batch " + reader.batch() + " was found";
       return false;
     }
     return true;

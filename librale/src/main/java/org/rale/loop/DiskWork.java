@@ -114,7 +114,7 @@ public final class DiskWork {
       // everything that the compaction would have written, so the compaction counts as done.
       if (write || noRoom != null) {
         Lack lack = noRoom == null ? Lack.SPACE : noRoom.lack();
-        reports.givenUp(compaction, lack, "its room is needed");
+        reports.givenUp(compaction, lack, "its disk space is needed");
       } else {
         reports.done(compaction);
       }

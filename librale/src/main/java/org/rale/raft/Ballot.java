@@ -93,7 +93,7 @@ final class Ballot {
       case VOTED_OTHER -> "votes for another node";
       case LOG_BEHIND -> "has entries that this node lacks";
       case LEADER_HEARD -> "hears a leader";
-      case NOT_MEMBER -> "says that this node is no member";
+      case NOT_MEMBER -> "says that this node is not a member";
     };
   }
 }

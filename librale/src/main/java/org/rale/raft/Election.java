@@ -399,7 +399,7 @@ final class Election {
           Event.Level.WARNING,
           "the cluster says that node "
               + core.self()
-              + " is no member: it was removed. ADD it to take it back");
+              + " is not a member: it was removed. ADD it to bring it back");
     }
   }
 

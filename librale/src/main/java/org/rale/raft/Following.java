@@ -42,7 +42,7 @@ final class Following {
           Event.Level.ERROR,
           "node "
               + from
-              + " sent entries behind "
+              + " sent entries after "
               + request.prevIndex()
               + " that no leader of term "
               + request.term()

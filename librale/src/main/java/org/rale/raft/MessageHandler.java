@@ -40,7 +40,7 @@ final class MessageHandler {
               + message.term()
               + " while term "
               + core.term()
-              + " runs: what it says is ignored");
+              + " is current: its messages are ignored");
       return;
     }
     if (message instanceof Message.Paused paused) {

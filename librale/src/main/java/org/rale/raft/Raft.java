@@ -365,9 +365,9 @@ public final class Raft {
     if (leading != null && missedTicks >= tolerated) {
       core.out.note(
           Event.Level.WARNING,
-          "this process stood still for "
+          "this process was paused for "
               + (long) missedTicks * core.settings.tickMs()
-              + " ms: it leads no more");
+              + " ms: it steps down");
       roles.follow(core.term(), Core.NOBODY);
     } else if (leading == null) {
       core.timer.slept(core.now);

@@ -71,8 +71,8 @@ final class Problem {
     return lack.fault()
         + ": node "
         + self
-        + " acknowledges nothing and votes for nobody; "
+        + " can neither acknowledge writes nor vote; "
         + lack.remedy()
-        + ": it goes on by itself then";
+        + ": it then resumes by itself";
   }
 }

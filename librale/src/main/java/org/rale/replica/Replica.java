@@ -245,17 +245,17 @@ public final class Replica {
           lack.fault()
               + ": node "
               + context.nodeId()
-              + " acknowledges nothing and votes for nobody until it can write ("
+              + " can neither acknowledge writes nor vote until it can write ("
               + why
               + "); "
               + lack.remedy()
-              + ": it goes on by itself then");
+              + ": it then resumes by itself");
     }
   }
 
   private void diskDone(long sequence) {
     if (context.disk.lack().isPresent()) {
-      context.note(Event.Level.INFO, "there is room again: node " + context.nodeId() + " goes on");
+      context.note(Event.Level.INFO, "there is room again: node " + context.nodeId() + " resumes");
     }
     context.disk.done(sequence);
   }

@@ -117,8 +117,7 @@ public final class RequestRouter {
     if (!operations.admits(request)) {
       operations.tell(
           requester,
-          Failures.overloaded(
-              "node " + context.nodeId() + " has as many requests under way as it takes"));
+          Failures.overloaded("node " + context.nodeId() + " has too many requests in progress"));
       return;
     }
     long deadline = context.now() + context.config.ticks(waitMs(request, timeoutMs));

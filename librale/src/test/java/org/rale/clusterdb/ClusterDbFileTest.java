@@ -202,7 +202,7 @@ final class ClusterDbFileTest {
     try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(unknown), "f")) {
       ClusterDbException damage = file.survey(/* applyLog= */ true).damage();
       assertThat(damage.kind()).isEqualTo(Kind.DAMAGED);
-      assertThat(damage.detail()).contains("entry 2 holds ").contains("the node stops when");
+      assertThat(damage.detail()).contains("entry 2 holds ").contains("the node will stop when");
       assertThat(damage.offset()).isGreaterThan(Layout.HEADER_BYTES);
     }
   }

@@ -130,7 +130,7 @@ final class AddVoterTest {
     node.sync();
     assertThat(node.answers).hasSize(2);
     assertThat(((Failed) node.answers.get(0).response()).message())
-        .isEqualTo("a REMOVE of node 3 came meanwhile");
+        .isEqualTo("a REMOVE of node 3 arrived in the meantime");
     assertThat(failure(node, remove).message()).isEqualTo("node 3 is not a member");
   }
 

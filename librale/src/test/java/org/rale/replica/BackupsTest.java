@@ -118,7 +118,7 @@ final class BackupsTest {
     assertThat(piece(node, backup, 0)).isSameAs(zero);
     Response one = piece(node, backup, 1);
     assertThat(piece(node, backup, 1)).isSameAs(one).isNotEqualTo(zero);
-    assertFailed(piece(node, backup, 0), ErrorCode.BAD_REQUEST, "not to be had: the next one is 2");
+    assertFailed(piece(node, backup, 0), ErrorCode.BAD_REQUEST, "not available: the next one is 2");
     assertFailed(piece(node, backup, 3), ErrorCode.BAD_REQUEST, "the next one is 2");
     assertThat(piece(node, backup, 2)).isInstanceOf(BackupPart.class);
   }

@@ -89,14 +89,15 @@ final class BootstrapTest {
         node,
         "missing nodes of cluster_members: node 3 at 10.0.0.3 port 7401: connection refused"
             + " (10.0.0.3:7401)",
-        "start raled there, or correct the list on every node: all must be there once");
+        "start raled there, or correct the list on every node: all of them must be running for the"
+            + " first start");
   }
 
   @Test
   void theFounderIsMissing() {
     times(
         HandDriven.listed(),
-        "node 1 at 10.0.0.1 port 7401 founds the cluster of cluster_members, and has not called",
+        "node 1 at 10.0.0.1 port 7401 founds the cluster of cluster_members, and has not connected",
         "start raled there, and compare the list there with the one here");
   }
 
@@ -108,7 +109,7 @@ final class BootstrapTest {
         node,
         "node 1 at 10.0.0.1 port 7401 founds the cluster of cluster_members when all nodes of the"
             + " list are there",
-        "ask that node: it says who is missing");
+        "ask that node: it reports which nodes are missing");
   }
 
   @Test
@@ -124,7 +125,7 @@ final class BootstrapTest {
                 "node 2 is known with another cluster.db")));
     times(
         node,
-        "node 1 is in a cluster, and has not taken this node in: node 2 is known with another"
+        "node 1 is in a cluster, and has not added this node: node 2 is known with another"
             + " cluster.db",
         "if this node's disk was emptied, REMOVE 2 there and ADD it again");
   }
@@ -136,7 +137,7 @@ final class BootstrapTest {
     node.link(3, 0);
     long change = node.put("k", "v", Origin.NONE);
     assertThat(((Response.Failed) node.answer(change)).detail())
-        .isEqualTo("node 2 is in a cluster, and has not taken this node in");
+        .isEqualTo("node 2 is in a cluster, and has not added this node");
   }
 
   @Test
@@ -201,7 +202,7 @@ final class BootstrapTest {
     String waits =
         "node 1 is in no cluster yet: missing nodes of cluster_members: node 3 at 10.0.0.3 port"
             + " 7401: connection refused. start raled there, or correct the list on every node: all"
-            + " must be there once";
+            + " of them must be running for the first start";
     assertThat(node.notes).extracting(Event::text).containsOnlyOnce(waits);
     node.ticks(6_000);
     assertThat(node.notes).extracting(Event::text).filteredOn(waits::equals).hasSize(2);

@@ -155,7 +155,7 @@ final class ConnectionOrderTest {
     node.link(3);
     node.hear(3, new Message.Heartbeat(3, 10, 0, 1));
     assertThat(code(node, 2)).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(String.valueOf(node.answer(2))).contains("sent behind this read");
+    assertThat(String.valueOf(node.answer(2))).contains("sent after this read");
     assertThat(node.answers).extracting(HandDriven.Answer::token).containsExactly(2L);
   }
 
@@ -279,7 +279,7 @@ final class ConnectionOrderTest {
     answersForward(node, 0, turnedAway());
     answersForward(node, 1, new Response.Stored(11, 11, 1));
     assertThat(code(node, 1)).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(String.valueOf(node.answer(1))).contains("this one was not made");
+    assertThat(String.valueOf(node.answer(1))).contains("this change was not applied");
     assertThat(node.answer(2)).isEqualTo(new Response.Stored(11, 11, 1));
     assertThat(node.answer(3)).isNull();
     assertThat(forwarded(node, 2)).hasSize(3);

@@ -25,7 +25,7 @@ final class ForwardingTest {
   private static final Bytes LONG = Bytes.wrap(new byte[1 << 20]);
   private static final Response STORED = new Response.Stored(12, 12, 1);
   private static final Failed FORGOTTEN =
-      Failed.of(ErrorCode.UNKNOWN_OUTCOME, "what became of it has been forgotten");
+      Failed.of(ErrorCode.UNKNOWN_OUTCOME, "its outcome is no longer known");
 
   private static Request put(String key, Bytes value) {
     return new Request.Change(new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), value));

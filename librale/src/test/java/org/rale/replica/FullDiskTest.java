@@ -104,7 +104,7 @@ final class FullDiskTest {
     alone.ticks(HandDriven.PATIENCE + 1);
     Failed failed = (Failed) alone.answer(token);
     assertThat(failed.code()).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(failed.detail()).startsWith("the disk is full: node 1 acknowledges nothing");
+    assertThat(failed.detail()).startsWith("the disk is full: node 1 can neither acknowledge");
     assertThat(failed.hint()).startsWith("free some space");
   }
 }

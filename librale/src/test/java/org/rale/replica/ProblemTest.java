@@ -52,8 +52,7 @@ final class ProblemTest {
   @Test
   void whereItWasTakenInAndHeardNothingSinceItSaysThat() {
     assertThat(problem(HandDriven.inCluster(Membership.NONE)))
-        .isEqualTo(
-            "no quorum: node 1 was taken into a cluster and has heard nothing of its members yet");
+        .isEqualTo("no quorum: node 1 has joined a cluster but does not know its members yet");
   }
 
   @Test
@@ -159,6 +158,6 @@ final class ProblemTest {
     HandDriven node = HandDriven.inCluster().leading();
     node.put("k", "v", Origin.NONE);
     node.turn(new ReplicaInput.DiskFull(Lack.SPACE, "No space left on device"));
-    assertThat(problem(node)).startsWith("the disk is full: node 1 acknowledges nothing");
+    assertThat(problem(node)).startsWith("the disk is full: node 1 can neither acknowledge");
   }
 }

@@ -101,7 +101,8 @@ final class SnapshotConsistencyTest {
     node.sync();
     assertThat(node.messages(2, Message.SnapshotResponse.class))
         .containsExactly(new Message.SnapshotResponse(2, 20, 0, false));
-    assertThat(node.notes).anyMatch(note -> note.text().contains("came damaged and begins anew"));
+    assertThat(node.notes)
+        .anyMatch(note -> note.text().contains("arrived damaged and is sent again"));
     assertThat(node.replica().raftStatus().appliedIndex()).isEqualTo(10);
 
     pieces.forEach(piece -> node.hear(2, piece));

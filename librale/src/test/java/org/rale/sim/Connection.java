@@ -24,9 +24,9 @@ final class Connection {
   private static final int KEYS = 3;
 
   /** How the messages begin that say so. */
-  private static final String DISPLACED = "this node lost sight";
+  private static final String DISPLACED = "this node lost track";
 
-  private static final String OVERTAKEN = "a change that was sent behind this one";
+  private static final String OVERTAKEN = "a later change";
 
   /** One request and what came of it. */
   private static final class Sent {

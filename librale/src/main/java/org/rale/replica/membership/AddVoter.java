@@ -130,7 +130,7 @@ final class AddVoter implements MembershipTask {
       end(
           Failures.refused(
               "node " + node.id() + " can't join: " + refused.get().reason(),
-              "the membership is as it was before"));
+              "the membership is unchanged"));
     } else if (isLinked()) {
       enterStep(Step.ENTER);
       enter();
@@ -251,7 +251,7 @@ final class AddVoter implements MembershipTask {
 
   private void promote() {
     if (!context.membership().contains(node.id())) {
-      end(Failures.refused("node " + node.id() + " was removed meanwhile", "look at LIST"));
+      end(Failures.refused("node " + node.id() + " was removed meanwhile", "check LIST"));
     } else if (change.make(promoted())) {
       context.note(Event.Level.INFO, "node " + node.id() + " is a voting member");
       end(new Response.Added(node.id(), false, false));
@@ -274,7 +274,7 @@ final class AddVoter implements MembershipTask {
               : new Failed(
                   ErrorCode.MEMBERSHIP_REFUSED,
                   "node " + node.id() + " did not catch up in time",
-                  "the membership is as it was before",
+                  "the membership is unchanged",
                   "see the log of node " + node.id() + ", or give ADD more time",
                   0));
     }
@@ -335,9 +335,10 @@ final class AddVoter implements MembershipTask {
       operation.waitAgain(false);
       end(
           Failures.refused(
-              "a REMOVE of node " + id + " came meanwhile", "the membership is as it was before"));
+              "a REMOVE of node " + id + " arrived in the meantime",
+              "the membership is unchanged"));
     } else {
-      end(Failures.unknownOutcome(operation.request(), "a REMOVE of it came meanwhile"));
+      end(Failures.unknownOutcome(operation.request(), "a REMOVE of it arrived in the meantime"));
     }
   }
 

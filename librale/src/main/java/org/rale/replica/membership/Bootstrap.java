@@ -155,7 +155,7 @@ public final class Bootstrap {
       String why = context.links.refusal(id).map(refused -> ": " + refused.reason()).orElse("");
       return Failures.notFounded(
           context.nodeId(),
-          "node " + id + " is in a cluster, and has not taken this node in" + why,
+          "node " + id + " is in a cluster, and has not added this node" + why,
           "if this node's disk was emptied, REMOVE "
               + context.nodeId()
               + " there and ADD it again");
@@ -194,7 +194,8 @@ public final class Bootstrap {
         : Failures.notFounded(
             context.nodeId(),
             "missing nodes of cluster_members: " + String.join("; ", missing),
-            "start raled there, or correct the list on every node: all must be there once");
+            "start raled there, or correct the list on every node: all of them must be running for"
+                + " the first start");
   }
 
   private Failed founderMissing() {
@@ -203,10 +204,10 @@ public final class Bootstrap {
         ? Failures.notFounded(
             context.nodeId(),
             founds + " when all nodes of the list are there",
-            "ask that node: it says who is missing")
+            "ask that node: it reports which nodes are missing")
         : Failures.notFounded(
             context.nodeId(),
-            founds + ", and has not called",
+            founds + ", and has not connected",
             "start raled there, and compare the list there with the one here");
   }
 
@@ -276,10 +277,10 @@ public final class Bootstrap {
         "node " + context.nodeId() + " founds no cluster: it is known in another one",
         String.format(
             Locale.ROOT,
-            "node %d of cluster %016x has called it",
+            "node %d of cluster %016x has connected to it",
             caller.nodeId(),
             caller.clusterId()),
-        "give the ADD to node "
+        "send the ADD to node "
             + caller.nodeId()
             + ", after a REMOVE there if this node's disk was emptied",
         0);
@@ -334,10 +335,7 @@ public final class Bootstrap {
     context.note(
         Event.Level.INFO,
         String.format(
-            java.util.Locale.ROOT,
-            "node %d takes this node into cluster %016x",
-            leader,
-            clusterId));
+            java.util.Locale.ROOT, "node %d adds this node to cluster %016x", leader, clusterId));
   }
 
   private List<Member> config() {

@@ -131,7 +131,7 @@ public final class MembershipCoordinator {
       operations.answer(
           operation,
           Failures.refused(
-              "the cluster has " + now.size() + " members, the most it may have",
+              "the cluster has " + now.size() + " members, which is the maximum",
               "REMOVE one first"));
     } else {
       begin(operation, new AddVoter(context, operations, formats, operation, node));

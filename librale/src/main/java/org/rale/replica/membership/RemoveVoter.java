@@ -105,7 +105,7 @@ final class RemoveVoter implements MembershipTask {
                   + " members would be online, and "
                   + next.quorum()
                   + " are needed",
-              "bring the others back first, or REMOVE one that is offline"));
+              "bring the others back first, or REMOVE a member that is offline"));
     }
     // The removal of this node itself is checked by the next leader.
     boolean needsAnswers = now.isVoter(id) && id != context.nodeId();
@@ -129,7 +129,7 @@ final class RemoveVoter implements MembershipTask {
   private Response addedAgain() {
     return Failures.refused(
         "node " + id + " has been removed and added again since this REMOVE was sent",
-        "LIST shows it; REMOVE " + id + " again if it is to go");
+        "LIST shows it; REMOVE " + id + " again if you still want to remove it");
   }
 
   private boolean isMember(Membership members) {

@@ -84,7 +84,7 @@ final class TransferLeadership implements MembershipTask {
   }
 
   private Failed failed(ErrorCode code, String message) {
-    return Failed.of(code, message, "STATUS shows who leads, LIST who could");
+    return Failed.of(code, message, "STATUS shows the leader, and LIST the voters");
   }
 
   @Override

@@ -18,7 +18,7 @@ import org.rale.wire.Capacity;
 /** The texts of all failures, in one place so that they sound alike. */
 public final class Failures {
   private static final String READ_ANEW =
-      "read the keys anew with KEYS and GET, then WATCH from the revision that KEYS tells";
+      "read the keys again with KEYS and GET, then WATCH from the revision that KEYS returns";
 
   private Failures() {}
 
@@ -41,8 +41,8 @@ public final class Failures {
     return Failed.of(
         ErrorCode.NOT_MEMBER,
         "node " + nodeId + " is in no cluster",
-        "if it belongs to a cluster, start it with raled --rejoin, or give a member of the cluster"
-            + " ADD of this node; only the first node of a new cluster is given its own ADD");
+        "if it belongs to a cluster, start it with raled --rejoin, or send a member of the cluster"
+            + " an ADD for this node; only the first node of a new cluster adds itself");
   }
 
   /** For a node that is listed in {@code cluster_members} and in no cluster yet. */
@@ -66,7 +66,8 @@ public final class Failures {
    * @param seen the revision up to which a WATCH has missed nothing; 0 for a WAIT
    */
   public static Failed noPlaceToWait(int nodeId, int places, long seen) {
-    Failed failed = overloaded("node " + nodeId + " has " + places + " that wait for changes");
+    Failed failed =
+        overloaded("node " + nodeId + " has " + places + " requests waiting for changes");
     return new Failed(failed.code(), failed.message(), null, failed.hint(), seen);
   }
 
@@ -151,8 +152,8 @@ public final class Failures {
   public static Failed revisionTooOld(long from, long floor) {
     return new Failed(
         ErrorCode.REVISION_TOO_OLD,
-        "revision " + from + " is too old: what changed after it is not remembered",
-        "this node remembers what changed after revision " + floor,
+        "revision " + from + " is too old: the changes since then are no longer known",
+        "this node knows the changes after revision " + floor,
         READ_ANEW,
         floor);
   }
@@ -164,10 +165,12 @@ public final class Failures {
   public static Failed revisionAhead(Request request, long revision, long applied) {
     return new Failed(
         ErrorCode.REVISION_TOO_OLD,
-        "revision " + revision + " is not of this cluster's present",
-        "the cluster is at revision " + applied + ": it was set back, or it is another one",
+        "revision " + revision + " is ahead of this cluster",
+        "the cluster is at revision "
+            + applied
+            + ": it was restored to an earlier state, or is a different cluster",
         request instanceof Request.Wait
-            ? "GET the key, and WAIT from the revision that it has"
+            ? "GET the key, and WAIT from its current revision"
             : READ_ANEW,
         applied);
   }
@@ -183,7 +186,7 @@ public final class Failures {
         future ? ErrorCode.REVISION_IN_FUTURE : ErrorCode.REVISION_TOO_OLD,
         "revision " + revision + (future ? " is in the future" : " is too old"),
         "this node knows " + (future ? "none above " : "none below ") + nearest,
-        future ? "use a revision that you have seen" : "read the present state",
+        future ? "use a revision that you have seen" : "read the current state",
         nearest);
   }
 
@@ -193,7 +196,7 @@ public final class Failures {
       case KEY_NOT_FOUND ->
           Failed.of(
               ErrorCode.KEY_NOT_FOUND,
-              "a key whose value or lease is to stay does not exist",
+              "the request keeps the value or lease of a key that does not exist",
               "nothing was changed");
       case TOO_LARGE ->
           Failed.of(
@@ -217,7 +220,7 @@ public final class Failures {
     return Failed.of(
         ErrorCode.LEASE_NOT_FOUND,
         "lease not found: " + lease,
-        "it has ended, and its keys with it; LEASE GRANT makes another one");
+        "it has ended, and its keys with it; LEASE GRANT creates a new one");
   }
 
   /**
@@ -227,11 +230,11 @@ public final class Failures {
     return lease == 0
         ? Failed.of(
             ErrorCode.LEASE_LIMIT,
-            "there are " + StoreLimits.MAX_LEASES + " leases, no more are granted",
-            "LEASE REVOKE those that nobody needs, or hang several keys on one lease")
+            "there are " + StoreLimits.MAX_LEASES + " leases, which is the maximum",
+            "LEASE REVOKE unused leases, or attach several keys to one lease")
         : Failed.of(
             ErrorCode.LEASE_LIMIT,
-            "lease " + lease + " has as many keys as one may have, " + StoreLimits.MAX_LEASE_KEYS,
+            "lease " + lease + " has the maximum number of keys, " + StoreLimits.MAX_LEASE_KEYS,
             "use another lease for further keys");
   }
 
@@ -242,13 +245,13 @@ public final class Failures {
   public static Failed outOfTurn() {
     return Failed.of(
         ErrorCode.NO_LEADER,
-        "the change before it on its connection was not taken",
+        "the previous change on this connection was not accepted",
         "try again in a moment");
   }
 
   public static Failed notLeader(int nodeId) {
     return Failed.of(
-        ErrorCode.NO_LEADER, "node " + nodeId + " does not lead", "try again in a moment");
+        ErrorCode.NO_LEADER, "node " + nodeId + " is not the leader", "try again in a moment");
   }
 
   /**
@@ -324,8 +327,8 @@ public final class Failures {
     return new Failed(
         ErrorCode.NO_LEADER,
         "no leader",
-        lack.fault() + ": node " + nodeId + " acknowledges nothing and votes for nobody",
-        lack.remedy() + ": it goes on by itself then; or ask another node",
+        lack.fault() + ": node " + nodeId + " can neither acknowledge writes nor vote",
+        lack.remedy() + ": it then resumes by itself; or ask another node",
         0);
   }
 
@@ -366,15 +369,15 @@ public final class Failures {
     return request.isRead()
         ? new Failed(
             ErrorCode.NO_LEADER,
-            "this node lost sight of a change, and can't say what the key was before it",
-            "the change was sent behind this read on the same connection, and may be made already",
+            "this node lost track of a change, and can't tell the key's value before it",
+            "the change was sent after this read on the same connection, and may have been applied",
             "read the key again",
             0)
         : new Failed(
             ErrorCode.NO_LEADER,
-            "a change that was sent behind this one on the same connection may be made already",
-            "the leader turned this one away, and not that one; this one was not made",
-            "see whether it is still wanted, and send it again then",
+            "a later change on the same connection may have been applied already",
+            "the leader refused this change but not the later one; this change was not applied",
+            "send it again if it is still needed",
             0);
   }
 
@@ -420,10 +423,10 @@ public final class Failures {
       return change.command() instanceof StoreCommand.Txn
               || change.command() instanceof StoreCommand.NestedTxn
           ? "read the keys before you write again"
-          : "look at LEASE LIST before you try again";
+          : "check LEASE LIST before you try again";
     }
     return request instanceof Request.Change
         ? "read the key before you write again"
-        : "look at LIST before you try again";
+        : "check LIST before you try again";
   }
 }

@@ -123,7 +123,7 @@ public final class PeerFormats {
         ErrorCode.NOT_SUPPORTED,
         "not every member knows this kind of request",
         version == 0
-            ? "node " + member + " was not linked yet since this leader started"
+            ? "node " + member + " has not connected since this leader started"
             : "node " + member + " runs an older program",
         version == 0
             ? "start node " + member + ", or REMOVE it; nothing was changed"

@@ -15,9 +15,7 @@ public final class Quorum {
     Membership members = context.membership();
     if (members.isEmpty()) {
       return Optional.of(
-          "node "
-              + context.nodeId()
-              + " was taken into a cluster and has heard nothing of its members yet");
+          "node " + context.nodeId() + " has joined a cluster but does not know its members yet");
     }
     List<Integer> online = members.voters().stream().filter(context::isOnline).sorted().toList();
     if (online.size() >= members.quorum()) {

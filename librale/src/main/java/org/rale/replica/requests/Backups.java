@@ -105,17 +105,14 @@ public final class Backups {
     if (context.raft().isInstalling()) {
       return Failed.of(
           ErrorCode.OVERLOADED,
-          "node " + context.nodeId() + " is taking over a snapshot",
+          "node " + context.nodeId() + " is installing a snapshot",
           "try again in a moment, or ask another node");
     }
     if (backups.size() == MAX && !backups.values().removeIf(FrozenBackup::isFetched)) {
       return Failed.of(
           ErrorCode.OVERLOADED,
-          MAX
-              + " backups of node "
-              + context.nodeId()
-              + " are being fetched, and more are not kept",
-          "try again when one has ended, or ask another node; one that nobody fetches is dropped"
+          MAX + " backups of node " + context.nodeId() + " are being fetched, which is the maximum",
+          "try again when one has ended, or ask another node; an idle backup is dropped"
               + " after "
               + IDLE_MS / 1000
               + " s");
@@ -160,7 +157,7 @@ public final class Backups {
           "node " + context.nodeId() + " has no backup " + request.id(),
           "ask the node that began it, and within "
               + IDLE_MS / 1000
-              + " s of the piece before, "
+              + " s of the previous piece, "
               + LONGEST_MS / 60_000
               + " min in all; or "
               + BEGIN_ANEW);
@@ -177,7 +174,7 @@ public final class Backups {
               + request.piece()
               + " of backup "
               + request.id()
-              + " is not to be had: "
+              + " is not available: "
               + (backup.isFetched() ? "the last one was " : "the next one is ")
               + (backup.isFetched() ? backup.lastPiece() : backup.lastPiece() + 1),
           "fetch them in order, or " + BEGIN_ANEW);

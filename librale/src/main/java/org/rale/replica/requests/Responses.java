@@ -49,8 +49,7 @@ public final class Responses {
       return new Response.Compacted(compacted.revision());
     }
     if (outcome instanceof Outcome.Applied) {
-      return Failures.unknownOutcome(
-          request, "it was made, and what it returned has been forgotten");
+      return Failures.unknownOutcome(request, "it was applied, but its result is no longer known");
     }
     if (outcome instanceof Outcome.LeaseGranted granted) {
       return new Response.LeaseGranted(granted.lease(), granted.ttlMs());
@@ -65,7 +64,7 @@ public final class Responses {
       return Failures.leaseLimit(limit.lease());
     }
     return Failures.unknownOutcome(
-        request, "it was sent before, and what became of it has been forgotten");
+        request, "it was sent before, and its outcome is no longer known");
   }
 
   public static Response.Txn of(Outcome.Txn txn) {

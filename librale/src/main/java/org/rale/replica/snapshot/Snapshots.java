@@ -270,7 +270,7 @@ public final class Snapshots {
           Event.Level.WARNING,
           "the snapshot of node "
               + effect.from()
-              + " came damaged and begins anew: "
+              + " arrived damaged and is sent again: "
               + e.getMessage());
       receiver = null;
       answer(effect.from(), piece.meta(), 0);
@@ -334,7 +334,7 @@ public final class Snapshots {
     context.note(
         Event.Level.WARNING,
         lack.fault()
-            + ": cluster.db can't be rewritten, and grows on ("
+            + ": cluster.db can't be rewritten, and keeps growing ("
             + why
             + "). It is tried again in "
             + restTicks * context.config.tickMs() / 1_000
