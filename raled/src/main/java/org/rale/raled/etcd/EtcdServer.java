@@ -117,7 +117,7 @@ public final class EtcdServer {
         });
   }
 
-  /** Serves gRPC on a connection. See {@link HttpPort.Http2}. */
+  /** Serves gRPC on a connection. See {@link HttpPort.Protocol}. */
   public void acceptGrpc(Channel connection, ByteBuf received) {
     grpc.accept(connection, received);
   }

@@ -16,22 +16,17 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
 
   private static final int TIMEOUT_MS = 30_000;
 
-  /** Gets the connection, with the input so far and a pipeline without this handler. */
-  interface Decision {
-    void http2(ChannelHandlerContext ctx, ByteBuf received);
-
-    void http1(ChannelHandlerContext ctx, ByteBuf received);
-  }
-
-  private final Decision decision;
+  private final HttpPort.Protocol http1;
+  private final HttpPort.Protocol http2;
   private final ByteBuf received;
   private boolean decided;
 
   /**
    * @param received an empty buffer of its own
    */
-  FirstRequest(Decision decision, ByteBuf received) {
-    this.decision = decision;
+  FirstRequest(HttpPort.Protocol http1, HttpPort.Protocol http2, ByteBuf received) {
+    this.http1 = http1;
+    this.http2 = http2;
     this.received = received;
   }
 
@@ -61,11 +56,7 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
       return;
     }
     decided = true;
-    if (same == HTTP_2.length) {
-      decision.http2(ctx, received);
-    } else {
-      decision.http1(ctx, received);
-    }
+    (same == HTTP_2.length ? http2 : http1).accept(ctx.channel(), received);
     ctx.pipeline().remove(this);
   }
 

@@ -38,8 +38,8 @@ public final class HttpPort {
   /** A connection is closed if its client reads nothing of a response for this long. */
   private static final int WRITE_TIMEOUT_S = 30;
 
-  /** Serves connections that speak HTTP/2. */
-  public interface Http2 {
+  /** Serves the connections of one version of HTTP. */
+  public interface Protocol {
     /**
      * Called on the connection's event loop, with a pipeline that is empty behind the caller.
      *
@@ -59,7 +59,7 @@ public final class HttpPort {
   final Function<String, @Nullable Route> routes;
   final Predicate<String> isOwnName;
   private final BodyLimit limit;
-  private final Http2 http2;
+  private final Protocol http2;
 
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -67,7 +67,7 @@ public final class HttpPort {
   /**
    * Creates a port that answers under any host name. Its routes must neither show nor change data.
    */
-  public HttpPort(Function<String, @Nullable Route> routes, BodyLimit limit, Http2 http2) {
+  public HttpPort(Function<String, @Nullable Route> routes, BodyLimit limit, Protocol http2) {
     this(routes, name -> true, limit, http2);
   }
 
@@ -80,7 +80,7 @@ public final class HttpPort {
       Function<String, @Nullable Route> routes,
       Predicate<String> isOwnName,
       BodyLimit limit,
-      Http2 http2) {
+      Protocol http2) {
     this.isOwnName = isOwnName;
     this.routes = routes;
     this.limit = limit;
@@ -89,7 +89,9 @@ public final class HttpPort {
 
   /** Serves a connection. Called on its event loop, with an empty pipeline. */
   public void accept(Channel connection) {
-    connection.pipeline().addLast(new FirstRequest(new Protocols(), connection.alloc().buffer()));
+    connection
+        .pipeline()
+        .addLast(new FirstRequest(this::http1, http2, connection.alloc().buffer()));
   }
 
   private void http1(Channel connection, ByteBuf received) {
@@ -144,18 +146,6 @@ public final class HttpPort {
       } catch (RejectedExecutionException e) {
         // The event loop has stopped, and closed its connections.
       }
-    }
-  }
-
-  private final class Protocols implements FirstRequest.Decision {
-    @Override
-    public void http2(ChannelHandlerContext ctx, ByteBuf received) {
-      http2.accept(ctx.channel(), received);
-    }
-
-    @Override
-    public void http1(ChannelHandlerContext ctx, ByteBuf received) {
-      HttpPort.this.http1(ctx.channel(), received);
     }
   }
 

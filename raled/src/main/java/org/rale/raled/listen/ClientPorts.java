@@ -1,6 +1,7 @@
 package org.rale.raled.listen;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
@@ -60,6 +61,7 @@ final class ClientPorts {
   private static final Logger log = LoggerFactory.getLogger(ClientPorts.class);
 
   private static final int BACKLOG = 512;
+  private static final int HTTP_READ_BYTES = 16 << 10;
 
   /**
    * How long to wait after a failed accept, in milliseconds. Short enough for no node to notice.
@@ -126,6 +128,12 @@ final class ClientPorts {
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true);
+    if (gate == httpGate) {
+      // gRPC starts every call that it reads, so one connection gets a short read in each round.
+      bootstrap.childOption(
+          ChannelOption.RECVBUF_ALLOCATOR,
+          new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(1));
+    }
     ChannelFuture bound = bootstrap.bind(address).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw BindErrors.taken(portSetting, ipSetting, "tcp", address, bound.cause());

@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.service.Authentication;
@@ -36,10 +37,10 @@ public final class JsonRoutes {
   /** More than the longest transaction has. Each takes some hundred bytes once it is parsed. */
   private static final int MAX_VALUES = 50_000;
 
-  private final JsonPaths paths;
+  private final Map<String, ServerMethodDefinition<?, ?>> methods;
 
   public JsonRoutes(List<ServerServiceDefinition> services) {
-    this.paths = new JsonPaths(services);
+    this.methods = JsonPaths.of(services);
   }
 
   /** Refuses longer requests in etcd's words. */
@@ -55,7 +56,7 @@ public final class JsonRoutes {
       return Route.get(
           (request, answer) -> answer.whole(HttpResponseStatus.OK, Answer.JSON, VERSION));
     }
-    ServerMethodDefinition<?, ?> method = paths.method(path);
+    ServerMethodDefinition<?, ?> method = methods.get(path);
     return method == null ? null : Route.post((request, answer) -> call(method, request, answer));
   }
 

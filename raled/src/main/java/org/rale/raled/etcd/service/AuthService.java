@@ -1,7 +1,6 @@
 package org.rale.raled.etcd.service;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -179,7 +178,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void roleGrantPermission(
       AuthRoleGrantPermissionRequest request, StreamObserver<AuthResponse> call) {
-    guarded(
+    EtcdError.guard(
         call,
         () -> {
           String role = own(request.getName());
@@ -312,15 +311,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   private void change(Supplier<AccessRequest> request, StreamObserver<AuthResponse> call) {
-    guarded(call, () -> submit(request.get(), done -> done(), call));
-  }
-
-  private static void guarded(StreamObserver<?> call, Runnable work) {
-    try {
-      work.run();
-    } catch (StatusRuntimeException e) {
-      call.onError(e);
-    }
+    EtcdError.guard(call, () -> submit(request.get(), done -> done(), call));
   }
 
   private <A> void submit(
@@ -328,7 +319,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     submit(
         request,
         call,
-        response -> guarded(call, () -> EtcdNode.answer(answer.apply(response), call)));
+        response -> EtcdError.guard(call, () -> EtcdNode.answer(answer.apply(response), call)));
   }
 
   /** Ends the call if the request is refused. */

@@ -5,6 +5,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import org.rale.raled.auth.Access;
 import org.rale.request.Response.Failed;
 
@@ -64,6 +65,15 @@ public enum EtcdError {
   <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call) {
     call.close(status(), new Metadata());
     return new ServerCall.Listener<>() {};
+  }
+
+  /** Ends the call with the error that the work throws, if it does. */
+  static void guard(StreamObserver<?> call, Runnable work) {
+    try {
+      work.run();
+    } catch (StatusRuntimeException e) {
+      call.onError(e);
+    }
   }
 
   /** Creates the exception that a call is ended with. */

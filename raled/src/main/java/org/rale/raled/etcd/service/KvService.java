@@ -1,6 +1,5 @@
 package org.rale.raled.etcd.service;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Function;
@@ -35,7 +34,7 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> call) {
-    guard(
+    EtcdError.guard(
         call,
         () ->
             read(
@@ -52,7 +51,7 @@ public final class KvService extends KVGrpc.KVImplBase {
   /** Plain changes are sent as such: every release of this program knows them. */
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> call) {
-    guard(
+    EtcdError.guard(
         call,
         () -> {
           Step.Put put = TxnReader.put(request);
@@ -76,7 +75,7 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> call) {
-    guard(
+    EtcdError.guard(
         call,
         () -> {
           Step.Delete delete = TxnReader.delete(request);
@@ -105,7 +104,7 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> call) {
-    guard(
+    EtcdError.guard(
         call,
         () -> {
           Step.Branch txn = TxnReader.transaction(request);
@@ -183,14 +182,5 @@ public final class KvService extends KVGrpc.KVImplBase {
           return answer.apply(done);
         },
         call);
-  }
-
-  /** Ends the call with the error that the work throws, if it does. */
-  private static void guard(StreamObserver<?> call, Runnable work) {
-    try {
-      work.run();
-    } catch (StatusRuntimeException e) {
-      call.onError(e);
-    }
   }
 }

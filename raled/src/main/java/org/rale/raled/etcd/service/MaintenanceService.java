@@ -101,29 +101,21 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /** Nodes with the same {@code hash_revision} have the same hash. */
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> call) {
-    node.submit(
-        new Request.Status(),
-        response -> {
-          if (response instanceof Response.Failed failed) {
-            call.onError(EtcdError.of(failed).asRuntimeException());
-            return;
-          }
-          Map<String, String> fields = fields((Response.StatusReport) response);
+    ask(
+        fields -> {
           long revision = number(fields, "last_applied");
           if (request.getRevision() > revision) {
-            call.onError(EtcdError.FUTURE_REVISION.exception());
+            throw EtcdError.FUTURE_REVISION.exception();
           } else if (request.getRevision() != 0 && request.getRevision() < revision) {
-            call.onError(EtcdError.COMPACTED.exception());
-          } else {
-            EtcdNode.answer(
-                HashKVResponse.newBuilder()
-                    .setHeader(node.header(revision))
-                    .setHash(hash(fields))
-                    .setHashRevision(revision)
-                    .build(),
-                call);
+            throw EtcdError.COMPACTED.exception();
           }
-        });
+          return HashKVResponse.newBuilder()
+              .setHeader(node.header(revision))
+              .setHash(hash(fields))
+              .setHashRevision(revision)
+              .build();
+        },
+        call);
   }
 
   private static int hash(Map<String, String> fields) {
