@@ -62,7 +62,7 @@ public final class GrpcServer {
         NettyServerBuilder.forAddress(new LocalAddress("http_port"))
             .channelFactory(() -> port)
             .bossEventLoopGroup(loops)
-            .workerEventLoopGroup(new SharedEventLoops(loops))
+            .workerEventLoopGroup(new SharedEventLoops())
             .directExecutor()
             // A window that adapts itself sends a ping for each lone request.
             .flowControlWindow(BoundedCall.WINDOW_BYTES)

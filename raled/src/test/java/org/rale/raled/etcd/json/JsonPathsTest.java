@@ -27,9 +27,9 @@ class JsonPathsTest {
             new AuthGrpc.AuthImplBase() {},
             new LockGrpc.LockImplBase() {},
             new ElectionGrpc.ElectionImplBase() {});
-    JsonPaths paths = new JsonPaths(all.stream().map(BindableService::bindService).toList());
-    assertThat(paths.method("/v3/kv/txn").getMethodDescriptor().getFullMethodName())
+    var paths = JsonPaths.of(all.stream().map(BindableService::bindService).toList());
+    assertThat(paths.get("/v3/kv/txn").getMethodDescriptor().getFullMethodName())
         .isEqualTo("etcdserverpb.KV/Txn");
-    assertThat(paths.method("/v3/kv/nothing")).isNull();
+    assertThat(paths.get("/v3/kv/nothing")).isNull();
   }
 }
