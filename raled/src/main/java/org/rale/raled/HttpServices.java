@@ -69,7 +69,8 @@ final class HttpServices {
             config.nodeId(), config.ownHttpIp(), config.httpPort(), members::latest, security);
     return new HttpServices(
         members,
-        EtcdServer.start(requests, access, node::view, node::appliedIndex, net.threads(), urls),
+        EtcdServer.start(
+            requests, access, node::view, node::appliedIndex, net.loops().clientLoop(), urls),
         new Monitoring(new RunningNode(requests, access.counters(), node, net, config, security)),
         Page.start(requests, node::view, config, members),
         new HttpGate(access),

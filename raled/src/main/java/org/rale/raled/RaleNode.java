@@ -364,7 +364,7 @@ public final class RaleNode implements Node {
     Runtime runtime = Runtime.getRuntime();
     return net.connections()
         + " client connections over "
-        + net.kind()
+        + net.loops().kind()
         + "; "
         + net.transport().health()
         + "; "

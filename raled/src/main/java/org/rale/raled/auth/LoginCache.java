@@ -17,7 +17,6 @@ final class LoginCache {
 
   private final Map<String, Boolean> outcomes =
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true) {
-        private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {

@@ -1,12 +1,10 @@
 package org.rale.raled.auth;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -18,6 +16,7 @@ import org.rale.access.Users;
 import org.rale.access.Users.User;
 import org.rale.bytes.Bytes;
 import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.Workers;
 import org.rale.raled.limits.ConnectionFailureLog;
 import org.rale.raled.limits.FairQueue;
 import org.rale.request.AccessRequest.Login;
@@ -49,7 +48,6 @@ final class Logins implements AutoCloseable {
   private static final int REFUSAL_MS = 500;
 
   private static final int REFRESH_MS = 2_000;
-  private static final int IDLE_S = 60;
 
   private final ConnectionFailureLog failures = new ConnectionFailureLog(log);
   private final CurrentUsers users;
@@ -59,15 +57,7 @@ final class Logins implements AutoCloseable {
   private final LoginCache wrong;
   private final SecureRandom random;
 
-  private final ThreadPoolExecutor hasher =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          IDLE_S,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          new DefaultThreadFactory("rale-logins", /* daemon= */ true),
-          new ThreadPoolExecutor.DiscardPolicy());
+  private final ThreadPoolExecutor hasher = Workers.pool("rale-logins", 1, Workers.UNBOUNDED);
 
   private final FairQueue waiting = new FairQueue(hasher, MAX_WAITING_HOSTS, MAX_WAITING_OF_HOST);
   private final Semaphore refreshes = new Semaphore(MAX_REFRESHES);
@@ -83,7 +73,7 @@ final class Logins implements AutoCloseable {
     this.random = random;
     this.right = new LoginCache(random);
     this.wrong = new LoginCache(random);
-    hasher.allowCoreThreadTimeOut(true);
+    hasher.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
   /**

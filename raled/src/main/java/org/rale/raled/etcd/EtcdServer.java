@@ -30,6 +30,7 @@ import org.rale.raled.etcd.service.WatchService;
 import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.RequestHandler;
 import org.rale.replica.ClusterView;
 import org.rale.request.Response.Failed;
@@ -76,7 +77,7 @@ public final class EtcdServer {
       EventLoopGroup loops,
       ClientUrls urls) {
     EtcdNode node = new EtcdNode(requests, access, view, appliedIndex);
-    OpenCalls calls = new OpenCalls(node, loops.next());
+    OpenCalls calls = new OpenCalls(node, new GuardedLoop(loops.next()));
 
     List<BindableService> services =
         List.of(

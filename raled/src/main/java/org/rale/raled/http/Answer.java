@@ -8,6 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -155,6 +156,14 @@ public final class Answer {
       unavailable(Unavailable.MAYBE_DONE, Unavailable.json(ClientSession.NO_ROOM_FOR_REPLY));
     }
     return held;
+  }
+
+  /** Returns a short response that belongs to no request. */
+  public static FullHttpResponse response(HttpResponseStatus status, String type, String text) {
+    ByteBuf body = Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.UTF_8));
+    FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
+    head(response, contentType(type), body.readableBytes());
+    return response;
   }
 
   private static HttpHeaders contentType(String type) {

@@ -5,27 +5,22 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpDecoderConfig;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.handler.timeout.WriteTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.Linger;
 import org.rale.raled.session.ClientSession;
 
@@ -133,19 +128,14 @@ public final class HttpPort {
 
   private void forEach(BiConsumer<HttpConnection, ChannelHandlerContext> action) {
     for (Channel connection : connections) {
-      try {
-        connection
-            .eventLoop()
-            .execute(
-                () -> {
-                  ChannelHandlerContext ctx = connection.pipeline().context(HttpConnection.class);
-                  if (ctx != null) {
-                    action.accept((HttpConnection) ctx.handler(), ctx);
-                  }
-                });
-      } catch (RejectedExecutionException e) {
-        // The event loop has stopped, and closed its connections.
-      }
+      new GuardedLoop(connection.eventLoop())
+          .execute(
+              () -> {
+                ChannelHandlerContext ctx = connection.pipeline().context(HttpConnection.class);
+                if (ctx != null) {
+                  action.accept((HttpConnection) ctx.handler(), ctx);
+                }
+              });
     }
   }
 
@@ -160,14 +150,8 @@ public final class HttpPort {
 
     @Override
     protected void handleOversizedMessage(ChannelHandlerContext ctx, HttpMessage oversized) {
-      byte[] body = limit.json().getBytes(StandardCharsets.UTF_8);
-      FullHttpResponse response =
-          new DefaultFullHttpResponse(
-              HttpVersion.HTTP_1_1, limit.status(), ctx.alloc().buffer(body.length));
-      response.content().writeBytes(body);
-      response.headers().set(HttpHeaderNames.CONTENT_TYPE, Answer.JSON);
-      response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-      HttpUtil.setContentLength(response, body.length);
+      FullHttpResponse response = Answer.response(limit.status(), Answer.JSON, limit.json());
+      HttpUtil.setKeepAlive(response, false);
       // The client may still be sending.
       ctx.writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
     }

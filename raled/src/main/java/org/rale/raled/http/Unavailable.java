@@ -1,14 +1,9 @@
 package org.rale.raled.http;
 
-import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.HttpVersion;
-import java.nio.charset.StandardCharsets;
 
 /**
  * The answer that says that this node can't serve a request, and another one may: etcd's error with
@@ -54,11 +49,7 @@ public final class Unavailable {
    */
   public static FullHttpResponse response(
       HttpResponseStatus status, String json, boolean toPatroni) {
-    byte[] body = json.getBytes(StandardCharsets.UTF_8);
-    FullHttpResponse response =
-        new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.wrappedBuffer(body));
-    response.headers().set(HttpHeaderNames.CONTENT_TYPE, Answer.JSON);
-    HttpUtil.setContentLength(response, body.length);
+    FullHttpResponse response = Answer.response(status, Answer.JSON, json);
     if (toPatroni) {
       response.headers().set(HttpHeaderNames.CONTENT_ENCODING, HttpHeaderValues.GZIP);
     }

@@ -1,14 +1,11 @@
 package org.rale.raled.io;
 
 import io.netty.util.NetUtil;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -31,20 +28,12 @@ public final class HostResolver implements AutoCloseable {
     record Unknown(String reason) implements Answer {}
   }
 
-  private final PeerEventLoop peerLoop;
+  private final GuardedLoop peerLoop;
   private final ThreadPoolExecutor lookups;
 
-  public HostResolver(PeerEventLoop peerLoop) {
+  public HostResolver(GuardedLoop peerLoop) {
     this.peerLoop = peerLoop;
-    this.lookups =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_WAITING),
-            new DefaultThreadFactory("rale-resolver", true));
-    lookups.allowCoreThreadTimeOut(true);
+    this.lookups = Workers.pool("rale-resolver", THREADS, MAX_WAITING);
   }
 
   /**
@@ -67,10 +56,10 @@ public final class HostResolver implements AutoCloseable {
             peerLoop.execute(() -> answer.accept(found));
           });
     } catch (RejectedExecutionException e) {
-      answer.accept(new Answer.Unknown("too many host names wait for the name server"));
+      answer.accept(new Answer.Unknown("too many lookups are waiting for the name server"));
     } catch (OutOfMemoryError e) {
       // Thrown as "unable to create native thread". The caller tries again later.
-      answer.accept(new Answer.Unknown("no thread can be had to ask the name server"));
+      answer.accept(new Answer.Unknown("could not start a thread to ask the name server"));
     }
   }
 

@@ -16,7 +16,7 @@ import org.rale.Scheduler;
  */
 public final class LoopScheduler implements Scheduler {
   private final SingleThreadEventLoop loop;
-  private final PeerEventLoop tasks;
+  private final GuardedLoop tasks;
   private final Consumer<Throwable> failed;
 
   /** Whether a turn was asked for that has not begun. */
@@ -31,7 +31,7 @@ public final class LoopScheduler implements Scheduler {
    */
   public LoopScheduler(SingleThreadEventLoop loop, Consumer<Throwable> failed) {
     this.loop = loop;
-    this.tasks = new PeerEventLoop(loop);
+    this.tasks = new GuardedLoop(loop);
     this.failed = failed;
   }
 

@@ -1,5 +1,7 @@
 package org.rale.raled.limits;
 
+import io.netty.channel.WriteBufferWaterMark;
+
 /**
  * The limits of each client connection (S-16).
  *
@@ -27,8 +29,9 @@ public record ClientLimits(int maxConnections, int requestTimeoutMs, int maxValu
    */
   public static final int MAX_UNREAD_BYTES = 256 << 10;
 
-  /** Reading resumes when fewer bytes than this are unread. */
-  public static final int RESUME_UNREAD_BYTES = 64 << 10;
+  /** Writing resumes when a quarter of that is left. */
+  public static final WriteBufferWaterMark UNREAD_BYTES =
+      new WriteBufferWaterMark(MAX_UNREAD_BYTES / 4, MAX_UNREAD_BYTES);
 
   /**
    * How often a connection is checked for a stall: a first line that has not arrived, an incomplete

@@ -1,13 +1,11 @@
 package org.rale.raled.limits;
 
 import io.netty.channel.Channel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.Workers;
 
 /**
  * Runs the expensive steps of handshakes that others begin. A flood of them delays only further
@@ -15,23 +13,12 @@ import org.rale.raled.io.FatalErrors;
  * have one step each at a time.
  */
 public final class HandshakeThread {
-  private static final int IDLE_S = 10;
 
   private static final ThreadPoolExecutor THREAD =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          IDLE_S,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          new DefaultThreadFactory("rale-handshakes", /* daemon= */ true));
+      Workers.pool("rale-handshakes", 1, Workers.UNBOUNDED);
 
   private static final FairQueue STEPS =
       new FairQueue(THREAD, Integer.MAX_VALUE, Integer.MAX_VALUE);
-
-  static {
-    THREAD.allowCoreThreadTimeOut(true);
-  }
 
   private HandshakeThread() {}
 

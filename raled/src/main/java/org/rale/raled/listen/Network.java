@@ -1,26 +1,36 @@
 package org.rale.raled.listen;
 
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.Scheduler;
 import org.rale.raled.io.BindAddress;
 import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.LoopScheduler;
 import org.rale.raled.io.PortException;
+import org.rale.raled.limits.ClientLimits;
+import org.rale.raled.limits.ConnectionGate;
 import org.rale.raled.peer.NetConfig;
 import org.rale.raled.peer.NettyTransport;
 import org.rale.raled.peer.udp.DatagramPort;
 import org.rale.raled.peer.udp.TransportCounters;
 import org.rale.raled.security.Layers;
 import org.rale.raled.session.Sessions;
+import org.rale.raled.text.TextConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,30 +50,34 @@ public final class Network implements AutoCloseable {
 
   private static final long CLOSE_TIMEOUT_MS = 2_000;
 
+  private static final int BACKLOG = 512;
+  private static final int HTTP_READ_BYTES = 16 << 10;
+
   private final EventLoops loops;
-  private final NettyTransport transport;
-  private final ClientPorts clients;
   private final DatagramPort datagrams;
-  private final Channel tcp;
+  private final NettyTransport transport;
+  private final Acceptor acceptor;
   private final SocketFile socketFile;
+  private final Channel tcp;
   private final Channel control;
   private volatile @Nullable Channel http;
 
-  private Network(
-      EventLoops loops,
-      NettyTransport transport,
-      ClientPorts clients,
-      DatagramPort datagrams,
-      Channel tcp,
-      SocketFile socketFile,
-      Channel control) {
+  private Network(NetConfig config, EventLoops loops) throws PortException {
     this.loops = loops;
-    this.transport = transport;
-    this.clients = clients;
-    this.datagrams = datagrams;
-    this.tcp = tcp;
-    this.socketFile = socketFile;
-    this.control = control;
+    InetAddress host = address("bind_ip", config.bindHost());
+    BindAddress.warning(config.bindHost(), host).ifPresent(log::warn);
+    TransportCounters counters = new TransportCounters();
+    datagrams = DatagramPort.bind(loops, new InetSocketAddress(host, config.ralePort()), counters);
+    SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
+    Layers layers = new Layers(config.security());
+    transport =
+        new NettyTransport(loops, config, layers, datagrams, counters, System::nanoTime, random);
+    acceptor = new Acceptor(config.clients(), transport, layers);
+    ServerBootstrap server = server(acceptor.tcpGate, loops.chosenBy(acceptor.tcpGate::open));
+    tcp =
+        bindTcp(server, new InetSocketAddress(host, config.dstorePort()), "dstore_port", "bind_ip");
+    socketFile = new SocketFile(config.controlSocket(), config.controlSocketForGroup());
+    control = bindControl(server(acceptor.controlGate, loops.clientLoop()), loops, socketFile);
   }
 
   /** Binds both ports and the control socket. Connections are accepted only after {@link #open}. */
@@ -72,13 +86,55 @@ public final class Network implements AutoCloseable {
   }
 
   static Network bind(NetConfig config, EventLoops loops) throws PortException {
-    Builder builder = new Builder(config, loops);
     try {
-      return builder.bind();
+      return new Network(config, loops);
     } catch (PortException | RuntimeException e) {
-      builder.release();
+      // This closes the sockets that are bound.
+      loops.close();
       throw e;
     }
+  }
+
+  /** Until a port is opened, clients that connect wait in the kernel's backlog. */
+  private ServerBootstrap server(ConnectionGate gate, EventLoopGroup connections) {
+    return acceptor
+        .serve(new ServerBootstrap(), gate)
+        .group(loops.clientLoop(), connections)
+        .option(ChannelOption.AUTO_READ, false)
+        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+        .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, ClientLimits.UNREAD_BYTES);
+  }
+
+  private Channel bindTcp(
+      ServerBootstrap server, InetSocketAddress address, String portKey, String ipKey)
+      throws PortException {
+    ChannelFuture bound =
+        server
+            .channel(loops.tcpServer())
+            // Otherwise a restarted daemon would have to wait for its old connections to time out.
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.SO_KEEPALIVE, true)
+            .bind(address)
+            .awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      throw PortException.notBound(portKey, ipKey, "tcp", address, bound.cause());
+    }
+    return bound.channel();
+  }
+
+  private static Channel bindControl(ServerBootstrap server, EventLoops loops, SocketFile file)
+      throws PortException {
+    Path bindPath = file.prepare();
+    ChannelFuture bound =
+        server.channel(loops.unixServer()).bind(loops.unixAddress(bindPath)).awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      file.removePrivateDirectory(bindPath);
+      throw new PortException(
+          "could not create control socket " + file.path() + ": " + bound.cause());
+    }
+    file.publish(bindPath);
+    return bound.channel();
   }
 
   /**
@@ -88,7 +144,14 @@ public final class Network implements AutoCloseable {
    * @param host the address to listen on, without brackets
    */
   public void bindHttp(String host, int port) throws PortException {
-    http = clients.bindHttp(loops, new InetSocketAddress(address("http_ip", host), port));
+    ServerBootstrap server = server(acceptor.httpGate, loops.clientLoop());
+    // gRPC starts every call that it reads, so a connection gets one short read in each round.
+    server.childOption(
+        ChannelOption.RECVBUF_ALLOCATOR,
+        new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(1));
+    http =
+        bindTcp(
+            server, new InetSocketAddress(address("http_ip", host), port), "http_port", "http_ip");
   }
 
   /**
@@ -98,21 +161,12 @@ public final class Network implements AutoCloseable {
    *     connection counts against {@code max_connections} until it is closed
    */
   public void openHttp(Consumer<Channel> connections) {
-    clients.openHttp(connections);
-    Channel port = http;
-    if (port == null) {
-      throw new IllegalStateException("http_port is not bound");
-    }
-    port.config().setAutoRead(true);
+    acceptor.httpConnections = connections;
+    Objects.requireNonNull(http, "http_port is not bound").config().setAutoRead(true);
   }
 
   public EventLoops loops() {
     return loops;
-  }
-
-  /** The thread that serves {@code http_port}. */
-  public EventLoopGroup threads() {
-    return loops.clientLoop();
   }
 
   /**
@@ -133,7 +187,7 @@ public final class Network implements AutoCloseable {
    * then their connections are closed, and they dial again. Called once.
    */
   public void open(Sessions sessions) {
-    clients.open(sessions);
+    acceptor.sessions = sessions;
     tcp.config().setAutoRead(true);
     control.config().setAutoRead(true);
   }
@@ -143,14 +197,15 @@ public final class Network implements AutoCloseable {
    * under way to be answered. Links to other nodes stay open.
    */
   public void finishClients(long timeoutMs) {
-    tcp.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-    control.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-    Channel port = http;
-    if (port != null) {
-      port.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-    }
+    Stream.of(tcp, control, http)
+        .filter(Objects::nonNull)
+        .forEach(port -> port.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS));
     socketFile.remove();
-    clients.finish(timeoutMs);
+    ChannelGroup clients = acceptor.textClients;
+    clients.forEach(TextConnection::finish);
+    if (!clients.newCloseFuture().awaitUninterruptibly(timeoutMs)) {
+      clients.close().awaitUninterruptibly(timeoutMs);
+    }
   }
 
   /**
@@ -158,7 +213,7 @@ public final class Network implements AutoCloseable {
    * are closed.
    */
   public void dropClients() {
-    clients.drop();
+    acceptor.textClients.close();
   }
 
   /** The UDP address, with the actual port. */
@@ -177,19 +232,14 @@ public final class Network implements AutoCloseable {
     return port == null ? null : (InetSocketAddress) port.localAddress();
   }
 
-  /** The number of open client connections, over TCP and the control socket together. */
+  /** The number of open client connections, on all ports. */
   public int connections() {
-    return clients.connections();
+    return acceptor.tcpGate.open() + acceptor.controlGate.open() + acceptor.httpGate.open();
   }
 
   /** How many of them came over TCP without TLS. */
   public int plainConnections() {
-    return clients.plainConnections();
-  }
-
-  /** The kind of event loops: "epoll" or "nio". */
-  public String kind() {
-    return loops.kind();
+    return acceptor.plainConnections.get();
   }
 
   private static InetAddress address(String setting, String host) throws PortException {
@@ -197,7 +247,7 @@ public final class Network implements AutoCloseable {
       return BindAddress.of(host);
     } catch (UnknownHostException e) {
       throw new PortException(
-          setting + " \"" + host + "\" is no address of this machine: " + e.getMessage(), e);
+          setting + " \"" + host + "\" is not an address of this machine: " + e.getMessage(), e);
     }
   }
 
@@ -206,51 +256,5 @@ public final class Network implements AutoCloseable {
     finishClients(0);
     transport.close();
     loops.close();
-  }
-
-  /** Binds the sockets one after the other, and releases those that are bound if one fails. */
-  private static final class Builder {
-    private final NetConfig config;
-    private final EventLoops loops;
-    private @Nullable NettyTransport transport;
-    private @Nullable DatagramPort datagrams;
-    private @Nullable Channel tcp;
-
-    Builder(NetConfig config, EventLoops loops) {
-      this.config = config;
-      this.loops = loops;
-    }
-
-    Network bind() throws PortException {
-      InetAddress host = address("bind_ip", config.bindHost());
-      BindAddress.warning(config.bindHost(), host).ifPresent(log::warn);
-      TransportCounters counters = new TransportCounters();
-      DatagramPort udp =
-          DatagramPort.bind(loops, new InetSocketAddress(host, config.ralePort()), counters);
-      datagrams = udp;
-      SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
-      Layers layers = new Layers(config.security());
-      NettyTransport links =
-          new NettyTransport(loops, config, layers, udp, counters, System::nanoTime, random);
-      transport = links;
-      ClientPorts ports = new ClientPorts(config.clients(), links, layers);
-      Channel server = ports.bindTcp(loops, new InetSocketAddress(host, config.dstorePort()));
-      tcp = server;
-      SocketFile file = new SocketFile(config.controlSocket(), config.controlSocketForGroup());
-      Channel socket = ports.bindControl(loops, file);
-      return new Network(loops, links, ports, udp, server, file, socket);
-    }
-
-    void release() {
-      if (tcp != null) {
-        tcp.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-      }
-      if (transport != null) {
-        transport.close();
-      } else if (datagrams != null) {
-        datagrams.close().awaitUninterruptibly(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-      }
-      loops.close();
-    }
   }
 }

@@ -5,8 +5,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import java.nio.charset.StandardCharsets;
+import org.rale.raled.http.Answer;
 import org.rale.raled.http.Unavailable;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.Linger;
@@ -20,6 +22,8 @@ import org.rale.raled.io.Linger;
  * those get the ordinary refusal, which it logs.
  */
 final class PlainHttpRefusal extends ChannelInboundHandlerAdapter {
+  static final String MESSAGE = "this port takes TLS only";
+
   private static final int MAX_INSPECTED_BYTES = 4 << 10;
 
   private boolean refused;
@@ -47,20 +51,15 @@ final class PlainHttpRefusal extends ChannelInboundHandlerAdapter {
 
   private void refuse(ChannelHandlerContext ctx) {
     refused = true;
-    Object refusal;
-    if (movesPatroni) {
-      FullHttpResponse response =
-          Unavailable.response(
-              Unavailable.NOT_DONE,
-              Unavailable.json(PlainTextRefusal.MESSAGE),
-              /* toPatroni= */ true);
-      HttpUtil.setKeepAlive(response, false);
-      ctx.pipeline().addLast(new HttpResponseEncoder());
-      refusal = response;
-    } else {
-      refusal = PlainTextRefusal.httpRefusal();
-    }
-    ctx.channel().writeAndFlush(refusal).addListener(written -> Linger.begin(ctx.channel()));
+    FullHttpResponse response =
+        movesPatroni
+            ? Unavailable.response(
+                Unavailable.NOT_DONE, Unavailable.json(MESSAGE), /* toPatroni= */ true)
+            : Answer.response(
+                HttpResponseStatus.BAD_REQUEST, "text/plain", MESSAGE + ": use https://\n");
+    HttpUtil.setKeepAlive(response, false);
+    ctx.pipeline().addLast(new HttpResponseEncoder());
+    ctx.channel().writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
   }
 
   @Override

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.io.ConnectErrors;
 import org.rale.raled.io.EventLoops;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.HostResolver;
-import org.rale.raled.io.PeerEventLoop;
 import org.rale.raled.security.Layers;
 import org.rale.raled.security.Layers.Layer;
 import org.rale.raled.security.SecurityContext;
@@ -37,7 +37,7 @@ import org.rale.request.AccessRequest;
 public final class MemberClient implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MS = 2_000;
 
-  private final PeerEventLoop loop;
+  private final GuardedLoop loop;
   private final Bootstrap bootstrap;
   private final HostResolver resolver;
   private final Layers layers;
@@ -59,7 +59,7 @@ public final class MemberClient implements AutoCloseable {
       Class<? extends Channel> type,
       SecurityContext security,
       Supplier<Optional<AccessRequest.Login>> login) {
-    this.loop = new PeerEventLoop(loop);
+    this.loop = new GuardedLoop(loop);
     this.bootstrap =
         new Bootstrap()
             .group(loop)
@@ -84,7 +84,7 @@ public final class MemberClient implements AutoCloseable {
     return client;
   }
 
-  PeerEventLoop loop() {
+  GuardedLoop loop() {
     return loop;
   }
 

@@ -3,15 +3,13 @@ package org.rale.raled.monitoring;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.NodeMetrics;
 import org.rale.raled.http.Answer;
+import org.rale.raled.io.Workers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,18 +21,10 @@ final class Scrapes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Scrapes.class);
 
   private static final int MAX_WAITING = 16;
-  private static final int IDLE_S = 60;
 
   private final MonitoredNode node;
 
-  private final ThreadPoolExecutor writer =
-      new ThreadPoolExecutor(
-          0,
-          1,
-          IDLE_S,
-          TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(MAX_WAITING),
-          new DefaultThreadFactory("rale-metrics", /* daemon= */ true));
+  private final ThreadPoolExecutor writer = Workers.pool("rale-metrics", 1, MAX_WAITING);
 
   /** Used by the writer's thread alone. */
   private @Nullable Exposition exposition;

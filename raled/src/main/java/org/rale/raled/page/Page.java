@@ -4,13 +4,11 @@ import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +21,7 @@ import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.RequestHandler;
+import org.rale.raled.io.Workers;
 import org.rale.raled.members.MemberStatuses;
 import org.rale.replica.ClusterView;
 import org.slf4j.Logger;
@@ -36,8 +35,6 @@ public final class Page implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Page.class);
 
   private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  private static final int IDLE_S = 10;
 
   private static final String HTML = "text/html; charset=utf-8";
 
@@ -90,15 +87,7 @@ public final class Page implements AutoCloseable {
       Supplier<ClusterView> view,
       NodeConfig config,
       MemberStatuses others) {
-    ThreadPoolExecutor threads =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            IDLE_S,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            new DefaultThreadFactory("rale-page", /* daemon= */ true));
-    threads.allowCoreThreadTimeOut(true);
+    ThreadPoolExecutor threads = Workers.pool("rale-page", 1, Workers.UNBOUNDED);
 
     return new Page(new Collector(requests, view, config, others), threads, config.nodeName());
   }

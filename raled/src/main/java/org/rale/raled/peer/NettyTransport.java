@@ -16,7 +16,7 @@ import org.rale.PeerEvents;
 import org.rale.Transport;
 import org.rale.raled.auth.CallerIdentifier;
 import org.rale.raled.io.EventLoops;
-import org.rale.raled.io.PeerEventLoop;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.peer.udp.DatagramPort;
 import org.rale.raled.peer.udp.TransportCounters;
 import org.rale.raled.peer.udp.TransportCounters.Drop;
@@ -63,7 +63,7 @@ public final class NettyTransport implements Transport {
       RandomGenerator random) {
     this.peers =
         new PeerTable(
-            new PeerEventLoop(loops.peerLoop()),
+            new GuardedLoop(loops.peerLoop()),
             config,
             layers,
             counters,

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.PeerEvents;
 import org.rale.raft.Membership;
 import org.rale.raled.auth.CallerIdentifier;
-import org.rale.raled.io.PeerEventLoop;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.peer.udp.PathQuality;
 import org.rale.raled.peer.udp.TransportCounters;
 import org.rale.raled.peer.udp.UdpPath;
@@ -27,7 +27,7 @@ final class PeerTable {
   /** The most known nodes, linked or not. Datagrams from further nodes are dropped. */
   static final int MAX_KNOWN = 2 * MAX_ACCEPTED;
 
-  final PeerEventLoop loop;
+  final GuardedLoop loop;
   final Layers layers;
   final CallerIdentifier callers;
   final TransportCounters counters;
@@ -47,7 +47,7 @@ final class PeerTable {
   private boolean closed;
 
   PeerTable(
-      PeerEventLoop loop,
+      GuardedLoop loop,
       NetConfig config,
       Layers layers,
       TransportCounters counters,

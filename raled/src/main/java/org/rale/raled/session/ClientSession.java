@@ -6,13 +6,11 @@ import io.netty.util.AttributeKey;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.rale.raled.auth.Authenticator;
 import org.rale.raled.auth.Caller;
-import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.limits.MemoryPool;
@@ -42,6 +40,7 @@ public final class ClientSession {
 
   final Sessions shared;
   final Channel channel;
+  private final GuardedLoop loop;
   final boolean pipelined;
   private final Authenticator authenticator;
   final RequestHandler node;
@@ -69,6 +68,7 @@ public final class ClientSession {
       RequestHandler node) {
     this.shared = shared;
     this.channel = channel;
+    this.loop = new GuardedLoop(channel.eventLoop());
     this.pipelined = pipelined;
     this.authenticator = authenticator;
     this.node = node;
@@ -89,6 +89,10 @@ public final class ClientSession {
 
   public Channel channel() {
     return channel;
+  }
+
+  public GuardedLoop loop() {
+    return loop;
   }
 
   public Authenticator authenticator() {
@@ -184,17 +188,12 @@ public final class ClientSession {
   public void execute(Runnable task) {
     tasks.add(task);
     if (scheduled.compareAndSet(false, true)) {
-      try {
-        Runnable batch = FatalErrors.guarded(this::runTasks);
-        if (flooding) {
-          // Netty runs tasks for up to a second before it reads again; a timer waits for the next
-          // round.
-          channel.eventLoop().schedule(batch, 0, TimeUnit.MILLISECONDS);
-        } else {
-          channel.eventLoop().execute(batch);
-        }
-      } catch (RejectedExecutionException e) {
-        log.debug("a reply arrived after the daemon had stopped");
+      if (flooding) {
+        // Netty runs tasks for up to a second before it reads again; a timer waits for the next
+        // round.
+        loop.schedule(this::runTasks, 0);
+      } else {
+        loop.execute(this::runTasks);
       }
     }
   }

@@ -158,10 +158,7 @@ final class NodeRequest implements RequestQueue.Job {
       session.replyMemory.add(bytes);
       session.execute(() -> deliver(response, bytes));
     } else if (request.isRead()) {
-      session
-          .channel
-          .eventLoop()
-          .schedule(() -> sendUnlessLate(NO_MEMORY), RETRY_MS, TimeUnit.MILLISECONDS);
+      session.loop().schedule(() -> sendUnlessLate(NO_MEMORY), RETRY_MS);
     } else {
       answered(RESULT_DROPPED);
     }

@@ -4,11 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.Pieces;
-import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.limits.MemoryPool;
 
@@ -109,9 +108,7 @@ final class ReplyWriter {
         || (hasUnreadReplies() && memory.isExhausted())) {
       paused = true;
       write.addListener(
-          done ->
-              ctx.executor()
-                  .schedule(FatalErrors.guarded(this::endPause), 0, TimeUnit.MILLISECONDS));
+          done -> new GuardedLoop(ctx.channel().eventLoop()).schedule(this::endPause, 0));
     }
   }
 

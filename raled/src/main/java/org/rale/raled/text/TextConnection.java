@@ -106,6 +106,11 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
             "this node has " + max + " connections, and accepts no more",
             "close some, or raise max_connections (the log says if the limit of open files is"
                 + " lower)");
+    return refusal(failed, json);
+  }
+
+  /** Renders the only line for a client that is not served. */
+  public static byte[] refusal(Failed failed, boolean json) {
     return ReplyRenderer.render(json ? new Form.Json(null, null) : PLAIN, failed);
   }
 
@@ -116,17 +121,15 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
   public static void finish(Channel channel) {
     TextConnection connection = channel.pipeline().get(TextConnection.class);
     if (connection != null && channel.isActive()) {
-      channel
-          .eventLoop()
-          .execute(
-              FatalErrors.guarded(
-                  () -> {
-                    connection.stopReading();
-                    connection.session.cancelWaiting(shuttingDown());
-                    connection.replies.endWatches(shuttingDown());
-                    connection.drain();
-                  }));
+      connection.session.loop().execute(connection::finish);
     }
+  }
+
+  private void finish() {
+    stopReading();
+    session.cancelWaiting(shuttingDown());
+    replies.endWatches(shuttingDown());
+    drain();
   }
 
   @Override

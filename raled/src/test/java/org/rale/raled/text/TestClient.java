@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.nio.charset.StandardCharsets;
@@ -55,11 +54,7 @@ public final class TestClient {
 
   TestClient(Server server, Caller caller, byte @Nullable [] refusal) {
     channel.freezeTime();
-    channel
-        .config()
-        .setWriteBufferWaterMark(
-            new WriteBufferWaterMark(
-                ClientLimits.RESUME_UNREAD_BYTES, ClientLimits.MAX_UNREAD_BYTES));
+    channel.config().setWriteBufferWaterMark(ClientLimits.UNREAD_BYTES);
     channel.pipeline().addLast(reader);
     server.next = node;
     ClientSession session =

@@ -127,11 +127,7 @@ public final class EtcdNode {
 
   /** Runs the work for the current call, on its event loop, after a delay. */
   static void later(int delayMs, Runnable work) {
-    CurrentClient.get()
-        .session()
-        .channel()
-        .eventLoop()
-        .schedule(Context.current().wrap(work), delayMs, TimeUnit.MILLISECONDS);
+    CurrentClient.get().session().loop().schedule(Context.current().wrap(work), delayMs);
   }
 
   /**

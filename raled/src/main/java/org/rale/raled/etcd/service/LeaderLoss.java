@@ -1,9 +1,6 @@
 package org.rale.raled.etcd.service;
 
-import io.netty.util.concurrent.EventExecutor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.GuardedLoop;
 import org.rale.replica.ClusterView;
 
 /** Notices when this node has known no leader for longer than an election takes. */
@@ -11,7 +8,7 @@ final class LeaderLoss {
   /** How long to wait for another leader, in milliseconds. */
   static final int TIMEOUT_MS = 2_000;
 
-  private final EventExecutor timer;
+  private final GuardedLoop timer;
   private final Runnable lost;
 
   /** Counts the changes between a known and an unknown leader. Written by the node's loop alone. */
@@ -25,7 +22,7 @@ final class LeaderLoss {
   /**
    * @param timer the thread on which {@code lost} is called
    */
-  LeaderLoss(EventExecutor timer, Runnable lost) {
+  LeaderLoss(GuardedLoop timer, Runnable lost) {
     this.timer = timer;
     this.lost = lost;
   }
@@ -40,12 +37,7 @@ final class LeaderLoss {
     int change = changes + 1;
     changes = change;
     if (none) {
-      try {
-        timer.schedule(FatalErrors.guarded(() -> check(change)), TIMEOUT_MS, TimeUnit.MILLISECONDS);
-      } catch (RejectedExecutionException e) {
-        // The daemon has stopped its threads, and all connections are closed.
-        leaderless = false;
-      }
+      timer.schedule(() -> check(change), TIMEOUT_MS);
     }
   }
 

@@ -9,17 +9,15 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.etcd.proto.ElectionGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
 import org.rale.raled.etcd.proto.LockGrpc;
-import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.GuardedLoop;
+import org.rale.raled.session.ClientSession;
 import org.rale.replica.ClusterView;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response;
@@ -42,13 +40,13 @@ public final class OpenCalls implements ServerInterceptor {
   private static final int PROBE_PAUSE_MS = 1_000;
 
   private final EtcdNode node;
-  private final EventExecutor timer;
+  private final GuardedLoop timer;
   private final AtomicBoolean probing = new AtomicBoolean();
   private final LeaderLoss leaderLoss;
   private final Set<LastingCall<?, ?>> lasting = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
-  public OpenCalls(EtcdNode node, EventExecutor timer) {
+  public OpenCalls(EtcdNode node, GuardedLoop timer) {
     this.node = node;
     this.timer = timer;
     this.leaderLoss =
@@ -81,10 +79,7 @@ public final class OpenCalls implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     LastingCall<Q, A> open =
-        new LastingCall<>(
-            call,
-            needsLeader,
-            CurrentClient.of(call.getAttributes()).session().channel().eventLoop());
+        new LastingCall<>(call, needsLeader, CurrentClient.of(call.getAttributes()).session());
     lasting.add(open);
     ServerCall.Listener<Q> listener = open.listen(next.startCall(open, headers));
     if (stopping) {
@@ -102,10 +97,7 @@ public final class OpenCalls implements ServerInterceptor {
 
   private void probeLater() {
     if (!stopping && probing.compareAndSet(false, true)) {
-      timer.schedule(
-          FatalErrors.guarded(() -> node.probe(this::probed)),
-          PROBE_PAUSE_MS,
-          TimeUnit.MILLISECONDS);
+      timer.schedule(() -> node.probe(this::probed), PROBE_PAUSE_MS);
     }
   }
 
@@ -134,7 +126,7 @@ public final class OpenCalls implements ServerInterceptor {
 
   /** Once it was ended here, it takes nothing more from its service. Confined to its event loop. */
   private final class LastingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private final EventExecutor loop;
+    private final ClientSession session;
     private final boolean awaitsNews;
 
     /**
@@ -146,9 +138,9 @@ public final class OpenCalls implements ServerInterceptor {
     private ServerCall.@Nullable Listener<Q> service;
     private boolean ended;
 
-    LastingCall(ServerCall<Q, A> call, boolean needsLeader, EventExecutor loop) {
+    LastingCall(ServerCall<Q, A> call, boolean needsLeader, ClientSession session) {
       super(call);
-      this.loop = loop;
+      this.session = session;
       this.awaitsNews = !call.getMethodDescriptor().equals(LeaseGrpc.getLeaseKeepAliveMethod());
       this.whenLeaderless =
           needsLeader
@@ -187,33 +179,29 @@ public final class OpenCalls implements ServerInterceptor {
       if (status == null) {
         return;
       }
-      try {
-        loop.execute(
-            () -> {
-              ServerCall.Listener<Q> listener = service;
-              if (finish()) {
-                delegate().close(status, new Metadata());
-                if (listener != null) {
-                  listener.onCancel();
-                }
+      session.execute(
+          () -> {
+            ServerCall.Listener<Q> listener = service;
+            if (finish()) {
+              delegate().close(status, new Metadata());
+              if (listener != null) {
+                listener.onCancel();
               }
-            });
-      } catch (RejectedExecutionException e) {
-        // The daemon has stopped its threads, and so closed the connection.
-        lasting.remove(this);
-      }
+            }
+          });
     }
 
     /** For a call that began without a leader: the loss of it was noticed before. */
     void endUnlessLeaderIsFound() {
-      loop.schedule(
-          () -> {
-            if (!ended && node.view().leaderId() < 0) {
-              end(whenLeaderless);
-            }
-          },
-          LeaderLoss.TIMEOUT_MS,
-          TimeUnit.MILLISECONDS);
+      session
+          .loop()
+          .schedule(
+              () -> {
+                if (!ended && node.view().leaderId() < 0) {
+                  end(whenLeaderless);
+                }
+              },
+              LeaderLoss.TIMEOUT_MS);
     }
 
     /** Returns false if the call has ended before. */

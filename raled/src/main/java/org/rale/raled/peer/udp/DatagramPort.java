@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.MalformedException;
 import org.rale.raft.Membership;
-import org.rale.raled.io.BindErrors;
 import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.PortException;
@@ -89,7 +88,7 @@ public final class DatagramPort {
             .bind(address)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
-      throw BindErrors.taken("rale_port", "bind_ip", "udp", address, bound.cause());
+      throw PortException.notBound("rale_port", "bind_ip", "udp", address, bound.cause());
     }
     return new DatagramPort(bound.channel(), counters);
   }

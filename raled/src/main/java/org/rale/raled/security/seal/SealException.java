@@ -4,7 +4,6 @@ import java.io.IOException;
 
 /** The other side of a sealed channel broke its rules, or does not know the shared secret. */
 public final class SealException extends IOException {
-  private static final long serialVersionUID = 1L;
 
   SealException(String message) {
     super(message);

@@ -8,13 +8,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop that owns all state about peers. It ignores tasks that are submitted after it has
- * ended, since nothing is left for them to act on.
+ * Runs tasks on an event loop. An exception in a task ends the process ({@link FatalErrors}). Tasks
+ * that are submitted after the loop has ended are ignored, since nothing is left for them to act
+ * on.
  */
-public final class PeerEventLoop implements Executor {
+public final class GuardedLoop implements Executor {
   private final EventLoop loop;
 
-  public PeerEventLoop(EventLoop loop) {
+  public GuardedLoop(EventLoop loop) {
     this.loop = loop;
   }
 
@@ -48,11 +49,11 @@ public final class PeerEventLoop implements Executor {
     }
   }
 
-  /** Throws if the caller is not on this event loop, which is a bug in this package. */
+  /** Throws if the caller is not on this event loop, which is a bug. */
   public void check() {
     if (!loop.inEventLoop()) {
       throw new IllegalStateException(
-          "state about peers is used by thread " + Thread.currentThread().getName());
+          "an event loop's state is used by thread " + Thread.currentThread().getName());
     }
   }
 }

@@ -1,17 +1,12 @@
 package org.rale.raled.listen;
 
 import io.netty.bootstrap.ServerBootstrap;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
-import io.netty.channel.ServerChannel;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.DuplexChannelConfig;
@@ -19,7 +14,6 @@ import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -29,10 +23,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
 import org.rale.raled.auth.Caller;
-import org.rale.raled.io.BindErrors;
-import org.rale.raled.io.EventLoops;
 import org.rale.raled.io.FatalErrors;
-import org.rale.raled.io.PortException;
 import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.limits.AnonymousTimeLimit;
 import org.rale.raled.limits.ClientLimits;
@@ -47,50 +38,50 @@ import org.rale.raled.session.ClientSession;
 import org.rale.raled.session.Sessions;
 import org.rale.raled.text.OverflowClient;
 import org.rale.raled.text.TextConnection;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response.Failed;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listening sockets for clients: TCP on {@code dstore_port}, which also accepts links from
- * other nodes, the control socket, and, if it is set, TCP on {@code http_port}.
- *
- * <p>They are bound at the start, but accept connections only when the node can answer. Until then,
- * clients that connect wait in the kernel's backlog.
+ * Counts each accepted connection against the limits, and hands it to the handlers of its protocol.
  */
-final class ClientPorts {
-  private static final Logger log = LoggerFactory.getLogger(ClientPorts.class);
-
-  private static final int BACKLOG = 512;
-  private static final int HTTP_READ_BYTES = 16 << 10;
+final class Acceptor {
+  private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
   /**
    * How long to wait after a failed accept, in milliseconds. Short enough for no node to notice.
    */
   private static final int ACCEPT_AGAIN_MS = 100;
 
-  private static final AttributeKey<CountedConnection> COUNTED_CONNECTION =
-      AttributeKey.valueOf(ClientPorts.class, "counted");
+  private static final Failed TLS_ONLY =
+      Failed.of(
+          ErrorCode.FORBIDDEN,
+          PlainHttpRefusal.MESSAGE,
+          "connect with TLS; docs/SECURITY.md says how");
 
-  private static final WriteBufferWaterMark REPLY_WATER_MARK =
-      new WriteBufferWaterMark(ClientLimits.RESUME_UNREAD_BYTES, ClientLimits.MAX_UNREAD_BYTES);
+  private static final AttributeKey<CountedConnection> COUNTED_CONNECTION =
+      AttributeKey.valueOf(Acceptor.class, "counted");
 
   private final ClientLimits limits;
   private final NettyTransport transport;
   private final Layers layers;
   private final CommandParser parser;
 
-  private final ConnectionGate tcpGate;
-  private final ConnectionGate controlGate;
-  private final ConnectionGate httpGate;
-  private final AtomicInteger plain = new AtomicInteger();
+  final ConnectionGate tcpGate;
+  final ConnectionGate controlGate;
+  final ConnectionGate httpGate;
+  final AtomicInteger plainConnections = new AtomicInteger();
   private final ConnectionFailureLog failures = new ConnectionFailureLog(log);
   private final AnonymousConnections anonymous;
   private final AnonymousTimeLimit anonymousTime = new AnonymousTimeLimit(System::nanoTime);
-  private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-  private volatile @Nullable Sessions sessions;
-  private volatile @Nullable Consumer<Channel> httpConnections;
+  final ChannelGroup textClients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-  ClientPorts(ClientLimits limits, NettyTransport transport, Layers layers) {
+  // Each is set before its ports accept connections.
+  volatile @Nullable Sessions sessions;
+  volatile @Nullable Consumer<Channel> httpConnections;
+
+  Acceptor(ClientLimits limits, NettyTransport transport, Layers layers) {
     this.limits = limits;
     this.transport = transport;
     this.layers = layers;
@@ -105,119 +96,17 @@ final class ClientPorts {
     this.httpGate = new ConnectionGate(limits.maxConnections(), 0, shared);
   }
 
-  Channel bindTcp(EventLoops loops, InetSocketAddress address) throws PortException {
-    return bindTcp(loops, address, "dstore_port", "bind_ip", tcpGate);
-  }
-
-  /** Binds the port for clients of etcd. */
-  Channel bindHttp(EventLoops loops, InetSocketAddress address) throws PortException {
-    return bindTcp(loops, address, "http_port", "http_ip", httpGate);
-  }
-
-  private Channel bindTcp(
-      EventLoops loops,
-      InetSocketAddress address,
-      String portSetting,
-      String ipSetting,
-      ConnectionGate gate)
-      throws PortException {
-    ServerBootstrap bootstrap =
-        server(loops, loops.tcpServer(), gate)
-            // Without it, a restarted daemon could not bind until the old process's connections had
-            // timed out.
-            .option(ChannelOption.SO_REUSEADDR, true)
-            .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.SO_KEEPALIVE, true);
-    if (gate == httpGate) {
-      // gRPC starts every call that it reads, so one connection gets a short read in each round.
-      bootstrap.childOption(
-          ChannelOption.RECVBUF_ALLOCATOR,
-          new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(1));
-    }
-    ChannelFuture bound = bootstrap.bind(address).awaitUninterruptibly();
-    if (!bound.isSuccess()) {
-      throw BindErrors.taken(portSetting, ipSetting, "tcp", address, bound.cause());
-    }
-    return bound.channel();
-  }
-
-  Channel bindControl(EventLoops loops, SocketFile file) throws PortException {
-    Path bindPath = file.prepare();
-    SocketAddress address = loops.unixAddress(bindPath);
-    ChannelFuture bound =
-        server(loops, loops.unixServer(), controlGate).bind(address).awaitUninterruptibly();
-    if (!bound.isSuccess()) {
-      file.removePrivateDirectory(bindPath);
-      throw new PortException(
-          "control socket " + file.path() + " could not be made: " + bound.cause());
-    }
-    try {
-      file.publish(bindPath);
-    } catch (PortException e) {
-      bound.channel().close().awaitUninterruptibly();
-      throw e;
-    }
-    return bound.channel();
-  }
-
-  private ServerBootstrap server(
-      EventLoops loops, Class<? extends ServerChannel> kind, ConnectionGate gate) {
-    return new ServerBootstrap()
-        .group(
-            loops.clientLoop(), gate == tcpGate ? loops.chosenBy(gate::open) : loops.clientLoop())
-        .channel(kind)
-        .option(ChannelOption.AUTO_READ, false)
-        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+  /** Makes a server pass its connections through this gate. */
+  ServerBootstrap serve(ServerBootstrap server, ConnectionGate gate) {
+    return server
         .handler(new AcceptHandler(gate))
-        .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, REPLY_WATER_MARK)
         .childHandler(
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
-
                 channel.attr(COUNTED_CONNECTION).get().begin(channel);
               }
             });
-  }
-
-  /** Begins to answer requests. Must be called before the ports accept connections. */
-  void open(Sessions factory) {
-    sessions = factory;
-  }
-
-  /**
-   * Begins to serve clients of etcd. Must be called before {@code http_port} accepts connections.
-   *
-   * @param connections gets each connection on its event loop, with an empty pipeline
-   */
-  void openHttp(Consumer<Channel> connections) {
-    httpConnections = connections;
-  }
-
-  /**
-   * Lets the connected clients have the replies that are under way, then closes their connections.
-   * Waits up to {@code timeoutMs} for the replies, then closes the remaining connections.
-   */
-  void finish(long timeoutMs) {
-    clients.forEach(TextConnection::finish);
-    if (!clients.newCloseFuture().awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS)) {
-      clients.close().awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS);
-    }
-  }
-
-  /** Closes all client connections at once, which also ends a waiting {@link #finish}. */
-  void drop() {
-    clients.close();
-  }
-
-  /** The number of open client connections, for STATUS. */
-  int connections() {
-    return tcpGate.open() + controlGate.open() + httpGate.open();
-  }
-
-  /** How many of them came over TCP without TLS. */
-  int plainConnections() {
-    return plain.get();
   }
 
   /**
@@ -293,14 +182,9 @@ final class ClientPorts {
         enter(channel.pipeline());
       } else {
         anonymous.add(channel, gate, verdict, this::leave);
-        channel
-            .pipeline()
-            .addLast(
-                new ProtocolDetector(
-                    this,
-                    layers.security().tls().isPresent()
-                        ? Tls.HANDSHAKE_MS
-                        : ProtocolDetector.NODE_SPEAKS_WITHIN_MS));
+        boolean tls = layers.security().tls().isPresent();
+        int timeoutMs = tls ? Tls.HANDSHAKE_MS : ProtocolDetector.NODE_SPEAKS_WITHIN_MS;
+        channel.pipeline().addLast(new ProtocolDetector(this, timeoutMs));
       }
     }
 
@@ -314,12 +198,8 @@ final class ClientPorts {
       SocketAddress from = ctx.channel().remoteAddress();
       String port = gate == httpGate ? "http_port" : "dstore_port";
       String message =
-          "a connection from "
-              + ConnectionFailureLog.host(from)
-              + " to "
-              + port
-              + " has failed: "
-              + reason;
+          "a connection from %s to %s has failed: %s"
+              .formatted(ConnectionFailureLog.host(from), port, reason);
       if (from instanceof InetSocketAddress host && transport.isMembersHost(host.getAddress())) {
         failures.warnOfMember(from, reason, message);
       } else {
@@ -349,8 +229,8 @@ final class ClientPorts {
     public void client(ChannelHandlerContext ctx, boolean json) {
       Channel channel = ctx.channel();
       if (!Tls.isUsedOn(channel)) {
-        plain.incrementAndGet();
-        channel.closeFuture().addListener(closed -> plain.decrementAndGet());
+        plainConnections.incrementAndGet();
+        channel.closeFuture().addListener(closed -> plainConnections.decrementAndGet());
       }
       openSession(channel, transport.callers().of(channel));
       ctx.pipeline().addLast(anonymousTime.meter());
@@ -361,7 +241,7 @@ final class ClientPorts {
         Objects.requireNonNull(httpConnections, "a connection came before http_port was open")
             .accept(channel);
       } else if (refused) {
-        add(ctx.pipeline(), PlainTextRefusal.refusal(json));
+        add(ctx.pipeline(), TextConnection.refusal(TLS_ONLY, json));
       } else {
         enter(ctx.pipeline());
       }
@@ -399,7 +279,7 @@ final class ClientPorts {
     private void add(ChannelPipeline pipeline, byte @Nullable [] refusal) {
       ClientSession session = ClientSession.of(pipeline.channel());
       pipeline.addLast(new TextConnection(session, parser, limits.requestTimeoutMs(), refusal));
-      clients.add(pipeline.channel());
+      textClients.add(pipeline.channel());
     }
 
     private void leave() {
