@@ -165,7 +165,7 @@ public sealed interface Edit {
     return !last || (force && owner)
         ? made
         : refused(
-            "user " + user.name() + " is the last with the role " + AccessRequest.ADMIN,
+            "user " + user.name() + " is the last user with the role " + AccessRequest.ADMIN,
             "grant the role to another user first, or add FORCE over the control socket");
   }
 

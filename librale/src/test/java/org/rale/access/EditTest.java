@@ -120,8 +120,8 @@ final class EditTest {
   @Test
   void theLastAdministratorStays() {
     make(new AddUser("alice", ANY, "admin"), new AddUser("bob", ANY, null));
-    isRefused(new RemoveUser("alice", true), "alice is the last with the role admin");
-    isRefused(new RevokeRole("alice", "admin", true), "the last with the role admin");
+    isRefused(new RemoveUser("alice", true), "alice is the last user with the role admin");
+    isRefused(new RevokeRole("alice", "admin", true), "the last user with the role admin");
     assertThat(Edit.of(users, new RemoveUser("alice", true), null, /* owner= */ true))
         .isInstanceOf(Edit.Made.class);
     assertThat(Edit.of(users, new RemoveUser("alice", false), null, /* owner= */ true))

@@ -54,7 +54,8 @@ class DbIT {
 
   @Test
   void theDaemonThatHasTheFileOpenIsNamedAndNoneForACopyOrAFileAtRest() throws Exception {
-    String open = "open in         raled, process " + node.pid() + ": all of this is as of now\n";
+    String open =
+        "open in         raled, process " + node.pid() + ": the contents may still change\n";
     Cli.Ended check = db("check", node.clusterDb());
     assertThat(check.exitCode()).isZero();
     assertThat(check.err()).isEmpty();
@@ -133,7 +134,7 @@ class DbIT {
     Cli.Ended check = db("check", file);
     assertThat(check.exitCode()).isEqualTo(1);
     assertThat(check.err())
-        .startsWith("ralectrl: error: not enough memory for what file \"" + file + "\" holds\n")
+        .startsWith("ralectrl: error: not enough memory to load file \"" + file + "\"\n")
         .contains("ralectrl: hint: Set RALE_JAVA_OPTS=-Xmx4g");
   }
 
@@ -159,7 +160,7 @@ class DbIT {
         .isEqualTo(
             """
             ralectrl: error: could not open file "%s": Permission denied
-            ralectrl: hint: Run this as the user of raled: cluster.db is for that one alone.
+            ralectrl: hint: Run as raled's user; no other user can read cluster.db.
             """
                 .formatted(node.clusterDb()));
   }

@@ -77,7 +77,7 @@ class HooksIT {
           () ->
               node.log().contains("on_role_change says: it hangs")
                   && node.log()
-                      .contains("on_role_change has run for 1 s, its hook_timeout, and is ended")
+                      .contains("terminating on_role_change: it exceeded hook_timeout (1 s)")
                   && node.log().contains("on_role_change failed with 137 after ")
                   && node.log().contains("on_membership_change says: it fails")
                   && node.log().contains("on_membership_change failed with 3 after "));
@@ -102,7 +102,7 @@ class HooksIT {
       node.signal("TERM");
       assertThat(node.exitCode()).isZero();
       Until.holds("it is killed", () -> ProcessHandle.of(shell).isEmpty());
-      assertThat(node.log()).contains("the hook that ran was killed, as raled ends");
+      assertThat(node.log()).contains("killed the running hook because raled is shutting down");
     }
   }
 }

@@ -156,7 +156,7 @@ class LifeIT {
     node.start();
     Cli.Ended stop = Cli.runAsNobody("STOP", "--socket", node.socket().toString());
     assertThat(stop.exitCode()).isEqualTo(3);
-    assertThat(stop.err()).contains("this user may not open the control socket of the node");
+    assertThat(stop.err()).contains("permission denied for the node's control socket");
   }
 
   @Test
@@ -170,7 +170,7 @@ class LifeIT {
       assertThat(ready).hasContent(node.readyLine() + "\n");
       Cli.Ended again = Cli.run("START", "--config", config);
       assertThat(again.exitCode()).isEqualTo(1);
-      assertThat(again.err()).contains("the node of " + config + " runs already");
+      assertThat(again.err()).contains("the node of " + config + " is already running");
     } finally {
       Cli.Ended stop = Cli.run("STOP", "--config", config);
       assertThat(stop).isEqualTo(new Cli.Ended(0, "node 1 stopped\n", ""));

@@ -99,7 +99,7 @@ class LockIT {
             "--",
             "true");
     assertThat(inside.exitCode()).isEqualTo(121);
-    assertThat(inside.err()).contains("is held by somebody else").contains("Holder: host=");
+    assertThat(inside.err()).contains("is held by another client").contains("Holder: host=");
   }
 
   @Test
@@ -160,7 +160,7 @@ class LockIT {
     node.kill9();
     assertThat(holder.waitFor()).isEqualTo(122);
     assertThat(read("term")).isEqualTo("in order\n");
-    assertThat(read("err")).contains("the lock was lost, and the command was ended by TERM: ");
+    assertThat(read("err")).contains("the lock was lost, and the command was terminated by TERM: ");
     node.start();
   }
 

@@ -136,7 +136,7 @@ class TlsIT {
               "--tls-ca-file=" + ca.resolve("ca.crt"),
               "--tls-cert-file=" + other.resolve("node1.crt"),
               "--tls-key-file=" + other.resolve("node1.key"));
-      assertThat(ended.err()).contains("the server refuses the client certificate");
+      assertThat(ended.err()).contains("the server rejected the client certificate");
       Until.holds("the log says why", () -> node.log().contains("comes from an authority that"));
     }
   }

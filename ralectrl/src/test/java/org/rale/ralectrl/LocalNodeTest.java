@@ -71,7 +71,7 @@ class LocalNodeTest {
     try (FakeServer node = FakeServer.unix(socket, FakeServer.replying("{}"))) {
       Program.Run run = start(script("touch " + directory + "/started"));
       assertThat(run.exit()).isEqualTo(1);
-      assertThat(run.err()).contains("the node of %s runs already".formatted(config));
+      assertThat(run.err()).contains("the node of %s is already running".formatted(config));
       assertThat(directory.resolve("started")).doesNotExist();
       assertThat(node.requests()).hasSize(1);
     }

@@ -154,7 +154,7 @@ class LockTest {
           .failed(
               121,
               """
-              ralectrl: error: the lock "a" is held by somebody else
+              ralectrl: error: the lock "a" is held by another client
               ralectrl: detail: Holder: host=db1 pid=7
               ralectrl: hint: Wait for it with --wait SECONDS.
               """);
@@ -178,7 +178,7 @@ class LockTest {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, UNKNOWN, FREE))) {
       Program.Run run = lock(server, "--", "true");
       assertThat(run.exit()).isEqualTo(125);
-      assertThat(run.err()).doesNotContain("held by somebody else").contains("outcome unknown");
+      assertThat(run.err()).doesNotContain("held by another client").contains("outcome unknown");
       assertThat(verbs(server))
           .containsExactly("GET", "LEASE GRANT", "TXN", "TXN", "GET", "LEASE REVOKE");
     }

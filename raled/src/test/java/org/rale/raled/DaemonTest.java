@@ -103,12 +103,12 @@ class DaemonTest {
         .isEqualTo(
             """
             INFO raled: SIGHUP: reloading FILE
-            WARNING raled: FILE:3: warning: node_id can't be changed while raled runs
-            \t  detail: It was changed from 1 to 2. The new value needs a restart.
+            WARNING raled: FILE:3: warning: node_id cannot be changed while raled is running
+            \t  detail: It was changed from 1 to 2. The new value takes effect after a restart.
             INFO raled: reloaded: dstore_keep_alive_timeout: 10 to 20
             INFO raled: SIGHUP: reloading FILE
-            WARNING raled: FILE:3: warning: node_id can't be changed while raled runs
-            \t  detail: It was changed from 1 to 2. The new value needs a restart.
+            WARNING raled: FILE:3: warning: node_id cannot be changed while raled is running
+            \t  detail: It was changed from 1 to 2. The new value takes effect after a restart.
             INFO raled: reloaded: nothing changed
             """
                 .replace("FILE", file.toString()));

@@ -304,7 +304,8 @@ class LauncherIT {
     assertThat(ended.exitCode()).isEqualTo(1);
     assertThat(ended.err())
         .contains(
-            "ERROR raled: thread faulty failed: raled ends", "AssertionError: broken invariant");
+            "ERROR raled: thread faulty failed: raled is exiting",
+            "AssertionError: broken invariant");
   }
 
   @Test

@@ -93,8 +93,8 @@ class MainTest {
                 "--config",
                 config("allow_plain = on\nshared_secret = short\nraled_log_file = own.log\n")))
         .isZero();
-    assertThat(err()).contains("allow_plain = true lets in");
-    assertThat(dir.resolve("log/own.log")).content().contains("allow_plain = true lets in");
+    assertThat(err()).contains("allow_plain = true accepts");
+    assertThat(dir.resolve("log/own.log")).content().contains("allow_plain = true accepts");
   }
 
   private String out() {
@@ -244,7 +244,9 @@ class MainTest {
             line ->
                 assertThat(line).isEqualTo("FAILED  log directory D/log: it is not a directory"),
             line ->
-                assertThat(line).startsWith("FAILED  PID file D/pid: ").contains("no process id"));
+                assertThat(line)
+                    .startsWith("FAILED  PID file D/pid: ")
+                    .contains("not contain a process id"));
   }
 
   @Test
@@ -343,7 +345,7 @@ class MainTest {
     Files.writeString(pidFile, "precious");
     assertThat(run("-c", config(""), "-p", pidFile.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(out()).isEmpty();
-    assertThat(err()).contains("holds no process id");
+    assertThat(err()).contains("does not contain a process id");
     assertThat(pidFile).hasContent("precious");
   }
 
@@ -351,6 +353,6 @@ class MainTest {
   void aLogThatCannotBeOpenedIsAFailure() throws IOException {
     Files.writeString(dir.resolve("log"), "");
     assertThat(run("-c", config(""), "-p", pidFile.toString())).isEqualTo(ExitCode.FAILED);
-    assertThat(err()).startsWith("raled: the log file " + dir + "/log/raled1.log can't be written");
+    assertThat(err()).startsWith("raled: could not open log file " + dir + "/log/raled1.log: ");
   }
 }

@@ -39,7 +39,7 @@ class RaleNodeTest {
                               + " file back while the others live: it may have forgotten a"
                               + " vote. \"ralectrl DB check "
                               + dir.resolve("cluster.db")
-                              + "\" says what is readable in it."));
+                              + "\" shows what is still readable."));
     }
   }
 

@@ -44,7 +44,7 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
         throw Failure.of(
             e.exitCode(),
             ErrorCode.FORBIDDEN,
-            "this user may not open the control socket of the node",
+            "permission denied for the node's control socket",
             e.details(),
             "Run as raled's user, or as a member of the socket's group.");
       }

@@ -39,7 +39,7 @@ final class StartCommand implements Command {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.BAD_REQUEST,
-          "the node of %s runs already".formatted(config),
+          "the node of %s is already running".formatted(config),
           List.of("It answers on %s.".formatted(socket)),
           "Check it with STATUS --config " + config + ".");
     }

@@ -28,7 +28,7 @@ record CheckReport(Path path, ClusterDbFile file, Survey survey, OptionalLong da
     field(text, "verdict", damage == null ? "sound" : "damaged at byte " + damage.offset());
     field(text, "file", path + ", " + Count.of(file.size(), "byte"));
     if (daemon.isPresent()) {
-      field(text, "open in", "raled%s: all of this is as of now".formatted(process()));
+      field(text, "open in", "raled%s: the contents may still change".formatted(process()));
     }
     if (Files.isSymbolicLink(path)) {
       field(text, "link", "this is a symbolic link, which raled refuses to open");

@@ -46,7 +46,7 @@ final class FileFailures {
       return "Specify the file in it: " + path.resolve("cluster.db") + ".";
     }
     return message.endsWith("Permission denied")
-        ? "Run this as the user of raled: cluster.db is for that one alone."
+        ? "Run as raled's user; no other user can read cluster.db."
         : null;
   }
 

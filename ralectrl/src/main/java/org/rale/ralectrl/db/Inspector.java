@@ -112,7 +112,7 @@ public final class Inspector {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
-          "not enough memory for what file \"" + path + "\" holds",
+          "not enough memory to load file \"" + path + "\"",
           List.of(
               "The file has %d bytes; the Java heap is limited to %d MiB."
                   .formatted(file.size(), Runtime.getRuntime().maxMemory() >> 20)),

@@ -199,7 +199,7 @@ final class Acquisition {
     return Failure.of(
         ExitCode.LOCK_IS_HELD,
         ErrorCode.REVISION_MISMATCH,
-        "the lock \"%s\" is held by somebody else".formatted(name),
+        "the lock \"%s\" is held by another client".formatted(name),
         state.isFree() ? List.of() : List.of("Holder: " + state.holder().toText()),
         "Wait for it with --wait SECONDS.");
   }

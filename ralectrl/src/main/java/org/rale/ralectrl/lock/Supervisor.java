@@ -83,7 +83,7 @@ final class Supervisor implements AutoCloseable {
     if (!schedule.isLost(System.nanoTime())) {
       return command.exitCode();
     }
-    return lost(termSent ? "ended by TERM" : "not stopped in time, but exited by itself");
+    return lost(termSent ? "terminated by TERM" : "not stopped in time, but exited by itself");
   }
 
   /**

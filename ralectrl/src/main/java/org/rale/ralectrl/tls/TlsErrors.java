@@ -25,9 +25,10 @@ final class TlsErrors {
     String alert = message.substring(ALERT.length());
     return switch (alert) {
       case "bad_certificate", "certificate_unknown", "unsupported_certificate", "access_denied" ->
-          "the server refuses the client certificate ("
+          "the server rejected the client certificate ("
               + alert
-              + "): is it valid today, and its CA in the server's tls_ca_file?";
+              + "); check that it is currently valid and that its CA is in the server's"
+              + " tls_ca_file";
       case "certificate_required" -> "the server requires a client certificate";
       case "certificate_expired" ->
           "the client certificate has expired, or the server's clock is wrong";

@@ -89,7 +89,7 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
             .orElseThrow(() -> new IllegalStateException(key.name() + " changed, but is not set"));
     return Problem.warning(
         place,
-        key.name() + " can't be changed while raled runs",
-        "It was changed from " + change + ". The new value needs a restart.");
+        key.name() + " cannot be changed while raled is running",
+        "It was changed from " + change + ". The new value takes effect after a restart.");
   }
 }

@@ -223,7 +223,7 @@ final class SecurityReader {
     if (!security.isOpen() && security.allowPlain()) {
       warn(
           settings.firstPlace(ALLOW_PLAIN),
-          "allow_plain = true lets in nodes and clients without protection",
+          "allow_plain = true accepts unprotected connections from nodes and clients",
           "Use it only while rolling out TLS or a shared secret.");
     }
     if (security.tls().isPresent() && security.secrets().isEmpty() && !security.allowPlain()) {

@@ -65,7 +65,7 @@ final class HookRun {
     try {
       readWhile(startNanos, limit, process::isAlive);
       if (process.isAlive()) {
-        log.warn("{} has run for {} s, its hook_timeout, and is ended", name, limit.toSeconds());
+        log.warn("terminating {}: it exceeded hook_timeout ({} s)", name, limit.toSeconds());
         terminate();
       }
       long ms = (System.nanoTime() - startNanos) / 1_000_000;

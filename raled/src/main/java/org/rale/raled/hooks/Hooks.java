@@ -100,7 +100,7 @@ public final class Hooks {
         roleHook.runIfChanged(commands.onRoleChange(), last.stopped());
       }
     } catch (InterruptedException e) {
-      log.warn("the hook that ran was killed, as raled ends");
+      log.warn("killed the running hook because raled is shutting down");
     }
   }
 

@@ -62,7 +62,7 @@ final class Destinations {
           }
           Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
         } catch (IOException e) {
-          throw new IOException("the log file " + file + " can't be written: " + e, e);
+          throw new IOException("could not open log file " + file + ": " + e, e);
         }
       }
       case SYSLOG -> SyslogAppender.probe(syslog);

@@ -118,8 +118,8 @@ public final class PidFile {
       throw new RefusedException(
           "PID file "
               + path
-              + " holds no process id, so it is not raled's: remove it, or choose another with"
-              + " --pid-file");
+              + " does not contain a process id, so it is not raled's: remove it, or choose another"
+              + " with --pid-file");
     }
     if (other.get() != ownPid && isRaled(other.get())) {
       throw new RefusedException(

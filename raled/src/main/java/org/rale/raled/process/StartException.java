@@ -29,7 +29,7 @@ public final class StartException extends Exception {
   public static String describe(ClusterDbException e) {
     String words = e.getMessage() + ". " + e.detail() + " " + e.hint();
     return e.kind() == ClusterDbException.Kind.DAMAGED
-        ? words + " \"ralectrl DB check " + e.file() + "\" says what is readable in it."
+        ? words + " \"ralectrl DB check " + e.file() + "\" shows what is still readable."
         : words;
   }
 }

@@ -25,7 +25,7 @@ public final class UncaughtErrors {
   private static void halt(Thread thread, Throwable thrown, Runnable flushLogs) {
     try {
       Logger log = LoggerFactory.getLogger(UncaughtErrors.class);
-      log.error("thread {} failed: raled ends", thread.getName(), thrown);
+      log.error("thread {} failed: raled is exiting", thread.getName(), thrown);
       flushLogs.run();
     } finally {
       // Not {@code exit}: its shutdown hooks might wait for the thread that has just failed.

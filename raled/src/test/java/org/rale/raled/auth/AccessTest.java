@@ -285,7 +285,7 @@ final class AccessTest {
   @Test
   void onlyTheOwnerOfTheControlSocketRemovesTheLastAdministrator() throws Exception {
     Client alice = node.client("alice", "a1");
-    isRefused(alice, "USER REMOVE alice FORCE", "user alice is the last with the role admin");
+    isRefused(alice, "USER REMOVE alice FORCE", "user alice is the last user with the role admin");
     assertThat(owner.ask("USER REMOVE alice FORCE")).isEqualTo("OK: user alice removed");
   }
 

@@ -31,17 +31,17 @@ class ReloadTest {
     assertThat(reload.needRestart().stream().map(Problem::render))
         .containsExactly(
             """
-            n.conf:1: warning: node_id can't be changed while raled runs
-              detail: It was changed from 2 to 3. The new value needs a restart.\
+            n.conf:1: warning: node_id cannot be changed while raled is running
+              detail: It was changed from 2 to 3. The new value takes effect after a restart.\
             """,
             """
-            n.conf:3: warning: node_priority can't be changed while raled runs
-              detail: It was changed from 3 to 1. The new value needs a restart.\
+            n.conf:3: warning: node_priority cannot be changed while raled is running
+              detail: It was changed from 3 to 1. The new value takes effect after a restart.\
             """,
             """
-            n.conf:3: warning: communication_socket can't be changed while raled runs
+            n.conf:3: warning: communication_socket cannot be changed while raled is running
               detail: It was changed from /tmp/rale_<rale_port>.sock to /tmp/x. The new value\
-             needs a restart.\
+             takes effect after a restart.\
             """);
     assertThat(reload.config().nodeId()).isEqualTo(2);
     assertThat(reload.config().nodePriority()).isEqualTo(3);

@@ -249,7 +249,7 @@ class HooksTest {
     hooks.stop(Duration.ofMillis(200));
     long shell = Long.parseLong(read("up").strip());
     await(() -> ProcessHandle.of(shell).isEmpty());
-    assertThat(logged("the hook that ran was killed, as raled ends")).isTrue();
+    assertThat(logged("killed the running hook because raled is shutting down")).isTrue();
   }
 
   @Test
@@ -260,7 +260,7 @@ class HooksTest {
     Thread hurry =
         new Thread(
             () -> {
-              while (!logged("was killed")) {
+              while (!logged("killed the running hook")) {
                 hooks.hurry();
                 LockSupport.parkNanos(5_000_000);
               }
@@ -268,6 +268,6 @@ class HooksTest {
     hurry.start();
     hooks.stop(LONG.multipliedBy(10));
     hurry.join();
-    assertThat(logged("the hook that ran was killed, as raled ends")).isTrue();
+    assertThat(logged("killed the running hook because raled is shutting down")).isTrue();
   }
 }

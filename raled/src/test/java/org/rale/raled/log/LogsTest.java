@@ -173,7 +173,7 @@ class LogsTest {
     NodeConfig bad = config(files("raled_log_file = d"));
     assertThatThrownBy(() -> logs.apply(bad))
         .isInstanceOf(IOException.class)
-        .hasMessageStartingWith("the log file " + dir + "/d can't be written");
+        .hasMessageStartingWith("could not open log file " + dir + "/d: ");
     context.getLogger("a").info("still here");
     logs.close();
     assertThat(read("raled1.log")).endsWith("raled: still here\n");

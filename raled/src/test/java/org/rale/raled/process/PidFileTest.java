@@ -133,7 +133,7 @@ class PidFileTest {
   void whatIsNotOursIsNotReplaced() throws IOException {
     for (String content : new String[] {"\n", "hello", "-1\n", "0\n", "1 2\n", "9".repeat(100)}) {
       Files.writeString(path, content);
-      refused("holds no process id");
+      refused("does not contain a process id");
       assertThat(path).hasContent(content);
     }
     Files.delete(path);
