@@ -36,7 +36,7 @@ import org.rale.raled.process.StartException;
 import org.rale.raled.process.Warmup;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.seal.SealWarmup;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.startup.MemberEntryCheck;
 import org.rale.raled.startup.MemberListCheck;
 import org.rale.raled.startup.StartProgress;
@@ -114,7 +114,7 @@ public final class RaleNode implements Node {
     }
     Network net = bind();
     network = net;
-    net.open(new Sessions(access, this::handler, HeapBudget.clientBytes()));
+    net.open(new SessionFactory(access, this::handler, HeapBudget.clientBytes()));
     if (config.httpPort() != 0) {
       HttpPort starting = StartupRoutes.port(progress::refusal, () -> http != null);
       net.openHttp(connection -> httpConnection(connection, starting));

@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.client.Access;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -34,7 +34,7 @@ public final class Bench {
 
   private final BenchSettings settings;
   private final List<ServerAddress> servers;
-  private final Access access;
+  private final ConnectionSecurity access;
   private final Output output;
   private final boolean terminal;
   private final byte[] text;
@@ -47,7 +47,7 @@ public final class Bench {
   public Bench(
       BenchSettings settings,
       List<ServerAddress> servers,
-      Access access,
+      ConnectionSecurity access,
       Output output,
       boolean terminal) {
     this.settings = settings;

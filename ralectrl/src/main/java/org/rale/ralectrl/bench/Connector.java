@@ -6,7 +6,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.ralectrl.client.Access;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerConnection;
@@ -19,7 +19,7 @@ import org.rale.request.ErrorCode;
  *
  * @param timeout the time limit for all servers together
  */
-record Connector(List<ServerAddress> servers, Access access, Duration timeout) {
+record Connector(List<ServerAddress> servers, ConnectionSecurity access, Duration timeout) {
   Connector {
     servers = List.copyOf(servers);
   }

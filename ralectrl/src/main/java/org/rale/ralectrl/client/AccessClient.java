@@ -16,7 +16,8 @@ import org.rale.request.AccessResponse;
  * @param servers at least one, in the order to try them
  * @param timeout the time limit for all servers together
  */
-public record AccessClient(List<ServerAddress> servers, Access access, Duration timeout) {
+public record AccessClient(
+    List<ServerAddress> servers, ConnectionSecurity access, Duration timeout) {
   /**
    * A successful reply.
    *

@@ -37,7 +37,7 @@ public final class ClusterClient {
   /** Why a user can't open a control socket. */
   static final String PERMISSION_DENIED = "permission denied";
 
-  private final Access access;
+  private final ConnectionSecurity access;
   private final Duration timeout;
 
   /** The servers in the order to try them. The one that replied last comes first. */
@@ -47,7 +47,7 @@ public final class ClusterClient {
    * @param addresses the servers, at least one, in the order to try them
    * @param timeout the time limit of a request, for all servers together
    */
-  public ClusterClient(List<ServerAddress> addresses, Access access, Duration timeout) {
+  public ClusterClient(List<ServerAddress> addresses, ConnectionSecurity access, Duration timeout) {
     this.addresses = List.copyOf(addresses);
     this.access = access;
     this.timeout = timeout;

@@ -20,7 +20,7 @@ public final class KeyWatcher implements Closeable {
 
   private final Servers servers;
   private final Bytes prefix;
-  private final Access access;
+  private final ConnectionSecurity access;
   private final Duration timeout;
   private int current;
   private SingleServerClient server;
@@ -37,7 +37,11 @@ public final class KeyWatcher implements Closeable {
    * @param timeout how long to keep trying while no server gives a usable reply
    */
   public KeyWatcher(
-      List<ServerAddress> servers, Access access, Bytes prefix, long from, Duration timeout) {
+      List<ServerAddress> servers,
+      ConnectionSecurity access,
+      Bytes prefix,
+      long from,
+      Duration timeout) {
     this.servers = new Servers(servers);
     this.prefix = prefix;
     this.access = access;

@@ -20,7 +20,7 @@ public final class LeaderWatcher implements Closeable {
   private static final long PAUSE_MS = 100;
 
   private final List<ServerAddress> servers;
-  private final Access access;
+  private final ConnectionSecurity access;
   private final Duration timeout;
   private int current;
   private SingleServerClient server;
@@ -35,7 +35,7 @@ public final class LeaderWatcher implements Closeable {
    * @param servers the servers, at least one, in the order to try them
    * @param timeout how long to keep trying while no server gives a usable reply
    */
-  public LeaderWatcher(List<ServerAddress> servers, Access access, Duration timeout) {
+  public LeaderWatcher(List<ServerAddress> servers, ConnectionSecurity access, Duration timeout) {
     this.servers = List.copyOf(servers);
     this.access = access;
     this.timeout = timeout;

@@ -50,7 +50,8 @@ public final class ServerConnection implements Closeable {
    * @throws IOException if that fails; {@link #reason} explains it to the user
    * @throws Failure if the settings of {@code access} are wrong
    */
-  public static ServerConnection open(ServerAddress server, Access access, Deadline deadline)
+  public static ServerConnection open(
+      ServerAddress server, ConnectionSecurity access, Deadline deadline)
       throws IOException, Failure {
     if (server instanceof ServerAddress.Unix unix) {
       return connect(UnixDomainSocketAddress.of(unix.path()), deadline);
@@ -73,7 +74,7 @@ public final class ServerConnection implements Closeable {
       InetAddress address,
       ServerAddress.Tcp server,
       @Nullable TlsContext tls,
-      Access access,
+      ConnectionSecurity access,
       Deadline deadline)
       throws IOException, Failure {
     ServerConnection connection = connect(new InetSocketAddress(address, server.port()), deadline);

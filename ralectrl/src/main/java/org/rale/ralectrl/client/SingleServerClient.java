@@ -21,14 +21,14 @@ public final class SingleServerClient implements Closeable {
   private static final int MAX_ATTEMPTS = 3;
 
   private final ServerAddress server;
-  private final Access access;
+  private final ConnectionSecurity access;
   private final Duration timeout;
   private @Nullable ServerConnection connection;
 
   /**
    * @param timeout the time limit of each request
    */
-  public SingleServerClient(ServerAddress server, Access access, Duration timeout) {
+  public SingleServerClient(ServerAddress server, ConnectionSecurity access, Duration timeout) {
     this.server = server;
     this.access = access;
     this.timeout = timeout;

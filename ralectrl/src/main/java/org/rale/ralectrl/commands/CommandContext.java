@@ -7,9 +7,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.rale.ralectrl.client.Access;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ClusterClient;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.Failure;
@@ -30,7 +30,7 @@ import org.rale.request.Response;
 public record CommandContext(
     GlobalOptions options,
     Map<String, String> environment,
-    Access access,
+    ConnectionSecurity access,
     InputStream input,
     Output output,
     boolean terminal) {
@@ -48,7 +48,7 @@ public record CommandContext(
       InputStream input,
       Output output,
       boolean terminal) {
-    Access access = new Credentials(options, environment, output);
+    ConnectionSecurity access = new Credentials(options, environment, output);
     return new CommandContext(options, environment, access, input, output, terminal);
   }
 

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.ralectrl.client.Access;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
@@ -32,7 +32,7 @@ import org.rale.settings.SecretLine;
  * ClientSettings}. The TLS files may also come from the local node's configuration, if this user
  * can read it.
  */
-final class Credentials implements Access {
+final class Credentials implements ConnectionSecurity {
   private final GlobalOptions options;
   private final Map<String, String> environment;
   private final Output output;

@@ -6,8 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.rale.ralectrl.client.Access;
 import org.rale.ralectrl.client.ClusterClient;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
@@ -124,7 +124,9 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
 
   private static ClusterClient client(ServerAddress.Unix socket, Deadline deadline) {
     return new ClusterClient(
-        List.of(socket), Access.OPEN, Duration.ofMillis(Math.max(1, deadline.leftMs())));
+        List.of(socket),
+        ConnectionSecurity.OPEN,
+        Duration.ofMillis(Math.max(1, deadline.leftMs())));
   }
 
   private static long number(Response.StatusReport status, String name) {

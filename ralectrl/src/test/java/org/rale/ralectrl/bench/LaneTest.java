@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.rale.ralectrl.client.Access;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 
 /** One connection: what goes out when, which reply belongs to which request, what breaks it. */
@@ -126,7 +126,7 @@ class LaneTest {
       int outstanding,
       RequestLines lines,
       Work work) {
-    Connector connector = new Connector(servers, Access.OPEN, timeout);
+    Connector connector = new Connector(servers, ConnectionSecurity.OPEN, timeout);
     return new Lane(connector, outstanding, lines, work, stop::get);
   }
 

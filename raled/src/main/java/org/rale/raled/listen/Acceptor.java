@@ -35,7 +35,7 @@ import org.rale.raled.peer.NettyTransport;
 import org.rale.raled.security.Layers;
 import org.rale.raled.security.Tls;
 import org.rale.raled.session.ClientSession;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.text.OverflowClient;
 import org.rale.raled.text.TextConnection;
 import org.rale.request.ErrorCode;
@@ -78,7 +78,7 @@ final class Acceptor {
   final ChannelGroup textClients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   // Each is set before its ports accept connections.
-  volatile @Nullable Sessions sessions;
+  volatile @Nullable SessionFactory sessions;
   volatile @Nullable Consumer<Channel> httpConnections;
 
   Acceptor(ClientLimits limits, NettyTransport transport, Layers layers) {

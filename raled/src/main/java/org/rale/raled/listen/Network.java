@@ -29,7 +29,7 @@ import org.rale.raled.peer.NettyTransport;
 import org.rale.raled.peer.udp.DatagramPort;
 import org.rale.raled.peer.udp.TransportCounters;
 import org.rale.raled.security.Layers;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.text.TextConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -186,7 +186,7 @@ public final class Network implements AutoCloseable {
    * Begins to accept connections. Other nodes can link as soon as the transport has started; until
    * then their connections are closed, and they dial again. Called once.
    */
-  public void open(Sessions sessions) {
+  public void open(SessionFactory sessions) {
     acceptor.sessions = sessions;
     tcp.config().setAutoRead(true);
     control.config().setAutoRead(true);

@@ -38,7 +38,7 @@ public final class ClientSession {
   private static final AttributeKey<ClientSession> KEY =
       AttributeKey.valueOf(ClientSession.class, "session");
 
-  final Sessions shared;
+  final SessionFactory shared;
   final Channel channel;
   private final GuardedLoop loop;
   final boolean pipelined;
@@ -61,7 +61,7 @@ public final class ClientSession {
   private boolean deliveringReply;
 
   ClientSession(
-      Sessions shared,
+      SessionFactory shared,
       Channel channel,
       boolean pipelined,
       Authenticator authenticator,

@@ -18,7 +18,7 @@ import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
 import org.rale.raled.LoneNode;
 import org.rale.raled.session.ClientSession;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
@@ -30,7 +30,7 @@ public final class GuardedNode implements AutoCloseable {
   private static final int PATIENCE_MS = 20_000;
 
   public final Access access;
-  public final Sessions sessions;
+  public final SessionFactory sessions;
   final Rale rale;
   private final DefaultEventLoop loop = new DefaultEventLoop();
 
@@ -58,7 +58,7 @@ public final class GuardedNode implements AutoCloseable {
             "USER ADD");
     rale = LoneNode.create(directory, this::turned);
     started.complete(rale);
-    sessions = new Sessions(access, connection -> rale::submit, TestSessions.MEMORY_BYTES);
+    sessions = new SessionFactory(access, connection -> rale::submit, TestSessions.MEMORY_BYTES);
     LoneNode.start(rale);
   }
 

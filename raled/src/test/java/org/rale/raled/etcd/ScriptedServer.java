@@ -28,7 +28,7 @@ import org.rale.raled.http.HttpPort;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.replica.ClusterView;
 import org.rale.wire.Identity;
@@ -42,7 +42,7 @@ final class ScriptedServer implements AutoCloseable {
   private final MultiThreadIoEventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
   final Access access;
-  final Sessions sessions;
+  final SessionFactory sessions;
   private final EtcdServer server;
   private final HttpPort http;
   private final Channel port;
@@ -62,7 +62,7 @@ final class ScriptedServer implements AutoCloseable {
   ScriptedServer(
       RequestHandler requests, @Nullable Supplier<ClusterView> live, LongSupplier appliedIndex) {
     access = new Access(requests, appliedIndex, /* required= */ false, "");
-    sessions = new Sessions(access, connection -> requests, MEMORY_BYTES);
+    sessions = new SessionFactory(access, connection -> requests, MEMORY_BYTES);
     server =
         EtcdServer.start(
             requests,

@@ -31,7 +31,7 @@ import org.rale.raled.members.MemberConnection;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.session.ClientSession;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.replica.ClusterView;
 import org.rale.request.Limits;
@@ -159,7 +159,7 @@ public final class TestNode implements PeerEvents, AutoCloseable {
     transport.start(this, view);
     RequestHandler pong = (request, timeoutMs, reply) -> reply.accept(new Response.Pong());
     network.open(
-        new Sessions(TestSessions.noUsers(), connection -> pong, TestSessions.MEMORY_BYTES) {
+        new SessionFactory(TestSessions.noUsers(), connection -> pong, TestSessions.MEMORY_BYTES) {
           @Override
           public ClientSession open(
               Channel channel,

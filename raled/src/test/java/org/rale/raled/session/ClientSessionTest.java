@@ -18,7 +18,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
-/** Sessions of independent calls, as gRPC and HTTP have them. */
+/** SessionFactory of independent calls, as gRPC and HTTP have them. */
 class ClientSessionTest {
   private static final Request GET = new Request.Get(Bytes.utf8("a"), false);
   private static final Response SHORT = new Response.Value(Bytes.utf8("v"), 1, 1, 1);
@@ -28,8 +28,8 @@ class ClientSessionTest {
 
   private final List<Pending> atNode = new ArrayList<>();
   private final List<Response> replies = new ArrayList<>();
-  private final Sessions sessions =
-      new Sessions(
+  private final SessionFactory sessions =
+      new SessionFactory(
           TestSessions.noUsers(),
           connection -> (request, timeoutMs, reply) -> atNode.add(new Pending(request, reply)),
           2 << 20);

@@ -8,7 +8,7 @@ import org.rale.raled.auth.Caller;
 import org.rale.raled.io.RequestHandler;
 import org.rale.request.Response.Failed;
 
-/** Sessions for tests. */
+/** SessionFactory for tests. */
 public final class TestSessions {
   public static final long MEMORY_BYTES = 128 << 20;
 
@@ -23,12 +23,12 @@ public final class TestSessions {
         "");
   }
 
-  public static Sessions of(RequestHandler node) {
-    return new Sessions(noUsers(), connection -> node, MEMORY_BYTES);
+  public static SessionFactory of(RequestHandler node) {
+    return new SessionFactory(noUsers(), connection -> node, MEMORY_BYTES);
   }
 
   /** Opens the session of a connection to {@code http_port}. */
-  public static ClientSession http(Sessions sessions, Channel channel) {
+  public static ClientSession http(SessionFactory sessions, Channel channel) {
     return sessions.open(channel, /* pipelined= */ false, Caller.NOBODY, proof -> Optional.empty());
   }
 

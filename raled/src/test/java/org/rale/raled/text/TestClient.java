@@ -16,7 +16,7 @@ import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.limits.ClientLimits;
 import org.rale.raled.session.ClientSession;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.request.Limits;
 
@@ -27,11 +27,11 @@ public final class TestClient {
   /** The sessions of one node. Each connection has a scripted node of its own behind it. */
   static final class Server {
     final Access access = TestSessions.noUsers();
-    final Sessions sessions;
+    final SessionFactory sessions;
     private PendingRequests next = new PendingRequests();
 
     Server(long memoryBytes) {
-      sessions = new Sessions(access, connection -> next, memoryBytes);
+      sessions = new SessionFactory(access, connection -> next, memoryBytes);
     }
 
     Server() {

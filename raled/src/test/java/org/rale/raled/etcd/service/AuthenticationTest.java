@@ -29,7 +29,7 @@ import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
 import org.rale.raled.session.Client;
 import org.rale.raled.session.ClientSession;
-import org.rale.raled.session.Sessions;
+import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.request.AccessRequest;
 import org.rale.request.ErrorCode;
@@ -64,7 +64,7 @@ class AuthenticationTest {
 
   private ClientSession session() {
     return TestSessions.http(
-        new Sessions(
+        new SessionFactory(
             access, connection -> (request, timeoutMs, reply) -> {}, TestSessions.MEMORY_BYTES),
         new EmbeddedChannel());
   }

@@ -14,7 +14,7 @@ import org.rale.raled.limits.FairShare;
 import org.rale.raled.limits.MemoryPool;
 
 /** Opens the sessions of a node, and owns the limits that they share. */
-public class Sessions {
+public class SessionFactory {
   /** More would only lengthen the batches that a short request waits for. */
   private static final long MAX_BYTES_IN_FLIGHT = 8 << 20;
 
@@ -38,7 +38,7 @@ public class Sessions {
    *     does
    * @param memoryBytes for the requests and replies of all clients
    */
-  public Sessions(Access access, LongFunction<RequestHandler> node, long memoryBytes) {
+  public SessionFactory(Access access, LongFunction<RequestHandler> node, long memoryBytes) {
     this.access = access;
     this.authorizer = new Authorizer(access);
     this.node = node;

@@ -11,10 +11,10 @@ import org.rale.request.AccessRequest;
  * The TLS settings and login for TCP connections. Control sockets need neither, so they are looked
  * up only when a TCP connection is opened.
  */
-public interface Access {
+public interface ConnectionSecurity {
   /** Neither TLS nor a login. */
-  Access OPEN =
-      new Access() {
+  ConnectionSecurity OPEN =
+      new ConnectionSecurity() {
         @Override
         public @Nullable TlsContext tls() {
           return null;
