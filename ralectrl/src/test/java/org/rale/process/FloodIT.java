@@ -11,12 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Many clients send long values to every node, more than the nodes have memory for. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Isolated("takes all processors, and must see no election")
 class FloodIT {
   private static final int CONNECTIONS_A_NODE = 10;
   private static final int PIPELINED = 6;
@@ -29,7 +32,10 @@ class FloodIT {
   /** The heap, as much for network buffers, and the virtual machine itself. */
   private static final int MEMORY_MB = 2 * HEAP_MB + 200;
 
-  private static final String OVERLOADED = "at once";
+  private static final String OVERLOADED = "overloaded";
+
+  /** The text protocol has no error codes. */
+  private static final Pattern REFUSAL = Pattern.compile("send fewer|too many long lines");
 
   @TempDir Path home;
 
@@ -50,7 +56,9 @@ class FloodIT {
           for (int i = 0; i < PIPELINED; i++) {
             String reply = client.reply();
             count(
-                reply.startsWith("OK: ") ? "OK" : reply.contains(OVERLOADED) ? OVERLOADED : reply);
+                reply.startsWith("OK: ")
+                    ? "OK"
+                    : REFUSAL.matcher(reply).find() ? OVERLOADED : reply);
           }
         }
       } catch (IOException e) {

@@ -65,8 +65,8 @@ class FoundingIT {
       node.set("cluster_members", node.founder());
       cluster.whole();
       assertThat(node.log())
-          .contains("cluster_members differs from cluster.db, which counts:")
-          .contains("node 1 is a member, and not listed; node 3 is a member, and not listed");
+          .contains("cluster_members differs from cluster.db, which takes precedence:")
+          .contains("node 1 is a member but is not listed; node 3 is a member but is not listed");
       assertThat(node.says("cluster_size", "3")).isTrue();
     }
   }

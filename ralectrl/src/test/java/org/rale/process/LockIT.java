@@ -20,6 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 class LockIT {
   private static final Path RALECTRL = Path.of("../scripts/ralectrl").toAbsolutePath().normalize();
 
+  /** For a holder that must keep its lock, however busy the machine is. */
+  private static final String LONG_TTL = "--ttl 120";
+
   @TempDir Path home;
   private final List<Process> processes = new ArrayList<>();
   private Daemon node;
@@ -49,7 +52,8 @@ class LockIT {
   private Process lock(String server, String options, String script) throws IOException {
     List<String> words = new ArrayList<>();
     // Whoever runs the tests in the background may ignore INT, and processes inherit that.
-    words.addAll(List.of("env", "--default-signal=INT", RALECTRL.toString(), "--server", server));
+    words.addAll(
+        List.of("env", "--default-signal=INT,HUP", RALECTRL.toString(), "--server", server));
     words.addAll(List.of(("LOCK job " + options).strip().split(" ")));
     words.addAll(List.of("--", "sh", "-c", script));
     ProcessBuilder builder = new ProcessBuilder(words).directory(home.toFile());
@@ -109,7 +113,7 @@ class LockIT {
             + " held";
     List<Process> all = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      all.add(lock("--wait 200", script));
+      all.add(lock(LONG_TTL + " --wait 200", script));
     }
     for (Process each : all) {
       assertThat(each.waitFor()).as(read("err")).isZero();
@@ -126,7 +130,7 @@ class LockIT {
     signal("KILL", holder.pid());
     Process next =
         lock(
-            "--wait 100",
+            LONG_TTL + " --wait 100",
             "for p in $(cat pid child); do kill -0 $p && echo $p; done >left; exit 0");
     assertThat(next.waitFor()).as(read("err")).isZero();
     assertThat(read("left")).isEmpty();
@@ -169,7 +173,7 @@ class LockIT {
     Process holder = lock("--ttl 6", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
     awaitFile("pid");
     signal("STOP", holder.pid());
-    assertThat(lock("--wait 100", "echo $RALE_LOCK_TOKEN >next").waitFor()).isZero();
+    assertThat(lock(LONG_TTL + " --wait 100", "echo $RALE_LOCK_TOKEN >next").waitFor()).isZero();
     assertThat(runs(read("pid"))).as("what fencing tokens are for").isTrue();
     signal("CONT", holder.pid());
     assertThat(holder.waitFor()).isEqualTo(122);
@@ -182,7 +186,7 @@ class LockIT {
     Process holder = lock("--ttl 6", "echo $$ >pid; while [ ! -e go ]; do sleep 0.05; done");
     awaitFile("pid");
     signal("STOP", holder.pid());
-    assertThat(lock("--wait 100", "true").waitFor()).isZero();
+    assertThat(lock(LONG_TTL + " --wait 100", "true").waitFor()).isZero();
     Files.writeString(file("go"), "");
     Path stat = Path.of("/proc/" + read("pid").strip() + "/stat");
     Until.holds(
@@ -205,7 +209,9 @@ class LockIT {
   void signalsArePassedOnAndTheLockIsGivenBack() throws Exception {
     for (String name : List.of("TERM", "HUP", "INT")) {
       Process holder =
-          lock("", "trap 'exit 5' " + name + "; echo >up" + name + "; while :; do sleep 0.1; done");
+          lock(
+              LONG_TTL,
+              "trap 'exit 5' " + name + "; echo >up" + name + "; while :; do sleep 0.1; done");
       awaitFile("up" + name);
       signal(name, holder.pid());
       assertThat(holder.waitFor()).as(name).isEqualTo(5);
@@ -215,7 +221,7 @@ class LockIT {
 
   @Test
   void whoWaitsCanBeInterrupted() throws Exception {
-    Process holder = lock("", "echo >up; exec sleep 1000");
+    Process holder = lock(LONG_TTL, "echo >up; exec sleep 1000");
     awaitFile("up");
     Process waiting = lock("--wait 1000", "echo never >never");
     Path pid = Path.of("/proc/" + waiting.pid() + "/status");
@@ -238,7 +244,7 @@ class LockIT {
   @Test
   void theLockIsHeldUntilNothingOfTheCommandIsLeft() throws Exception {
     Process holder =
-        lock("", "(while [ ! -e go ]; do sleep 0.05; done; echo >done) & echo >up; exit 3");
+        lock(LONG_TTL, "(while [ ! -e go ]; do sleep 0.05; done; echo >done) & echo >up; exit 3");
     awaitFile("up");
     assertThat(Cli.to(node, "LOCK", "job", "--", "true").exitCode()).isEqualTo(121);
     assertThat(holder.isAlive()).isTrue();

@@ -58,7 +58,7 @@ class LongStartIT {
       assertThat(duringTheStart(node, "GET k LOCAL")).startsWith("ERROR: node 1 is starting");
       node.awaitReady();
       assertThat(node.status()).containsEntry("last_applied", "" + (ENTRIES - 1));
-      assertThat(node.log()).contains("cluster.db is of no cluster yet");
+      assertThat(node.log()).contains("cluster.db belongs to no cluster yet");
     }
   }
 

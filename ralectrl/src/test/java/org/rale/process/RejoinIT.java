@@ -118,7 +118,7 @@ class RejoinIT {
       byte[] before = Files.readAllBytes(node.clusterDb());
       assertThat(node.launch("--rejoin").exitCode()).isEqualTo(1);
       assertThat(node.log())
-          .contains("node 3 can't rejoin: the cluster did not agree. Its data is as it was.")
+          .contains("node 3 can't rejoin: the cluster did not agree. Its data is unchanged.")
           .contains("no leader");
       assertThat(Files.readAllBytes(node.clusterDb())).isEqualTo(before);
 

@@ -78,7 +78,7 @@ class ShellIT {
           .isEqualTo(new Ended(0, "OK: v\n"));
       Ended stranger = sh(rale + ca + "/ca.crt; rale GET k");
       assertThat(stranger.exitCode()).isEqualTo(1);
-      assertThat(stranger.output()).startsWith("ERROR: only users");
+      assertThat(stranger.output()).startsWith("ERROR: this request needs a login");
       Ended distrusted = sh(rale + other + "/ca.crt; rale PING");
       assertThat(distrusted.exitCode()).isEqualTo(1);
       assertThat(distrusted.output()).startsWith("verify error:");

@@ -86,7 +86,8 @@ class StrangersIT {
     assertThat(head(http, "/metrics", LOGIN)).contains("200");
 
     for (int i = 0; i < 3 * PLACES; i++) {
-      assertThat(connect(node.dstorePort).ask("GET k")).startsWith("ERROR: only users");
+      assertThat(connect(node.dstorePort).ask("GET k"))
+          .startsWith("ERROR: this request needs a login");
       assertThat(head(connect(node.httpPort), "/metrics", "")).contains("401");
       connect(node.httpPort).sendRaw(bytes(HTTP_2));
     }

@@ -157,7 +157,7 @@ class TlsIT {
               .start();
       assertThat(openssl.waitFor()).isNotZero();
       Until.holds("the log tells of it", () -> node.log().contains(" has failed: "));
-      assertThat(node.log()).containsAnyOf("does it trust the authority", "(unknown_ca)");
+      assertThat(node.log()).containsAnyOf("it trusts the authority", "(unknown_ca)");
     }
   }
 

@@ -59,7 +59,8 @@ class UsersIT {
       for (Daemon node : cluster.nodes) {
         node.set("require_auth", "true").signal("HUP");
         Until.holds(
-            "it takes users alone", () -> node.ask("STATUS").startsWith("ERROR: only users"));
+            "it takes users alone",
+            () -> node.ask("STATUS").startsWith("ERROR: this request needs a login"));
         // Another node has made the user, a moment ago at most.
         try (Client bob = node.connect()) {
           assertThat(bob.ask("AUTH bob b1")).isEqualTo("OK: logged in as bob");

@@ -138,11 +138,14 @@ class LauncherIT {
     return new Ended(exitCode, Files.readString(out), Files.readString(err));
   }
 
+  /** Only raled's own log is on stderr: the others may report a pause at any moment. */
   private String config(String more) throws IOException {
     String text =
         """
         log_directory = log
         raled_log_destination = stderr
+        dstore_log_destination = file
+        comm_log_destination = file
         path = data
         socket_path = s
         node_ip = %s
@@ -197,7 +200,7 @@ class LauncherIT {
     assertThat(ended.exitCode()).isEqualTo(2);
     assertThat(ended.out()).isEmpty();
     assertThat(ended.err())
-        .contains("n.conf:8: error: invalid value for node_id", "Did you mean node_id?")
+        .contains("n.conf:10: error: invalid value for node_id", "Did you mean node_id?")
         .endsWith("raled: 2 errors in the configuration\n");
   }
 
