@@ -68,7 +68,7 @@ class HooksIT {
   void oneThatHangsOrFailsHurtsNobody() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       node.set("on_role_change", "\"trap '' TERM; echo it hangs; sleep 1000\"");
-      node.set("on_membership_change", "'echo it fails >&2; exit 3'").set("hook_timeout", "1");
+      node.set("on_membership_change", "'echo it fails >&2; exit 3'").set("hook_timeout", "3");
       node.start();
       assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
       assertThat(node.ask("PUT k v")).isEqualTo("OK: v");
@@ -77,7 +77,7 @@ class HooksIT {
           () ->
               node.log().contains("on_role_change says: it hangs")
                   && node.log()
-                      .contains("terminating on_role_change: it exceeded hook_timeout (1 s)")
+                      .contains("terminating on_role_change: it exceeded hook_timeout (3 s)")
                   && node.log().contains("on_role_change failed with 137 after ")
                   && node.log().contains("on_membership_change says: it fails")
                   && node.log().contains("on_membership_change failed with 3 after "));
