@@ -86,7 +86,7 @@ public final class ClusterDbException extends Exception {
             + " --rejoin brings the node back; by hand, REMOVE "
             + (nodeId == 0 ? "the node" : "node " + nodeId)
             + ", empty its data directory and ADD it again. Never put an older"
-            + " copy of the file back while the others live: it may have forgotten a vote.",
+            + " copy of the file back while other members run: it may have forgotten a vote.",
         offset);
   }
 

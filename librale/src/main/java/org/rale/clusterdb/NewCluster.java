@@ -92,7 +92,7 @@ public final class NewCluster {
           name,
           "node " + nodeId + " is the only voting member of its cluster",
           "It is a majority by itself, in cluster " + hex(source.identity().clusterId()) + ".",
-          "Start it without --force-new-cluster; where that was done before, take the option out.");
+          "Start it without --force-new-cluster; if the option was used before, remove it.");
     }
     return source;
   }

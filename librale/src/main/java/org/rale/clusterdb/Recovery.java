@@ -180,7 +180,7 @@ final class Recovery {
       }
       if (!inUse || readAgainFrom == batchEnd) {
         throw damaged(
-            bad, "A later batch stands at byte %d, so this is no torn tail", ahead.laterFrame());
+            bad, "A later batch begins at byte %d, so this is not a torn tail", ahead.laterFrame());
       }
       readAgainFrom = batchEnd;
       sink.dropBatch();

@@ -211,7 +211,7 @@ final class RecoveryTest {
           imageOf(plus(Samples.large(17, 2, 2, (1 << 20) - 1000 + more), Samples.vote(9, 1)));
       for (Image one : List.of(image, twice)) {
         assertThat(refusal(one.with(one.lastBatch - 100_000, 1)).detail())
-            .contains("A later batch stands at byte " + one.lastBatch);
+            .contains("A later batch begins at byte " + one.lastBatch);
       }
     }
   }

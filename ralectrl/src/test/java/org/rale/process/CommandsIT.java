@@ -246,12 +246,12 @@ class CommandsIT {
         .startsWith("ERROR: node 2 is a member with another address: 127.0.0.1 ports ");
     assertThat(ask("ADD 4 node4 127.0.0.1 " + cluster.node(2).ralePort + " 1"))
         .startsWith("ERROR: the address of node 4 is that of member 2: 127.0.0.1 ports ");
-    assertThat(ask("REMOVE 9")).isEqualTo("ERROR: node 9 is not a member; LIST shows who is");
-    assertThat(ask("TRANSFER 9")).startsWith("ERROR: node 9 is no voting member");
+    assertThat(ask("REMOVE 9")).isEqualTo("ERROR: node 9 is not a member; LIST shows the members");
+    assertThat(ask("TRANSFER 9")).startsWith("ERROR: node 9 is not a voting member");
     assertThat(ask("{\"command\":\"REMOVE\",\"node_id\":9}"))
         .isEqualTo(
             "{\"status\":\"error\",\"code\":\"MEMBERSHIP_REFUSED\",\"message\":\"node 9 is not a"
-                + " member\",\"hint\":\"LIST shows who is\"}");
+                + " member\",\"hint\":\"LIST shows the members\"}");
     JsonNode unreachable =
         json(
             "{\"command\":\"ADD\",\"node_id\":4,\"name\":\"n4\",\"ip\":\"127.0.0.1\",\"rale_port\":%d,\"dstore_port\":%d,\"timeout_ms\":2000}"

@@ -100,7 +100,7 @@ class FoundingIT {
     try (Daemon node = new Daemon(home, 1)) {
       node.start();
       assertThat(node.ask("ADD 1 other 127.0.0.2 1 2"))
-          .startsWith("ERROR: node 1 is configured otherwise (")
+          .startsWith("ERROR: node 1 is configured differently (")
           .contains("name is node1, not other")
           .contains("ip is 127.0.0.1, not 127.0.0.2")
           .contains("rale_port is " + node.ralePort + ", not 1")

@@ -36,7 +36,7 @@ class RaleNodeTest {
                               + " other members, they hold the data, and raled --config FILE"
                               + " --rejoin brings the node back; by hand, REMOVE node 1, empty its"
                               + " data directory and ADD it again. Never put an older copy of the"
-                              + " file back while the others live: it may have forgotten a"
+                              + " file back while other members run: it may have forgotten a"
                               + " vote. \"ralectrl DB check "
                               + dir.resolve("cluster.db")
                               + "\" shows what is still readable."));

@@ -251,7 +251,7 @@ public final class Bootstrap {
           new Failed(
               ErrorCode.MEMBERSHIP_REFUSED,
               add.id() == self.id()
-                  ? "node " + self.id() + " is configured otherwise"
+                  ? "node " + self.id() + " is configured differently"
                   : "node " + self.id() + " is in no cluster, and can only ADD itself",
               String.join(", ", differences),
               "correct the ADD or the configuration",

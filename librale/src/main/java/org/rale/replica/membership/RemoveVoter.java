@@ -84,7 +84,7 @@ final class RemoveVoter implements MembershipTask {
     Membership next = now.without(id);
     boolean quorumHeard = !now.isVoter(id) || context.heard(next) >= next.quorum();
     if (!now.contains(id)) {
-      end(Failures.refused("node " + id + " is not a member", "LIST shows who is"));
+      end(Failures.refused("node " + id + " is not a member", "LIST shows the members"));
     } else if (next.voters().isEmpty()) {
       end(
           Failures.refused(

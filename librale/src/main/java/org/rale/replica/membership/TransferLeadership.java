@@ -79,7 +79,7 @@ final class TransferLeadership implements MembershipTask {
     } else if (context.membership().isVoter(target)) {
       end(failed(ErrorCode.NODE_UNREACHABLE, "node " + target + " did not take over"));
     } else {
-      end(failed(ErrorCode.MEMBERSHIP_REFUSED, "node " + target + " is no voting member"));
+      end(failed(ErrorCode.MEMBERSHIP_REFUSED, "node " + target + " is not a voting member"));
     }
   }
 

@@ -274,7 +274,7 @@ final class Chaos {
         IntStream.rangeClosed(1, nodes)
             .mapToObj(id -> withNet ? Host.namespace(args[5] + id, "10.77.0." + id) : Host.LOOPBACK)
             .toList();
-    Cluster cluster = Cluster.of(home, hosts);
+    Cluster cluster = Cluster.of(home, hosts).shortTimeouts();
     if (args[6].equals("secure")) {
       cluster.secure(home.resolve("ca"));
     } else if (args[6].equals("secret")) {

@@ -44,7 +44,7 @@ final class Torture {
     Path home = Files.createTempDirectory("rale");
     System.out.println("torture: seed " + seed + ", directory " + home);
     List<String> faults;
-    try (Cluster cluster = Cluster.formed(home)) {
+    try (Cluster cluster = Cluster.of(home).shortTimeouts().form()) {
       faults = new Torture(cluster, seed).run(rounds);
     }
     faults.forEach(fault -> System.out.println("FAULT: " + fault));

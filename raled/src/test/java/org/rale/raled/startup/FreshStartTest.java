@@ -229,7 +229,7 @@ class FreshStartTest {
     assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isEqualTo(ExitCode.USAGE);
     assertThat(err())
         .contains("node 1 is the only voting member of its cluster")
-        .contains("where that was done before, take the option out");
+        .contains("if the option was used before, remove it");
     assertThat(started()).isFalse();
     assertThat(bytes()).isEqualTo(once);
   }
