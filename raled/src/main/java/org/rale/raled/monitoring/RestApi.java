@@ -1,11 +1,13 @@
 package org.rale.raled.monitoring;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
@@ -13,6 +15,7 @@ import org.rale.protocol.Form;
 import org.rale.protocol.ParsedLine;
 import org.rale.protocol.ReplyRenderer;
 import org.rale.raled.http.Answer;
+import org.rale.raled.http.JsonInput;
 import org.rale.raled.http.Route;
 import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
@@ -148,18 +151,14 @@ final class RestApi {
   }
 
   private void add(FullHttpRequest request, Answer answer) {
-    String body =
+    Optional<ObjectNode> body =
         request.content().readableBytes() > MAX_BODY_BYTES
-            ? ""
-            : request
-                .content()
-                .toString(StandardCharsets.UTF_8)
-                .replaceAll("[\r\n\uFEFF]", " ")
-                .strip();
-    if (body.matches("\\{\\s*\".*")) {
-      submit("{\"command\":\"ADD\"," + body.substring(1), Request.Add.class, answer);
+            ? Optional.empty()
+            : JsonInput.object(request.content().toString(StandardCharsets.UTF_8));
+    if (body.isEmpty() || body.get().isEmpty() || body.get().has("command")) {
+      reply(answer, NOT_A_NODE);
     } else {
-      reply(answer, HttpResponseStatus.BAD_REQUEST, NOT_A_NODE);
+      submit(body.get().put("command", "ADD").toString(), Request.Add.class, answer);
     }
   }
 

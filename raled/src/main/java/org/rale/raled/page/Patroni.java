@@ -1,14 +1,14 @@
 package org.rale.raled.page;
 
-import com.google.gson.stream.JsonReader;
-import java.io.IOException;
-import java.io.StringReader;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.http.JsonInput;
 import org.rale.raled.page.PostgresCluster.Agent;
 import org.rale.raled.page.PostgresCluster.Server;
 
@@ -93,31 +93,19 @@ final class Patroni {
   }
 
   /**
-   * Returns the members of a JSON object, with an empty text in place of those that are no text,
-   * number or boolean. Anything else counts as an empty object: users may have written it by hand,
-   * and keys are empty at times. No tree is made of it, which may take 50 times the memory.
+   * Returns the members of a JSON object as text; "" for arrays, objects and null. Anything but an
+   * object counts as an empty one: users may have written the key by hand, and it is empty at
+   * times.
    */
   private static Map<String, String> fields(@Nullable String json) {
     Map<String, String> fields = new HashMap<>();
-    try (JsonReader in = new JsonReader(new StringReader(json == null ? "" : json))) {
-      in.beginObject();
-      while (fields.size() < MAX_FIELDS && in.hasNext()) {
-        fields.put(in.nextName(), text(in));
-      }
-      return fields;
-    } catch (IOException | IllegalStateException e) {
-      return Map.of();
-    }
-  }
-
-  private static String text(JsonReader in) throws IOException {
-    return switch (in.peek()) {
-      case STRING, NUMBER -> in.nextString();
-      case BOOLEAN -> Boolean.toString(in.nextBoolean());
-      default -> {
-        in.skipValue();
-        yield "";
-      }
-    };
+    Optional.ofNullable(json).flatMap(JsonInput::object).stream()
+        .flatMap(ObjectNode::propertyStream)
+        .limit(MAX_FIELDS)
+        .forEach(
+            field ->
+                fields.put(
+                    field.getKey(), field.getValue().isNull() ? "" : field.getValue().asText()));
+    return fields;
   }
 }

@@ -76,10 +76,10 @@ class JsonTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{\"key\":\"YQ==\",\"sort_order\":\"DOWN\"}|unknown value \"DOWN\" for sort_order",
-        "{\"new\":1,\"sortOrder\":\"DOWN\"}|unknown value \"DOWN\" for sort_order",
-        "{\"key\":\"YQ==\"|End of input at line 1 column 14 path $.key",
-        "{\"limit\":\"x\"}|Not an int64 value: \"x\""
+        "{\"key\":\"YQ==\",\"sort_order\":\"DOWN\"}|invalid value \"DOWN\" for sort_order",
+        "{\"new\":1,\"sortOrder\":\"DOWN\"}|invalid value \"DOWN\" for sort_order",
+        "{\"key\":\"YQ==\"|Unexpected end-of-input at line 1 column 14",
+        "{\"limit\":\"x\"}|invalid value \"x\" for limit"
       })
   void aRequestThatCannotBeReadIsRefusedWithTheReason(String body, String reason)
       throws IOException {
