@@ -241,16 +241,14 @@ public final class RaleNode implements Node {
 
   private String ready(Network net) {
     InetSocketAddress http = net.httpAddress();
-    return "raled: node "
-        + config.nodeId()
-        + " ready (rale "
-        + address(net.raleAddress())
-        + "/udp, dstore "
-        + address(net.dstoreAddress())
-        + "/tcp, control "
-        + config.controlSocket()
-        + (http == null ? "" : ", http " + address(http) + "/tcp")
-        + ")";
+    String httpPart = http == null ? "" : ", http " + address(http) + "/tcp";
+    return "raled: node %s ready (rale %s/udp, dstore %s/tcp, control %s%s)"
+        .formatted(
+            config.nodeId(),
+            address(net.raleAddress()),
+            address(net.dstoreAddress()),
+            config.controlSocket(),
+            httpPart);
   }
 
   /** The node's state can't be trusted any more, so leadership is not handed over. */

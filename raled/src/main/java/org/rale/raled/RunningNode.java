@@ -1,9 +1,5 @@
 package org.rale.raled;
 
-import java.time.Instant;
-import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.NodeMetrics;
 import org.rale.Rale;
@@ -12,7 +8,6 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.listen.Network;
 import org.rale.raled.monitoring.MonitoredNode;
-import org.rale.raled.security.CertificateUsage;
 import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
@@ -49,53 +44,18 @@ record RunningNode(
   }
 
   @Override
-  public int clients() {
-    return net.connections();
-  }
-
-  @Override
-  public int plainClients() {
-    return net.plainConnections();
-  }
-
-  @Override
-  public int unprotectedLinks() {
-    return net.transport().unprotectedLinks();
-  }
-
-  @Override
-  public int formerSecretLinks() {
-    return net.transport().formerSecretLinks();
-  }
-
-  @Override
-  public long rejectedDatagrams() {
-    return net.transport().rejectedDatagrams();
-  }
-
-  @Override
-  public Optional<Instant> certificateExpires() {
-    return security.tls().map(tls -> tls.credentials().expires());
-  }
-
-  @Override
-  public Map<CertificateUsage.Name, Instant> certificatesUsed() {
-    return security.certificateUsage().lastUsed();
-  }
-
-  @Override
-  public OptionalLong maxSizeBytes() {
-    long bytes = config.maxSizeBytes();
-    return bytes == 0 ? OptionalLong.empty() : OptionalLong.of(bytes);
-  }
-
-  @Override
-  public String name() {
-    return config.nodeName();
-  }
-
-  @Override
-  public String version() {
-    return Main.version();
+  public Figures figures() {
+    return new Figures(
+        config.nodeName(),
+        Main.version(),
+        net.connections(),
+        net.plainConnections(),
+        net.transport().unprotectedLinks(),
+        net.transport().formerSecretLinks(),
+        net.transport().rejectedDatagrams(),
+        security.tls().map(tls -> tls.credentials().expires()),
+        security.certificateUsage().lastUsed(),
+        access,
+        config.maxSizeBytes());
   }
 }

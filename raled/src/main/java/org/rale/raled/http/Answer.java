@@ -18,7 +18,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.util.concurrent.EventExecutor;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -73,10 +72,6 @@ public final class Answer {
 
   @Nullable Listener listener() {
     return listener;
-  }
-
-  public EventExecutor loop() {
-    return ctx.executor();
   }
 
   public ClientSession session() {

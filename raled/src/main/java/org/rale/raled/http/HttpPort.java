@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.Linger;
@@ -47,9 +48,9 @@ public final class HttpPort {
    * The answer to a request that is too long.
    *
    * @param maxBytes the longest body
-   * @param json the answer's body
+   * @param json builds the body, so that the start loads no JSON library
    */
-  public record BodyLimit(int maxBytes, HttpResponseStatus status, String json) {}
+  public record BodyLimit(int maxBytes, HttpResponseStatus status, Supplier<String> json) {}
 
   final Function<String, @Nullable Route> routes;
   final Predicate<String> isOwnName;
@@ -150,7 +151,7 @@ public final class HttpPort {
 
     @Override
     protected void handleOversizedMessage(ChannelHandlerContext ctx, HttpMessage oversized) {
-      FullHttpResponse response = Answer.response(limit.status(), Answer.JSON, limit.json());
+      FullHttpResponse response = Answer.response(limit.status(), Answer.JSON, limit.json().get());
       HttpUtil.setKeepAlive(response, false);
       // The client may still be sending.
       ctx.writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));

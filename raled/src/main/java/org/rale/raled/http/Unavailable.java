@@ -1,5 +1,7 @@
 package org.rale.raled.http;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -31,15 +33,19 @@ public final class Unavailable {
    */
   public static final HttpResponseStatus MAYBE_DONE = HttpResponseStatus.INTERNAL_SERVER_ERROR;
 
+  private static final int CODE = 14;
+
   private Unavailable() {}
 
-  /**
-   * Returns the body for this message.
-   *
-   * @param message has no character that JSON escapes
-   */
+  /** Returns the body for this message. */
   public static String json(String message) {
-    return "{\"error\":\"" + message + "\",\"message\":\"" + message + "\",\"code\":14}";
+    return json(CODE, message);
+  }
+
+  /** Returns etcd's error with any gRPC code. Clients read the text under either name. */
+  public static String json(int code, String message) {
+    ObjectNode error = JsonNodeFactory.instance.objectNode();
+    return error.put("error", message).put("message", message).put("code", code).toString();
   }
 
   /**

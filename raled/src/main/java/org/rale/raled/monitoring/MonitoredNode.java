@@ -3,7 +3,6 @@ package org.rale.raled.monitoring;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.rale.NodeMetrics;
 import org.rale.raled.auth.AccessCounters;
@@ -26,34 +25,29 @@ public interface MonitoredNode extends RequestHandler {
   /** The path to another node, and its measurements. */
   PathInfo path(int nodeId);
 
-  /** The number of open client connections. */
-  int clients();
+  Figures figures();
 
-  /** How many of them came over TCP without TLS. */
-  int plainClients();
-
-  /** The number of links that lack a configured layer, such as TLS. */
-  int unprotectedLinks();
-
-  /** The number of links that rely on a secret other than the preferred one. */
-  int formerSecretLinks();
-
-  /** How many datagrams were malformed, not from a member, forged or replayed. */
-  long rejectedDatagrams();
-
-  /** When the node's certificate expires; empty: TLS is off. */
-  Optional<Instant> certificateExpires();
-
-  /** When clients and other nodes last used their certificates here. */
-  Map<CertificateUsage.Name, Instant> certificatesUsed();
-
-  /** The counters of logins and refusals. */
-  AccessCounters access();
-
-  /** The setting {@code max_size} in bytes; empty: there is no limit. */
-  OptionalLong maxSizeBytes();
-
-  String name();
-
-  String version();
+  /**
+   * The figures that the library does not know.
+   *
+   * @param plainClients the client connections over TCP without TLS
+   * @param unprotectedLinks the links that lack a configured layer, such as TLS
+   * @param formerSecretLinks the links that rely on a secret other than the preferred one
+   * @param rejectedDatagrams those that were malformed, not from a member, forged or replayed
+   * @param certificateExpires empty if TLS is off
+   * @param certificatesUsed when clients and other nodes last used their certificates here
+   * @param maxSizeBytes the setting {@code max_size}; 0 if there is none
+   */
+  record Figures(
+      String name,
+      String version,
+      int clients,
+      int plainClients,
+      int unprotectedLinks,
+      int formerSecretLinks,
+      long rejectedDatagrams,
+      Optional<Instant> certificateExpires,
+      Map<CertificateUsage.Name, Instant> certificatesUsed,
+      AccessCounters access,
+      long maxSizeBytes) {}
 }

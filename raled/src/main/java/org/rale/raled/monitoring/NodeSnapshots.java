@@ -41,7 +41,8 @@ final class NodeSnapshots {
   void add(MonitoredNode node, NodeMetrics metrics) {
     ReplicaMetrics replica = metrics.replica();
     Identity self = node.view().self();
-    info("rale_build", "The release of RALE.", Labels.of("version", node.version()));
+    MonitoredNode.Figures figures = node.figures();
+    info("rale_build", "The release of RALE.", Labels.of("version", figures.version()));
     info(
         "rale_node",
         "This node and its cluster.",
@@ -49,36 +50,37 @@ final class NodeSnapshots {
             "node_id",
             Integer.toString(self.nodeId()),
             "node_name",
-            node.name(),
+            figures.name(),
             "cluster_id",
             String.format(Locale.ROOT, "%016x", self.clusterId())));
     cluster(replica, metrics.leaderChanges());
     peers(node, replica.raft());
-    data(node, metrics);
+    data(figures.maxSizeBytes(), metrics);
     requests(metrics.requests());
-    gauge("rale_clients", "Open connections of clients.", node.clients());
-    gauge("rale_clients_plain", "Those that came over TCP without TLS.", node.plainClients());
+    gauge("rale_clients", "Open connections of clients.", figures.clients());
+    gauge("rale_clients_plain", "Those that came over TCP without TLS.", figures.plainClients());
     gauge(
         "rale_links_unprotected",
         "Links to other nodes that lack a security that is in force here, such as TLS.",
-        node.unprotectedLinks());
+        figures.unprotectedLinks());
     gauge(
         "rale_links_former_secret",
         "Links to other nodes that rely on another secret than the first one here.",
-        node.formerSecretLinks());
+        figures.formerSecretLinks());
     counter(
         "rale_datagrams_rejected",
         "Datagrams that were malformed, not from a member, forged or replayed.",
-        node.rejectedDatagrams());
-    certificates(node.certificatesUsed());
-    node.certificateExpires()
+        figures.rejectedDatagrams());
+    certificates(figures.certificatesUsed());
+    figures
+        .certificateExpires()
         .ifPresent(
             end ->
                 gauge(
                     "rale_certificate_expiry_timestamp_seconds",
                     "When the certificate of this node expires, in seconds since 1970.",
                     end.getEpochSecond()));
-    access(node.access());
+    access(figures.access());
     histogram(
         "rale_sync_duration_seconds",
         "How long it took to write a batch of entries to cluster.db and sync it.",
@@ -141,13 +143,13 @@ final class NodeSnapshots {
     return Labels.of("peer", Integer.toString(id));
   }
 
-  private void data(MonitoredNode node, NodeMetrics metrics) {
+  private void data(long maxSizeBytes, NodeMetrics metrics) {
     ReplicaMetrics replica = metrics.replica();
     gauge("rale_keys", "The keys in the table.", replica.keys());
     gauge("rale_live_bytes", "What counts against max_size.", replica.liveBytes());
-    node.maxSizeBytes()
-        .ifPresent(
-            bytes -> gauge("rale_max_size_bytes", "The setting max_size, if there is one.", bytes));
+    if (maxSizeBytes > 0) {
+      gauge("rale_max_size_bytes", "The setting max_size, if there is one.", maxSizeBytes);
+    }
     gauge(
         "rale_data_memory_bytes",
         "The part of the Java heap that the data takes.",

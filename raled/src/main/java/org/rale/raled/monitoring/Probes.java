@@ -1,11 +1,11 @@
 package org.rale.raled.monitoring;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.function.Consumer;
 import org.rale.bytes.Bytes;
 import org.rale.raled.http.Answer;
 import org.rale.raled.members.NodeReport;
+import org.rale.raled.session.ClientSession;
 import org.rale.replica.ClusterView;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -27,14 +27,15 @@ final class Probes {
   }
 
   /** Asks the node, which answers in time or counts as silent. */
-  void ask(EventExecutor loop, Request request, Consumer<Response> then) {
-    NodeQuery.ask(loop, reply -> node.submit(request, NodeQuery.TIMEOUT_MS, reply), SILENT, then);
+  void ask(ClientSession session, Request request, Consumer<Response> then) {
+    NodeQuery.ask(
+        session, reply -> node.submit(request, NodeQuery.TIMEOUT_MS, reply), SILENT, then);
   }
 
   /** Makes a linearizable read. Gives PONG if it succeeds. */
-  void read(EventExecutor loop, Consumer<Response> then) {
+  void read(ClientSession session, Consumer<Response> then) {
     ask(
-        loop,
+        session,
         LINEARIZABLE_READ,
         response -> then.accept(response instanceof Failed ? response : new Response.Pong()));
   }
@@ -42,7 +43,7 @@ final class Probes {
   /** Whether this node can serve clients. */
   void ready(Answer answer) {
     ask(
-        answer.loop(),
+        answer.session(),
         new Request.Status(),
         response -> {
           NodeReport status = NodeReport.of(response, null).orElse(null);
@@ -70,7 +71,7 @@ final class Probes {
       return;
     }
     read(
-        answer.loop(),
+        answer.session(),
         response -> {
           ClusterView now = node.view();
           if (response instanceof Failed) {

@@ -90,9 +90,9 @@ final class RestApi {
     return switch (path) {
       case PATH + "status" ->
           (request, answer) ->
-              probes.ask(answer.loop(), new Request.Status(), status -> reply(answer, status));
+              probes.ask(answer.session(), new Request.Status(), status -> reply(answer, status));
       case PATH + "health" ->
-          (request, answer) -> probes.read(answer.loop(), health -> reply(answer, health));
+          (request, answer) -> probes.read(answer.session(), health -> reply(answer, health));
       case PATH + "nodes" -> (request, answer) -> nodes(answer, any -> true);
       default ->
           path.startsWith(NODE)
@@ -129,7 +129,7 @@ final class RestApi {
 
   private void nodes(Answer answer, Predicate<NodeInfo> wanted) {
     probes.ask(
-        answer.loop(),
+        answer.session(),
         new Request.ListNodes(),
         response -> {
           if (!(response instanceof Response.Nodes all)) {
@@ -174,9 +174,7 @@ final class RestApi {
 
   private void submit(Request change, int timeoutMs, Answer answer) {
     node.submit(
-        change,
-        timeoutMs,
-        response -> NodeQuery.execute(answer.loop(), () -> reply(answer, response)));
+        change, timeoutMs, response -> answer.session().execute(() -> reply(answer, response)));
   }
 
   private static void reply(Answer answer, Response response) {

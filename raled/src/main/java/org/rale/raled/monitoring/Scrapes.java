@@ -36,7 +36,7 @@ final class Scrapes implements AutoCloseable {
   void serve(FullHttpRequest request, Answer answer) {
     String accept = request.headers().get(HttpHeaderNames.ACCEPT);
     NodeQuery.<Optional<NodeMetrics>>ask(
-        answer.loop(),
+        answer.session(),
         reply -> node.metrics(metrics -> reply.accept(Optional.of(metrics))),
         Optional.empty(),
         metrics -> {
@@ -50,7 +50,7 @@ final class Scrapes implements AutoCloseable {
 
   private void write(NodeMetrics metrics, @Nullable String accept, Answer answer) {
     try {
-      writer.execute(NodeQuery.contained(() -> writeNow(metrics, accept, answer)));
+      writer.execute(() -> writeNow(metrics, accept, answer));
     } catch (RejectedExecutionException e) {
       Probes.answer(answer, false, "too many concurrent requests for metrics");
     }
@@ -67,13 +67,13 @@ final class Scrapes implements AutoCloseable {
       // A class is missing if an upgrade has replaced the jars of this process. It serves clients
       // until it is restarted, and must not end for want of metrics.
       log.error("the metrics could not be written", e);
-      NodeQuery.execute(
-          answer.loop(),
-          () -> Probes.answer(answer, false, "the metrics could not be written; read the log"));
+      answer
+          .session()
+          .execute(
+              () -> Probes.answer(answer, false, "the metrics could not be written; read the log"));
       return;
     }
-    NodeQuery.execute(
-        answer.loop(), () -> answer.whole(HttpResponseStatus.OK, page.type(), page.text()));
+    answer.session().execute(() -> answer.whole(HttpResponseStatus.OK, page.type(), page.text()));
   }
 
   @Override

@@ -17,17 +17,17 @@ import org.rale.request.Response.Failed;
  * of etcd are turned away at once, so that they try another node.
  */
 public final class StartupRoutes {
-  private static final String STARTING = Unavailable.json("etcdserver: server is starting");
+  private static final String STARTING = "etcdserver: server is starting";
 
   private static final HttpPort.BodyLimit LIMIT =
-      new HttpPort.BodyLimit(64 << 10, Unavailable.NOT_DONE, STARTING);
+      new HttpPort.BodyLimit(64 << 10, Unavailable.NOT_DONE, () -> Unavailable.json(STARTING));
 
   /** Ends the connection. A client of etcd, which sends a POST, gets an error first. */
   private static final Route CLOSED =
       Route.any(
           (request, answer) -> {
             if (request.method().equals(HttpMethod.POST)) {
-              answer.unavailable(Unavailable.NOT_DONE, STARTING);
+              answer.unavailable(Unavailable.NOT_DONE, Unavailable.json(STARTING));
             } else {
               answer.close();
             }

@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -17,7 +16,6 @@ import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.config.NodeConfig;
-import org.rale.raled.http.Answer;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.RequestHandler;
@@ -127,22 +125,10 @@ public final class Page implements AutoCloseable {
         (request, answer) ->
             recent
                 .get()
-                .thenAccept(
+                .thenAcceptAsync(
                     state ->
-                        execute(
-                            answer,
-                            () ->
-                                answer.whole(
-                                    state.status, headers(HTML, "no-store"), body.apply(state)))));
-  }
-
-  private static void execute(Answer answer, Runnable work) {
-    try {
-      answer.loop().execute(work);
-    } catch (RejectedExecutionException e) {
-      // The daemon has stopped, and closed the connection.
-      log.debug("the page was rendered after the daemon had stopped");
-    }
+                        answer.whole(state.status, headers(HTML, "no-store"), body.apply(state)),
+                    answer.session()::execute));
   }
 
   /** A new version of the program has other addresses for its files, so browsers may keep them. */

@@ -76,7 +76,7 @@ final class HttpGateFuzzTest {
     HttpPort port =
         new HttpPort(
             path -> guarded,
-            new HttpPort.BodyLimit(1_000, HttpResponseStatus.BAD_REQUEST, "{}"),
+            new HttpPort.BodyLimit(1_000, HttpResponseStatus.BAD_REQUEST, () -> "{}"),
             (connection, received) -> received.release());
     Logger log = (Logger) LoggerFactory.getLogger(FatalErrors.class);
     ListAppender<ILoggingEvent> failures = new ListAppender<>();

@@ -6,7 +6,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.rale.NodeMetrics;
@@ -96,57 +95,18 @@ final class FakeNode implements MonitoredNode {
   }
 
   @Override
-  public AccessCounters access() {
-    return new AccessCounters();
-  }
-
-  @Override
-  public int clients() {
-    return 12;
-  }
-
-  @Override
-  public int plainClients() {
-    return 3;
-  }
-
-  @Override
-  public int unprotectedLinks() {
-    return 1;
-  }
-
-  @Override
-  public int formerSecretLinks() {
-    return 0;
-  }
-
-  @Override
-  public long rejectedDatagrams() {
-    return 0;
-  }
-
-  @Override
-  public Optional<Instant> certificateExpires() {
-    return Optional.of(Instant.ofEpochSecond(1_900_000_000));
-  }
-
-  @Override
-  public Map<CertificateUsage.Name, Instant> certificatesUsed() {
-    return Map.of(new CertificateUsage.Name("CN=bob", "CN=ca", Instant.EPOCH), Instant.EPOCH);
-  }
-
-  @Override
-  public OptionalLong maxSizeBytes() {
-    return OptionalLong.of(1_000);
-  }
-
-  @Override
-  public String name() {
-    return "node1";
-  }
-
-  @Override
-  public String version() {
-    return "1.2.3";
+  public Figures figures() {
+    return new Figures(
+        "node1",
+        "1.2.3",
+        12,
+        3,
+        1,
+        0,
+        0,
+        Optional.of(Instant.ofEpochSecond(1_900_000_000)),
+        Map.of(new CertificateUsage.Name("CN=bob", "CN=ca", Instant.EPOCH), Instant.EPOCH),
+        new AccessCounters(),
+        1_000);
   }
 }

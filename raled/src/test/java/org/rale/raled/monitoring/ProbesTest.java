@@ -29,7 +29,7 @@ class ProbesTest {
   private final HttpPort port =
       new HttpPort(
           monitoring::route,
-          new HttpPort.BodyLimit(1_000, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, "{}"),
+          new HttpPort.BodyLimit(1_000, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, () -> "{}"),
           (connection, received) -> received.release());
 
   private static EmbeddedChannel send(HttpPort port, String line) {

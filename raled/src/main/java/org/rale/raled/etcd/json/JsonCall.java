@@ -90,7 +90,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
   public void request(int count) {
     wanted += count;
     if (service != null && !requests.isEmpty()) {
-      out.loop().execute(this::deliver);
+      out.session().execute(this::deliver);
     }
   }
 
@@ -124,8 +124,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
       answer(status);
     } else {
       if (!status.isOk()) {
-        byte[] error = JsonText.streamError(status).getBytes(StandardCharsets.UTF_8);
-        out.line(JsonText.httpStatus(status), Pieces.of(error), error.length);
+        byte[] error = JsonErrors.streamError(status).getBytes(StandardCharsets.UTF_8);
+        out.line(JsonErrors.httpStatus(status), Pieces.of(error), error.length);
       }
       out.end();
     }
@@ -141,9 +141,9 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
           REPEATABLE.contains(method.getFullMethodName())
               ? Unavailable.NOT_DONE
               : Unavailable.MAYBE_DONE,
-          JsonText.error(status));
+          JsonErrors.error(status));
     } else {
-      out.unavailable(Unavailable.NOT_DONE, JsonText.streamError(status) + "\n");
+      out.unavailable(Unavailable.NOT_DONE, JsonErrors.streamError(status) + "\n");
     }
   }
 
@@ -153,7 +153,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
       MessagePieces.Rendered json = MessagePieces.of((Message) answer, /* inStream= */ false);
       out.whole(json.pieces(), json.length());
     } else {
-      out.whole(JsonText.httpStatus(status), Answer.JSON, JsonText.error(status));
+      out.whole(JsonErrors.httpStatus(status), Answer.JSON, JsonErrors.error(status));
     }
   }
 

@@ -1,5 +1,7 @@
 package org.rale.raled.etcd.json;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.Metadata;
@@ -27,13 +29,6 @@ import org.rale.raled.limits.AnonymousConnections;
 
 /** Answers requests for the paths of etcd's JSON interface. */
 public final class JsonRoutes {
-  private static final String VERSION =
-      "{\"etcdserver\":\""
-          + MaintenanceService.ETCD_VERSION
-          + "\",\"etcdcluster\":\""
-          + MaintenanceService.ETCD_VERSION
-          + "\"}";
-
   /** More than the longest transaction has. Each takes some hundred bytes once it is parsed. */
   private static final int MAX_VALUES = 50_000;
 
@@ -47,14 +42,21 @@ public final class JsonRoutes {
   public static HttpPort.BodyLimit bodyLimit(int maxBytes) {
     Status status =
         Code.INVALID_ARGUMENT.toStatus().withDescription("etcdserver: request is too large");
-    return new HttpPort.BodyLimit(maxBytes, JsonText.httpStatus(status), JsonText.error(status));
+    return new HttpPort.BodyLimit(
+        maxBytes, JsonErrors.httpStatus(status), () -> JsonErrors.error(status));
   }
 
   /** Returns the route of a path, or null. */
   public @Nullable Route route(String path) {
     if (path.equals("/version")) {
+      ObjectNode version =
+          JsonNodeFactory.instance
+              .objectNode()
+              .put("etcdserver", MaintenanceService.ETCD_VERSION)
+              .put("etcdcluster", MaintenanceService.ETCD_VERSION);
       return Route.get(
-          (request, answer) -> answer.whole(HttpResponseStatus.OK, Answer.JSON, VERSION));
+          (request, answer) ->
+              answer.whole(HttpResponseStatus.OK, Answer.JSON, version.toString()));
     }
     ServerMethodDefinition<?, ?> method = methods.get(path);
     return method == null ? null : Route.post((request, answer) -> call(method, request, answer));
@@ -88,7 +90,7 @@ public final class JsonRoutes {
               : JsonReading.all(text, prototype);
     } catch (InvalidProtocolBufferException e) {
       Status status = Status.INVALID_ARGUMENT.withDescription(e.getMessage());
-      answer.whole(HttpResponseStatus.BAD_REQUEST, Answer.JSON, JsonText.error(status));
+      answer.whole(HttpResponseStatus.BAD_REQUEST, Answer.JSON, JsonErrors.error(status));
       return;
     }
     Metadata headers = new Metadata();
@@ -111,6 +113,7 @@ public final class JsonRoutes {
   }
 
   private static void refuse(Answer answer, EtcdError error) {
-    answer.whole(JsonText.httpStatus(error.status()), Answer.JSON, JsonText.error(error.status()));
+    answer.whole(
+        JsonErrors.httpStatus(error.status()), Answer.JSON, JsonErrors.error(error.status()));
   }
 }

@@ -29,7 +29,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private static final long NONE = -1;
 
   private final EtcdNode node;
-  private final WatchCount count;
+  private final WatchService service;
   private final ClientSession client = CurrentClient.get().session();
   private final ServerCallStreamObserver<WatchResponse> call;
   private final Map<Long, KeyWatch> watches = new HashMap<>();
@@ -46,9 +46,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private boolean clientIsDone;
   private boolean ended;
 
-  WatchStream(EtcdNode node, WatchCount count, ServerCallStreamObserver<WatchResponse> call) {
+  WatchStream(EtcdNode node, WatchService service, ServerCallStreamObserver<WatchResponse> call) {
     this.node = node;
-    this.count = count;
+    this.service = service;
     this.call = call;
     this.progress = new WatchProgress(node, this);
     call.setOnCancelHandler(this::end);
@@ -80,7 +80,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private void create(WatchCreateRequest request) {
     long id = request.getWatchId() == 0 ? freeId() : request.getWatchId();
     String refusal = refusal(id, request);
-    if (refusal == null && !count.add(client)) {
+    if (refusal == null && !service.add(client)) {
       refusal = EtcdError.TOO_MANY_REQUESTS.status().getDescription();
     }
     if (refusal != null) {
@@ -182,7 +182,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   private void drop(KeyWatch watch) {
-    count.remove(client);
+    service.remove(client);
     watch.end();
   }
 
