@@ -1,6 +1,9 @@
 package org.rale.raled.limits;
 
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.rale.request.Request;
 
 /**
@@ -12,6 +15,9 @@ import org.rale.request.Request;
  * (dynamic thresholds, Choudhury and Hahne 1998). So each of n busy connections gets one part in n
  * + 1, and the last part stays free for a newcomer. A connection waits only for its own replies, so
  * a node without a leader blocks no queue.
+ *
+ * <p>Many requests in flight make large batches, which are cheap but slow. So while a <i>light</i>
+ * connection is active, one that wants no more than {@link #LIGHT}, all others get only that many.
  */
 public final class FairShare {
   /**
@@ -23,13 +29,30 @@ public final class FairShare {
   /** A range counts as this many requests, because its reply may take long to build. */
   private static final int RANGE_WEIGHT = 16;
 
+  /** Enough for a batch that is being synced, and for the next one. */
+  static final int LIGHT = 32;
+
+  /** How long a connection counts as light or busy. A client that pauses longer is in no hurry. */
+  static final long MEMORY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   private final long bytesPerRequest;
+  private final LongSupplier nanoClock;
+
+  /** The light connection that was answered last, and when; and the same time for any other one. */
+  private volatile @Nullable Part lastLight;
+
+  private volatile long lastLightNanos;
+  private volatile long otherLightNanos;
+
   private final AtomicInteger total = new AtomicInteger();
 
   /**
    * @param maxBytes the most bytes of requests in flight. A long request counts as several
    */
-  public FairShare(long maxBytes) {
+  public FairShare(long maxBytes, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.lastLightNanos = nanoClock.getAsLong() - MEMORY_NANOS;
+    this.otherLightNanos = lastLightNanos;
     this.bytesPerRequest = maxBytes / SIZE;
   }
 
@@ -44,9 +67,16 @@ public final class FairShare {
   /** The share of one connection. Confined to its event loop. */
   public final class Part {
     private int inFlight;
+    private long busyNanos = nanoClock.getAsLong() - MEMORY_NANOS;
 
     /** Whether another request may begin. */
     public boolean hasRoom() {
+      if (inFlight >= LIGHT) {
+        busyNanos = nanoClock.getAsLong();
+        if (busyNanos - (lastLight == this ? otherLightNanos : lastLightNanos) < MEMORY_NANOS) {
+          return false;
+        }
+      }
       return inFlight == 0 || inFlight < SIZE - total.get();
     }
 
@@ -60,6 +90,15 @@ public final class FairShare {
     public void end(int weight) {
       inFlight -= weight;
       total.addAndGet(-weight);
+      long now = nanoClock.getAsLong();
+      // Only now is it known that the connection is light: a flood, too, begins with few requests.
+      if (weight > 0 && now - busyNanos >= MEMORY_NANOS) {
+        if (lastLight != this) {
+          otherLightNanos = lastLightNanos;
+          lastLight = this;
+        }
+        lastLightNanos = now;
+      }
     }
   }
 }

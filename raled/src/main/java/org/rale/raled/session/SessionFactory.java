@@ -42,8 +42,8 @@ public class SessionFactory {
     this.access = access;
     this.authorizer = new Authorizer(access);
     this.node = node;
-    this.requests = new FairShare(Math.min(MAX_BYTES_IN_FLIGHT, memoryBytes / 4));
-    this.renewals = new FairShare(MAX_BYTES_IN_FLIGHT);
+    this.requests = new FairShare(Math.min(MAX_BYTES_IN_FLIGHT, memoryBytes / 4), System::nanoTime);
+    this.renewals = new FairShare(MAX_BYTES_IN_FLIGHT, System::nanoTime);
     this.requestMemory = new MemoryPool(memoryBytes / 2);
     this.replyMemory = new MemoryPool(memoryBytes / 2);
   }

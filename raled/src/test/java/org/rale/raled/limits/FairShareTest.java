@@ -14,7 +14,8 @@ import org.rale.request.Request;
 
 /** What a connection may have under way beside others. */
 final class FairShareTest {
-  private final FairShare window = new FairShare(8 << 20);
+  private long nanos;
+  private final FairShare window = new FairShare(8 << 20, () -> nanos);
 
   /** A connection that asks as much as it may. */
   private static final class Greedy {
@@ -78,6 +79,7 @@ final class FairShareTest {
       assertThat(light.underWay).isEqualTo(16);
       light.hears(16);
       all.forEach(each -> each.hears(Integer.MAX_VALUE));
+      nanos += FairShare.MEMORY_NANOS;
     }
   }
 
@@ -88,6 +90,25 @@ final class FairShareTest {
     Greedy flood = new Greedy(window);
     flood.asks(Integer.MAX_VALUE);
     assertThat(flood.underWay).isEqualTo((FairShare.SIZE - 100) / 2);
+  }
+
+  @Test
+  void S_16_aFloodGetsSmallBatchesOnlyWhileALightConnectionIsActive() {
+    Greedy flood = new Greedy(window);
+    Greedy light = new Greedy(window);
+    flood.asks(1);
+    flood.hears(1);
+    flood.asks(Integer.MAX_VALUE);
+    assertThat(flood.underWay).as("its own first request").isEqualTo(FairShare.SIZE / 2);
+
+    light.asks(1);
+    light.hears(1);
+    goOn(List.of(flood), 100);
+    assertThat(flood.underWay).isEqualTo(FairShare.LIGHT);
+
+    nanos += FairShare.MEMORY_NANOS;
+    flood.asks(Integer.MAX_VALUE);
+    assertThat(flood.underWay).isEqualTo(FairShare.SIZE / 2);
   }
 
   @Test
