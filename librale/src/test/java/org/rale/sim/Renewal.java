@@ -33,6 +33,12 @@ final class Renewal {
    */
   private static final long WRITING_MICROS = 3_000_000;
 
+  /**
+   * A snapshot in thousands of tiny pieces never ends between two disturbances, or within a short
+   * ADD. After this time, the newcomer is left in peace, and the operator waits longer.
+   */
+  private static final long SLOW_MICROS = 10_000_000;
+
   /** A member, and the disk that it is to lose. */
   private record Old(Machine machine, long incarnation) {}
 
@@ -100,10 +106,14 @@ final class Renewal {
       write();
     }
     proceed(first);
-    if (dice.chance(disturbs)) {
+    if (dice.chance(disturbs) && !isSlow()) {
       disturb(first.machine());
     }
     world.schedule.after(LOOK_MICROS, this::look);
+  }
+
+  private boolean isSlow() {
+    return emptied && world.schedule.now() - emptiedAt > SLOW_MICROS;
   }
 
   private void comeBack() {
@@ -132,7 +142,7 @@ final class Renewal {
       machine.replaceDisk();
       machine.startIn(dice.between(0, 100_000));
     } else if (member.isEmpty()) {
-      operator.order(Operator.add(machine.id), 3_000);
+      operator.order(Operator.add(machine.id), isSlow() ? 20_000 : 3_000);
     } else if (member.get().voter()) {
       waiting.remove();
       emptied = false;
