@@ -279,9 +279,7 @@ public final class Replica {
       if (!context.identity().inCluster() && !joinsClusterOf(from, raft.message())) {
         return;
       }
-      if (raft.message() instanceof Message.AppendRequest append
-          && !append.entries().isEmpty()
-          && !context.heap.admits(0)) {
+      if (raft.message() instanceof Message.AppendRequest append && !context.heap.admits(append)) {
         return;
       }
       if (raft.message() instanceof Message.PreVoteResponse answer) {

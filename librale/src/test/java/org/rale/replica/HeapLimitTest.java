@@ -215,6 +215,12 @@ final class HeapLimitTest {
     assertThat(status()).containsEntry("state", "heap_full").containsEntry("keys", "30");
     assertThat(status().get("problem")).contains("restart node 1 with a larger heap");
     assertThat(logged(Event.Level.ERROR)).hasSize(1);
+
+    // A new leader must be able to commit, however full its followers are.
+    long last = node.replica().raftStatus().lastIndex();
+    Entry first = new Entry(last + 1, 3, new Payload.Command(StoreCodec.encode(putOf(99))));
+    node.hear(3, new Message.AppendRequest(3, 1, last, 2, last, List.of(first)));
+    assertThat(node.replica().raftStatus().lastIndex()).isEqualTo(last + 1);
   }
 
   @Test

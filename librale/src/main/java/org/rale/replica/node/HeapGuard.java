@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.rale.dstore.DStore;
+import org.rale.raft.Entry;
 import org.rale.raft.Event;
+import org.rale.raft.Message;
+import org.rale.raft.Raft;
 import org.rale.replica.HeapLimits;
 
 /**
@@ -49,12 +52,26 @@ public final class HeapGuard {
     this.ceilingBytes =
         limits.equals(HeapLimits.NONE)
             ? Long.MAX_VALUE
-            : Math.max(limits.ceilingBytes(), usedBytes() + limits.logBytes());
+            : Math.max(limits.ceilingBytes(), usedBytes() + 2 * limits.logBytes());
   }
 
   /** Entries count twice, because a long one may occupy twice its length. */
   private long usedBytes() {
     return context.store().heapBytes() + 2 * context.raft().unappliedBytes();
+  }
+
+  /**
+   * Decides whether this node takes the entries. It always takes the first ones of a new term:
+   * until one of them is committed, the entries that it holds can be neither applied nor cut
+   * (S-08).
+   */
+  public boolean admits(Message.AppendRequest append) {
+    List<Entry> entries = append.entries();
+    Raft raft = context.raft();
+    return entries.isEmpty()
+        || (entries.get(entries.size() - 1).term() == append.term()
+            && raft.termAt(raft.lastIndex()) < append.term())
+        || admits(0);
   }
 
   /**
