@@ -61,7 +61,10 @@ public sealed interface Request {
     SEQUENCED,
     /** All other reads. */
     READ,
-    /** Changes of the membership, the end of the node, and the pieces of a backup. */
+    /**
+     * Changes of the membership, the end of the node, and reads whose replies may be long: ranges
+     * and the pieces of a backup.
+     */
     ALONE
   }
 
@@ -76,7 +79,8 @@ public sealed interface Request {
             || this instanceof Transfer
             || this instanceof Stop
             || this instanceof Backup
-            || this instanceof BackupPiece;
+            || this instanceof BackupPiece
+            || coversRange();
     return alone ? Ordering.ALONE : Ordering.READ;
   }
 

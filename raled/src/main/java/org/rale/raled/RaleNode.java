@@ -114,7 +114,7 @@ public final class RaleNode implements Node {
     }
     Network net = bind();
     network = net;
-    net.open(new SessionFactory(access, this::handler, HeapBudget.clientBytes()));
+    net.open(new SessionFactory(access, this::handler, HeapBudget.clientBytes(), System::nanoTime));
     if (config.httpPort() != 0) {
       HttpPort starting = StartupRoutes.port(progress::refusal, () -> http != null);
       net.openHttp(connection -> httpConnection(connection, starting));

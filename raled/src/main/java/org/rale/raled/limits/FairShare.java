@@ -3,7 +3,11 @@ package org.rale.raled.limits;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.dstore.StoreCommand;
+import org.rale.dstore.StoreLimits;
+import org.rale.dstore.TxnOp;
 import org.rale.request.Request;
 
 /**
@@ -35,7 +39,11 @@ public final class FairShare {
   /** How long a connection counts as light or busy. A client that pauses longer is in no hurry. */
   static final long MEMORY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** More would only lengthen the batches that a short request waits for. */
+  private static final long MAX_BYTES_IN_FLIGHT = 8 << 20;
+
   private final long bytesPerRequest;
+  private final int txnReadWeight;
   private final LongSupplier nanoClock;
 
   /** The light connection that was answered last, and when; and the same time for any other one. */
@@ -47,13 +55,14 @@ public final class FairShare {
   private final AtomicInteger total = new AtomicInteger();
 
   /**
-   * @param maxBytes the most bytes of requests in flight. A long request counts as several
+   * @param memoryBytes of all clients. The less there is, the more a long request counts
    */
-  public FairShare(long maxBytes, LongSupplier nanoClock) {
+  public FairShare(long memoryBytes, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.lastLightNanos = nanoClock.getAsLong() - MEMORY_NANOS;
     this.otherLightNanos = lastLightNanos;
-    this.bytesPerRequest = maxBytes / SIZE;
+    this.bytesPerRequest = Math.min(MAX_BYTES_IN_FLIGHT, memoryBytes / 4) / SIZE;
+    this.txnReadWeight = 1 + (int) (StoreLimits.MAX_TXN_READ_BYTES / (memoryBytes / 2 / SIZE));
   }
 
   /** Returns how much the request counts; 0 for a watch, which delays no other request. */
@@ -61,7 +70,15 @@ public final class FairShare {
     if (request.awaitsNews()) {
       return 0;
     }
-    return (request.coversRange() ? RANGE_WEIGHT : 1) + (int) (request.bytes() / bytesPerRequest);
+    int forReply = request.coversRange() ? RANGE_WEIGHT : readsInTxn(request) ? txnReadWeight : 1;
+    return forReply + (int) (request.bytes() / bytesPerRequest);
+  }
+
+  /** A follower gets the values that a TXN has read as copies, which can't be read again later. */
+  private static boolean readsInTxn(Request request) {
+    return request instanceof Request.Change change
+        && change.command() instanceof StoreCommand.Txn txn
+        && !Stream.concat(txn.then().stream(), txn.otherwise().stream()).allMatch(TxnOp::changes);
   }
 
   /** The share of one connection. Confined to its event loop. */
@@ -71,13 +88,13 @@ public final class FairShare {
 
     /** Whether another request may begin. */
     public boolean hasRoom() {
-      if (inFlight >= LIGHT) {
-        busyNanos = nanoClock.getAsLong();
-        if (busyNanos - (lastLight == this ? otherLightNanos : lastLightNanos) < MEMORY_NANOS) {
-          return false;
-        }
+      boolean free = inFlight == 0 || inFlight < SIZE - total.get();
+      if (free && inFlight < LIGHT) {
+        return true;
       }
-      return inFlight == 0 || inFlight < SIZE - total.get();
+      busyNanos = nanoClock.getAsLong();
+      return free
+          && busyNanos - (lastLight == this ? otherLightNanos : lastLightNanos) >= MEMORY_NANOS;
     }
 
     /** Counts a request that begins. */

@@ -78,9 +78,9 @@ final class NodeRequest implements RequestQueue.Job {
         request instanceof Request.Change change
             && change.command() instanceof StoreCommand.LeaseRevoke
             && session.shared.access.isRequired();
-    // A GET can be repeated only if no change has begun after it.
+    // A read can be repeated only if no later request has begun.
     boolean mayBeRepeated =
-        request instanceof Request.Get && !session.replyMemory.hasRoomForLongMessage();
+        request.isRead() && !request.awaitsNews() && !session.replyMemory.hasRoomForLongMessage();
     return delayed || mayBeRepeated ? Ordering.ALONE : request.ordering();
   }
 
@@ -151,10 +151,7 @@ final class NodeRequest implements RequestQueue.Job {
     long bytes = ReplySize.of(response);
     if (bytes == 0 || session.replyMemory.tryAdd(bytes)) {
       session.execute(() -> deliver(response, bytes));
-    } else if (session.pipelined
-        && (ordering == Ordering.SEQUENCED || session.replyMemory.isLarge())) {
-      // It can't be repeated, or later replies of this connection may hold the memory that it
-      // would wait for. The fair share bounds this, and the connection is not read meanwhile.
+    } else if (mustBeKept()) {
       session.replyMemory.add(bytes);
       session.execute(() -> deliver(response, bytes));
     } else if (request.isRead()) {
@@ -162,6 +159,18 @@ final class NodeRequest implements RequestQueue.Job {
     } else {
       answered(RESULT_DROPPED);
     }
+  }
+
+  /**
+   * Whether a reply is kept although the pool is full. The fair share bounds such replies, and
+   * their connection is not read until they are sent.
+   */
+  private boolean mustBeKept() {
+    if (!session.pipelined || ordering == Ordering.ALONE) {
+      return false;
+    }
+    // A repeated read would see later requests, or wait for the memory that their replies hold.
+    return (request.isRead() && !request.awaitsNews()) || session.replyMemory.isLarge();
   }
 
   private void deliver(Response response, long bytes) {

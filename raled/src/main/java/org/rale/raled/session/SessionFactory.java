@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Authenticator;
 import org.rale.raled.auth.Authorizer;
@@ -15,9 +16,6 @@ import org.rale.raled.limits.MemoryPool;
 
 /** Opens the sessions of a node, and owns the limits that they share. */
 public class SessionFactory {
-  /** More would only lengthen the batches that a short request waits for. */
-  private static final long MAX_BYTES_IN_FLIGHT = 8 << 20;
-
   final Access access;
   final Authorizer authorizer;
   final FairShare requests;
@@ -38,12 +36,13 @@ public class SessionFactory {
    *     does
    * @param memoryBytes for the requests and replies of all clients
    */
-  public SessionFactory(Access access, LongFunction<RequestHandler> node, long memoryBytes) {
+  public SessionFactory(
+      Access access, LongFunction<RequestHandler> node, long memoryBytes, LongSupplier nanoClock) {
     this.access = access;
     this.authorizer = new Authorizer(access);
     this.node = node;
-    this.requests = new FairShare(Math.min(MAX_BYTES_IN_FLIGHT, memoryBytes / 4), System::nanoTime);
-    this.renewals = new FairShare(MAX_BYTES_IN_FLIGHT, System::nanoTime);
+    this.requests = new FairShare(memoryBytes, nanoClock);
+    this.renewals = new FairShare(memoryBytes, nanoClock);
     this.requestMemory = new MemoryPool(memoryBytes / 2);
     this.replyMemory = new MemoryPool(memoryBytes / 2);
   }

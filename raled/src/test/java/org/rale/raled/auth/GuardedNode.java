@@ -58,7 +58,9 @@ public final class GuardedNode implements AutoCloseable {
             "USER ADD");
     rale = LoneNode.create(directory, this::turned);
     started.complete(rale);
-    sessions = new SessionFactory(access, connection -> rale::submit, TestSessions.MEMORY_BYTES);
+    sessions =
+        new SessionFactory(
+            access, connection -> rale::submit, TestSessions.MEMORY_BYTES, System::nanoTime);
     LoneNode.start(rale);
   }
 

@@ -62,7 +62,7 @@ final class ScriptedServer implements AutoCloseable {
   ScriptedServer(
       RequestHandler requests, @Nullable Supplier<ClusterView> live, LongSupplier appliedIndex) {
     access = new Access(requests, appliedIndex, /* required= */ false, "");
-    sessions = new SessionFactory(access, connection -> requests, MEMORY_BYTES);
+    sessions = new SessionFactory(access, connection -> requests, MEMORY_BYTES, System::nanoTime);
     server =
         EtcdServer.start(
             requests,

@@ -10,12 +10,13 @@ import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnOp;
 import org.rale.request.Request;
 
 /** What a connection may have under way beside others. */
 final class FairShareTest {
   private long nanos;
-  private final FairShare window = new FairShare(8 << 20, () -> nanos);
+  private final FairShare window = new FairShare(32 << 20, () -> nanos);
 
   /** A connection that asks as much as it may. */
   private static final class Greedy {
@@ -131,6 +132,10 @@ final class FairShareTest {
     assertThat(window.weight(put)).isEqualTo(65);
     assertThat(window.weight(read(KeyRange.of(key)))).isEqualTo(1);
     assertThat(window.weight(read(KeyRange.startingWith(key)))).isEqualTo(16);
+    Request txn =
+        new Request.Change(
+            new StoreCommand.Txn(Origin.NONE, List.of(), List.of(new TxnOp.Get(key)), List.of()));
+    assertThat(window.weight(txn)).as("its reply may have 1 MiB").isEqualTo(33);
     assertThat(window.weight(new Request.WatchLeader(1, 1))).isZero();
   }
 

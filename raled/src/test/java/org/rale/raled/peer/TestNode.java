@@ -159,7 +159,8 @@ public final class TestNode implements PeerEvents, AutoCloseable {
     transport.start(this, view);
     RequestHandler pong = (request, timeoutMs, reply) -> reply.accept(new Response.Pong());
     network.open(
-        new SessionFactory(TestSessions.noUsers(), connection -> pong, TestSessions.MEMORY_BYTES) {
+        new SessionFactory(
+            TestSessions.noUsers(), connection -> pong, TestSessions.MEMORY_BYTES, () -> 0) {
           @Override
           public ClientSession open(
               Channel channel,

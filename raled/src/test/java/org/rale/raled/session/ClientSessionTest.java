@@ -32,7 +32,8 @@ class ClientSessionTest {
       new SessionFactory(
           TestSessions.noUsers(),
           connection -> (request, timeoutMs, reply) -> atNode.add(new Pending(request, reply)),
-          2 << 20);
+          2 << 20,
+          () -> 0);
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private final ClientSession session = TestSessions.http(sessions, channel);
 

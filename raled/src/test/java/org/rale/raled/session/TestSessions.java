@@ -24,7 +24,7 @@ public final class TestSessions {
   }
 
   public static SessionFactory of(RequestHandler node) {
-    return new SessionFactory(noUsers(), connection -> node, MEMORY_BYTES);
+    return new SessionFactory(noUsers(), connection -> node, MEMORY_BYTES, () -> 0);
   }
 
   /** Opens the session of a connection to {@code http_port}. */

@@ -31,7 +31,7 @@ public final class TestClient {
     private PendingRequests next = new PendingRequests();
 
     Server(long memoryBytes) {
-      sessions = new SessionFactory(access, connection -> next, memoryBytes);
+      sessions = new SessionFactory(access, connection -> next, memoryBytes, () -> 0);
     }
 
     Server() {

@@ -103,14 +103,14 @@ final class TextConnectionTest {
 
   @Test
   void otherReadsWaitForThoseRequestsAndTheyForOtherReads() {
-    client.say("PUT k 1\nGET k\nGET k LOCAL\nKEYS k\nPUT k 2\n");
+    client.say("PUT k 1\nGET k\nGET k LOCAL\nLIST\nPUT k 2\n");
     assertThat(client.node.pending).hasSize(2);
     client.node.pending.get(1).value("1");
     assertThat(client.node.pending).as("the change is under way").hasSize(2);
     client.node.pending.get(0).reply().accept(new Response.Stored(1, 1, 1));
     assertThat(client.replies()).containsExactly("OK: 1", "OK: 1");
     assertThat(client.node.pending).as("both other reads").hasSize(4);
-    client.node.pending.get(3).reply().accept(new Response.KeyList(List.of(), false, 1));
+    client.node.pending.get(3).reply().accept(new Response.Nodes(List.of()));
     assertThat(client.node.pending).as("one of them is under way").hasSize(4);
     client.node.pending.get(2).value("1");
     assertThat(client.replies()).hasSize(2);
@@ -139,6 +139,12 @@ final class TextConnectionTest {
     client.node.pending.get(0).reply().accept(Response.Failed.keyNotFound(Bytes.utf8("k")));
     assertThat(client.replies()).hasSize(1);
     assertThat(client.node.requests()).hasSize(2);
+  }
+
+  @Test
+  void S_12_aRangeRunsAloneSoThatItCanBeRepeated() {
+    client.say("KEYS a\nGET a LOCAL\n");
+    assertThat(client.node.requests()).singleElement().isInstanceOf(Request.Keys.class);
   }
 
   @Test

@@ -55,7 +55,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.call = call;
     call.setOnCancelHandler(() -> ended = true);
     call.disableAutoRequest();
-    call.request(CurrentClient.get().session().isAnonymous() ? 1 : MAX_UNDER_WAY);
+    // A call that wants no further message is charged for its whole window, so never just one.
+    call.request(CurrentClient.get().session().isAnonymous() ? 2 : MAX_UNDER_WAY);
   }
 
   @Override

@@ -65,7 +65,10 @@ class AuthenticationTest {
   private ClientSession session() {
     return TestSessions.http(
         new SessionFactory(
-            access, connection -> (request, timeoutMs, reply) -> {}, TestSessions.MEMORY_BYTES),
+            access,
+            connection -> (request, timeoutMs, reply) -> {},
+            TestSessions.MEMORY_BYTES,
+            () -> 0),
         new EmbeddedChannel());
   }
 
