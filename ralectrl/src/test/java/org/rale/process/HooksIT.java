@@ -78,9 +78,9 @@ class HooksIT {
               node.log().contains("on_role_change says: it hangs")
                   && node.log()
                       .contains("terminating on_role_change: it exceeded hook_timeout (3 s)")
-                  && node.log().contains("on_role_change failed with 137 after ")
+                  && node.log().contains("on_role_change failed with exit code 137 after ")
                   && node.log().contains("on_membership_change says: it fails")
-                  && node.log().contains("on_membership_change failed with 3 after "));
+                  && node.log().contains("on_membership_change failed with exit code 3 after "));
       assertThat(node.ask("GET k")).isEqualTo("OK: v");
       // It may be hanging again, for the next change.
       node.signal("TERM");
