@@ -48,8 +48,13 @@ public interface Pieces {
 
   /** Renders all remaining pieces into one array. */
   default byte[] toByteArray() {
-    ByteWriter all = new ByteWriter();
-    for (byte[] piece = next(); piece != null; piece = next()) {
+    byte[] first = next();
+    byte[] second = first == null ? null : next();
+    if (first == null || second == null) {
+      return first == null ? new byte[0] : first;
+    }
+    ByteWriter all = new ByteWriter().raw(first, 0, first.length);
+    for (byte[] piece = second; piece != null; piece = next()) {
       all.raw(piece, 0, piece.length);
     }
     return all.toBytes().shared();

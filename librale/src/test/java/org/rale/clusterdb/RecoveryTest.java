@@ -247,7 +247,7 @@ final class RecoveryTest {
     ByteWriter gap = new ByteWriter().raw(script, 0, 48);
     gap.u8(9).u16(0).raw(script, 48, script.length - 48);
     assertThat(refusal(FileScript.image(gap.toBytes().toByteArray())).detail())
-        .startsWith("A frame of batch 1 was expected: one of batch 2 stands there. Up to byte ");
+        .startsWith("A frame of batch 1 was expected: one of batch 2 was found. Up to byte ");
     ByteWriter end = new ByteWriter().raw(script, 0, 48).u8(6).u16(16).i32(5).i64(0).i32(0);
     assertThat(refusal(FileScript.image(end.toBytes().toByteArray())).detail())
         .startsWith(

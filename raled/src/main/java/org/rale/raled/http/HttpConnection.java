@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.io.FatalErrors;
+import org.rale.raled.session.ClientSession;
 
 /** Answers the requests of one connection, one after the other. */
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
@@ -88,9 +89,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       ctx.channel().config().setAutoRead(true);
       return;
     }
-    // As a task of its own: many short requests must not pile up on the stack.
+    // In the loop's next round, so that other connections are read in between.
     busy = true;
-    ctx.executor().execute(() -> serveWaiting(ctx));
+    ClientSession.of(ctx.channel()).loop().schedule(() -> serveWaiting(ctx), 0);
   }
 
   private void serveWaiting(ChannelHandlerContext ctx) {
@@ -98,6 +99,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     if (request != null) {
       try {
         serve(ctx, request);
+      } catch (RuntimeException e) {
+        exceptionCaught(ctx, e);
       } finally {
         request.release();
       }

@@ -150,6 +150,8 @@ final class ScriptedServer implements AutoCloseable {
     // other tests.
     return NettyChannelBuilder.forAddress("127.0.0.1", port())
         .usePlaintext()
+        // A window that adapts itself would take whole answers that the test does not read.
+        .flowControlWindow(1 << 20)
         .eventLoopGroup(loops)
         .channelType(NioSocketChannel.class)
         .build();

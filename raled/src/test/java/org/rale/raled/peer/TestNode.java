@@ -157,10 +157,10 @@ public final class TestNode implements PeerEvents, AutoCloseable {
 
   public TestNode start(ClusterView view) {
     transport.start(this, view);
-    RequestHandler pong = (request, timeoutMs, reply) -> reply.accept(new Response.Pong());
+    RequestHandler node = (request, timeoutMs, reply) -> reply.accept(answer(request));
     network.open(
         new SessionFactory(
-            TestSessions.noUsers(), connection -> pong, TestSessions.MEMORY_BYTES, () -> 0) {
+            TestSessions.noUsers(), connection -> node, TestSessions.MEMORY_BYTES, () -> 0) {
           @Override
           public ClientSession open(
               Channel channel,
