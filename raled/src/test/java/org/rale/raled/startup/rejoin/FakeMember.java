@@ -93,8 +93,9 @@ final class FakeMember implements AutoCloseable {
             new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
           ParsedLine.Parsed parsed = (ParsedLine.Parsed) parser.parse(line.getBytes(UTF_8));
-          asked.add(parsed.request());
           byte[] reply = ReplyRenderer.render(parsed.form(), answer(parsed.request()));
+          // Only now, so that a test that has seen the request can't change its answer.
+          asked.add(parsed.request());
           client.getOutputStream().write((new String(reply, UTF_8) + "\n").getBytes(UTF_8));
         }
       } catch (IOException e) {
