@@ -9,21 +9,16 @@ import org.rale.raft.Membership;
 import org.rale.request.Limits;
 import org.rale.settings.BadValueException;
 
-/**
- * The value of {@code cluster_members}: the nodes that found the cluster together.
- *
- * @param founders in the order of the setting
- */
-record ClusterMembers(List<Founder> founders) {
+/** Parses {@code cluster_members}: the nodes that found the cluster together. */
+final class ClusterMembers {
   private static final String FORM = "id:name:ip:rale_port:dstore_port";
 
   /** Matches one member. Its host is an IPv6 address in brackets, or has no colon. */
   private static final Pattern MEMBER =
       Pattern.compile("([^:]*):([^:]*):(\\[[^\\]]*]|[^:\\[\\]]*):([^:]*):([^:]*)");
 
-  static final Kind<ClusterMembers> KIND =
+  static final Kind<List<Founder>> KIND =
       new Kind<>(
-          ClusterMembers.class,
           FORM + " for each member, separated by commas, with IPv6 addresses in brackets",
           FORM + ", ...",
           ClusterMembers::parse);
@@ -31,11 +26,9 @@ record ClusterMembers(List<Founder> founders) {
   private static final Kind<Integer> ID = Kinds.number(1, Limits.MAX_NODE_ID, "");
   private static final Kind<Integer> PORT = Kinds.number(1, 65535, "");
 
-  ClusterMembers {
-    founders = List.copyOf(founders);
-  }
+  private ClusterMembers() {}
 
-  private static ClusterMembers parse(String text) throws BadValueException {
+  private static List<Founder> parse(String text) throws BadValueException {
     List<Founder> founders = new ArrayList<>();
     if (!text.isBlank()) {
       for (String member : text.split(",", -1)) {
@@ -48,13 +41,10 @@ record ClusterMembers(List<Founder> founders) {
     }
     if (founders.size() > Membership.MAX_MEMBERS) {
       throw new BadValueException(
-          "There are "
-              + founders.size()
-              + " members: expected at most "
-              + Membership.MAX_MEMBERS
-              + ".");
+          "There are %s members: expected at most %s."
+              .formatted(founders.size(), Membership.MAX_MEMBERS));
     }
-    return new ClusterMembers(founders);
+    return List.copyOf(founders);
   }
 
   private static Founder member(String text) throws BadValueException {
@@ -76,15 +66,10 @@ record ClusterMembers(List<Founder> founders) {
     try {
       return kind.parse(text.strip());
     } catch (BadValueException e) {
+      String reason = e.reason() == null ? "expected " + kind.expected() + "." : e.reason();
       throw new BadValueException(
-          "In the member \""
-              + member
-              + "\" the "
-              + name
-              + " is \""
-              + text.strip()
-              + "\": "
-              + (e.reason() == null ? "expected " + kind.expected() + "." : e.reason()));
+          "In the member \"%s\" the %s is \"%s\": %s"
+              .formatted(member, name, text.strip(), reason));
     }
   }
 
@@ -98,13 +83,7 @@ record ClusterMembers(List<Founder> founders) {
     if (one.host().equals(other.host())
         && (one.ralePort() == other.ralePort() || one.dstorePort() == other.dstorePort())) {
       throw new BadValueException(
-          "The members "
-              + one.id()
-              + " and "
-              + other.id()
-              + " share a port on "
-              + one.host()
-              + ".");
+          "The members %s and %s share a port on %s.".formatted(one.id(), other.id(), one.host()));
     }
   }
 }

@@ -56,7 +56,7 @@ record ConfigKey<T>(
 
   /** Whether no message may show the value. */
   boolean isSecret() {
-    return kind.type().equals(SharedSecretValue.class);
+    return kind.equals(SharedSecretValue.KIND);
   }
 
   /** The environment variable that overrides the key in the file. */

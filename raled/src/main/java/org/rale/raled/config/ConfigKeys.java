@@ -12,7 +12,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.rale.RaleConfig.Founder;
 import org.rale.raled.config.ConfigKey.Trait;
+import org.rale.raled.security.SharedSecret;
 import org.rale.request.Limits;
 
 /**
@@ -104,7 +106,7 @@ final class ConfigKeys {
               + " reach it.",
           DERIVED);
 
-  static final ConfigKey<HostKinds.Names> HTTP_HOST_NAMES =
+  static final ConfigKey<List<String>> HTTP_HOST_NAMES =
       NODE.define(
           "http_host_names",
           HostKinds.NAMES,
@@ -116,7 +118,7 @@ final class ConfigKeys {
   static final ConfigKey<String> CLUSTER_NAME =
       CLUSTER.define(
           "cluster_name", Kinds.text(64), "rale", "The cluster name shown in each log line.");
-  static final ConfigKey<ClusterMembers> CLUSTER_MEMBERS =
+  static final ConfigKey<List<Founder>> CLUSTER_MEMBERS =
       CLUSTER.define(
           "cluster_members",
           ClusterMembers.KIND,
@@ -306,7 +308,7 @@ final class ConfigKeys {
           "The root or intermediate CAs, in PEM, that verify the certificates of other"
               + " nodes and clients.",
           RELOADABLE);
-  static final ConfigKey<SharedSecretValue> SHARED_SECRET =
+  static final ConfigKey<Optional<SharedSecret>> SHARED_SECRET =
       SECURITY.define(
           "shared_secret",
           SharedSecretValue.KIND,

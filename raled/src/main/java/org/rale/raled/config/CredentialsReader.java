@@ -17,12 +17,7 @@ import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
 
 /** Reads the TLS files and checks that they match each other. */
-final class CredentialsReader {
-  private final List<Problem> problems;
-
-  CredentialsReader(List<Problem> problems) {
-    this.problems = problems;
-  }
+record CredentialsReader(List<Problem> problems) {
 
   /** Returns empty, and adds the reasons to {@code problems}, if the files are unusable. */
   Optional<TlsCredentials> read(Path certificate, Path key, Path authorities) {

@@ -27,20 +27,12 @@ import org.rale.RaleConfig.Founder;
 import org.rale.settings.Problem;
 
 /** Checks the rules between keys. Each single value is already known to be in its range. */
-final class CrossChecks {
+record CrossChecks(Settings settings, List<Problem> problems) {
   /**
    * The field {@code sun_path} has 108 bytes, including the final zero byte. PostgreSQL has the
    * same limit.
    */
   private static final int MAX_SOCKET_PATH_BYTES = 107;
-
-  private final Settings settings;
-  private final List<Problem> problems;
-
-  private CrossChecks(Settings settings, List<Problem> problems) {
-    this.settings = settings;
-    this.problems = problems;
-  }
 
   static void check(Settings settings, List<Problem> problems) {
     CrossChecks checks = new CrossChecks(settings, problems);
@@ -61,12 +53,8 @@ final class CrossChecks {
     if (min >= max) {
       fail(
           "election_timeout_min must be less than election_timeout_max",
-          "They are "
-              + min
-              + " ms and "
-              + max
-              + " ms. Nodes with equal timeouts start elections at the same time and split the"
-              + " vote.",
+          "They are %s ms and %s ms.".formatted(min, max)
+              + " Nodes with equal timeouts start elections at the same time and split the vote.",
           "The defaults are 150 and 300; twice the minimum is a good maximum.",
           ELECTION_TIMEOUT_MIN,
           ELECTION_TIMEOUT_MAX);
@@ -74,11 +62,8 @@ final class CrossChecks {
     if (heartbeat > min / 2) {
       fail(
           "heartbeat_interval must be at most half of election_timeout_min",
-          "They are "
-              + heartbeat
-              + " ms and "
-              + min
-              + " ms, so one lost heartbeat would trigger an election.",
+          "They are %s ms and %s ms, so one lost heartbeat would trigger an election."
+              .formatted(heartbeat, min),
           "The default is one third.",
           HEARTBEAT_INTERVAL,
           ELECTION_TIMEOUT_MIN);
@@ -104,11 +89,8 @@ final class CrossChecks {
     if (timeout <= interval) {
       warn(
           "dstore_keep_alive_timeout is not greater than dstore_keep_alive_interval",
-          "They are "
-              + timeout
-              + " s and "
-              + interval
-              + " s, so an idle link is closed before it is probed.",
+          "They are %s s and %s s, so an idle link is closed before it is probed."
+              .formatted(timeout, interval),
           KEEP_ALIVE_TIMEOUT,
           KEEP_ALIVE_INTERVAL);
     }
@@ -116,7 +98,7 @@ final class CrossChecks {
 
   private void members() {
 
-    List<Founder> founders = settings.get(CLUSTER_MEMBERS).founders();
+    List<Founder> founders = settings.get(CLUSTER_MEMBERS);
     if (founders.isEmpty()) {
       return;
     }

@@ -33,7 +33,6 @@ final class HostKinds {
   /** An address that other nodes connect to, so a wildcard is not allowed. */
   static final Kind<String> PEER =
       new Kind<>(
-          String.class,
           EXPECTED,
           EXPECTED,
           text -> {
@@ -49,28 +48,25 @@ final class HostKinds {
           });
 
   /** An address to listen on. A wildcard is allowed. */
-  static final Kind<String> LISTEN = new Kind<>(String.class, EXPECTED, EXPECTED, HostKinds::parse);
+  static final Kind<String> LISTEN = new Kind<>(EXPECTED, EXPECTED, HostKinds::parse);
 
   /** A list of host names. */
-  record Names(List<String> names) {}
-
-  static final Kind<Names> NAMES =
+  static final Kind<List<String>> NAMES =
       new Kind<>(
-          Names.class,
           "a comma-separated list of host names without ports",
           "comma-separated host names",
           HostKinds::parseNames);
 
   private HostKinds() {}
 
-  private static Names parseNames(String text) throws BadValueException {
+  private static List<String> parseNames(String text) throws BadValueException {
     List<String> names = new ArrayList<>();
     if (!text.isBlank()) {
       for (String name : text.split(",", -1)) {
         names.add(parseForm(name.strip()));
       }
     }
-    return new Names(List.copyOf(names));
+    return List.copyOf(names);
   }
 
   static boolean isWildcard(String host) {

@@ -5,12 +5,11 @@ import org.rale.settings.BadValueException;
 /**
  * A type of value: its parser, and descriptions of the allowed values.
  *
- * @param type the Java type of the values
  * @param expected the allowed values, to follow "expected": "a whole number from 1 to 100"
  * @param range a shorter form for tables: "1 to 100"
  * @param parser receives the text without quotes and surrounding spaces
  */
-record Kind<T>(Class<T> type, String expected, String range, Parser<T> parser) {
+record Kind<T>(String expected, String range, Parser<T> parser) {
 
   /** Parses a value. */
   @FunctionalInterface

@@ -20,7 +20,6 @@ final class Kinds {
 
   static final Kind<String> NODE_NAME =
       new Kind<>(
-          String.class,
           "1 to 64 letters, digits, '_' or '-', starting with a letter or a digit",
           "1 to 64 of A-Z a-z 0-9 _ -, first alphanumeric",
           text -> {
@@ -30,7 +29,6 @@ final class Kinds {
 
   static final Kind<Path> PATH =
       new Kind<>(
-          Path.class,
           "a path",
           "a path",
           text -> {
@@ -44,12 +42,10 @@ final class Kinds {
 
   /** An optional file. Its value is the empty path if no file is named. */
   static final Kind<Path> FILE =
-      new Kind<>(
-          Path.class, "a path", "a path", text -> text.isEmpty() ? Path.of("") : PATH.parse(text));
+      new Kind<>("a path", "a path", text -> text.isEmpty() ? Path.of("") : PATH.parse(text));
 
   static final Kind<Boolean> BOOL =
       new Kind<>(
-          Boolean.class,
           "true or false (or on, off, yes, no, 1, 0)",
           "true, false",
           text ->
@@ -70,7 +66,6 @@ final class Kinds {
     String ofUnit = unit.isEmpty() ? "" : " of " + unit;
     String inUnit = unit.isEmpty() ? "" : " " + unit;
     return new Kind<>(
-        Integer.class,
         "a whole number" + ofUnit + " from " + min + " to " + max,
         min + " to " + max + inUnit,
         text -> {
@@ -86,7 +81,6 @@ final class Kinds {
     String least = format(min);
     String most = format(max);
     return new Kind<>(
-        Long.class,
         "a number of bytes from " + least + " to " + most + ", optionally in kB, MB, GB or TB",
         least + " to " + most + " (bytes, kB, MB, GB, TB)",
         text -> {
@@ -96,14 +90,10 @@ final class Kinds {
           if (unit == null) {
             throw new BadValueException();
           }
-          long value = multiplyOrMax(Long.parseLong(matcher.group(1)), unit);
-          require(value >= min && value <= max);
-          return value;
+          long number = Long.parseLong(matcher.group(1));
+          require(number <= max / unit && number * unit >= min);
+          return number * unit;
         });
-  }
-
-  private static long multiplyOrMax(long number, long unit) {
-    return number > Long.MAX_VALUE / unit ? Long.MAX_VALUE : number * unit;
   }
 
   private static String format(long bytes) {
@@ -119,20 +109,19 @@ final class Kinds {
 
   /** One constant of an enum, written in lower case. */
   static <E extends Enum<E>> Kind<E> choice(Class<E> type) {
-    return oneOf(type, List.of(type.getEnumConstants()));
+    return oneOf(List.of(type.getEnumConstants()));
   }
 
   /** One of a few words, kept as a string. */
   static Kind<String> word(String... words) {
-    return oneOf(String.class, List.of(words));
+    return oneOf(List.of(words));
   }
 
-  private static <T> Kind<T> oneOf(Class<T> type, List<T> values) {
+  private static <T> Kind<T> oneOf(List<T> values) {
     List<String> words =
         values.stream().map(each -> each.toString().toLowerCase(Locale.ROOT)).toList();
     String range = String.join(", ", words);
     return new Kind<>(
-        type,
         "one of " + range,
         range,
         text -> {
@@ -151,7 +140,6 @@ final class Kinds {
   /** Any text in a single line. */
   static Kind<String> text(int maxChars) {
     return new Kind<>(
-        String.class,
         "a string of at most " + maxChars + " characters",
         "text",
         text -> {

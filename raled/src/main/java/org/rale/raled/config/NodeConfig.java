@@ -106,7 +106,7 @@ public record NodeConfig(
         settings.get(ConfigKeys.HTTP_PORT),
         settings.httpIp(),
         settings.get(ConfigKeys.CLUSTER_NAME),
-        settings.get(ConfigKeys.CLUSTER_MEMBERS).founders(),
+        settings.get(ConfigKeys.CLUSTER_MEMBERS),
         new Election(
             settings.get(ConfigKeys.ELECTION_TIMEOUT_MIN),
             settings.get(ConfigKeys.ELECTION_TIMEOUT_MAX),
@@ -157,7 +157,7 @@ public record NodeConfig(
 
   /** The additional host names that browsers may use for {@code http_port}; reloadable. */
   public List<String> httpHostNames() {
-    return settings.get(ConfigKeys.HTTP_HOST_NAMES).names();
+    return settings.get(ConfigKeys.HTTP_HOST_NAMES);
   }
 
   /** The part of the configuration that the library needs. */

@@ -64,7 +64,7 @@ public record Reload(NodeConfig config, List<String> changed, List<Problem> need
     Path secretFile = next.settings().get(ConfigKeys.SHARED_SECRET_FILE);
     if (secretFile.equals(old.settings().get(ConfigKeys.SHARED_SECRET_FILE))
         && !next.security().secrets().equals(old.security().secrets())
-        && next.settings().get(ConfigKeys.SHARED_SECRET).secret().isEmpty()) {
+        && next.settings().get(ConfigKeys.SHARED_SECRET).isEmpty()) {
       changed.add("the secrets in " + secretFile);
     }
     return new Reload(NodeConfig.of(merged, next.security()), changed, needRestart);

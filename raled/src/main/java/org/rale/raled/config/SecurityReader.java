@@ -34,14 +34,7 @@ import org.rale.settings.SecretLine;
 import org.rale.tls.Certificates;
 
 /** Cross-checks the security keys, and reads the files that they name. */
-final class SecurityReader {
-  private final Settings settings;
-  private final List<Problem> problems;
-
-  private SecurityReader(Settings settings, List<Problem> problems) {
-    this.settings = settings;
-    this.problems = problems;
-  }
+record SecurityReader(Settings settings, List<Problem> problems) {
 
   static SecuritySettings read(Settings settings, List<Problem> problems) {
     SecurityReader reader = new SecurityReader(settings, problems);
@@ -98,7 +91,7 @@ final class SecurityReader {
   }
 
   private List<SharedSecret> secrets() {
-    Optional<SharedSecret> secret = settings.get(SHARED_SECRET).secret();
+    Optional<SharedSecret> secret = settings.get(SHARED_SECRET);
     Optional<Path> file = file(SHARED_SECRET_FILE);
     if (secret.isPresent()) {
       Place place = settings.firstPlace(SHARED_SECRET);
@@ -162,13 +155,11 @@ final class SecurityReader {
           "Comments are not allowed in this file. Remove the line, or quote a secret that"
               + " begins with #.");
     }
-    Optional<SharedSecret> secret = SharedSecretValue.KIND.parse(SecretLine.secret(line)).secret();
+    Optional<SharedSecret> secret = SharedSecretValue.KIND.parse(SecretLine.secret(line));
     if (secret.filter(SharedSecret::canBeGuessed).isPresent()) {
       throw new BadValueException(
-          "It has fewer than "
-              + SharedSecret.SAFE_CHARS
-              + " characters. "
-              + SharedSecretValue.HINT);
+          "It has fewer than %s characters. %s"
+              .formatted(SharedSecret.SAFE_CHARS, SharedSecretValue.HINT));
     }
     return secret;
   }

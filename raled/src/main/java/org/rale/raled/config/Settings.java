@@ -26,9 +26,9 @@ record Settings(Map<String, Given> given) {
   }
 
   /** The value that was set, or empty. */
+  @SuppressWarnings("unchecked") // The key's own kind has parsed the value.
   <T> Optional<T> find(ConfigKey<T> key) {
-    return Optional.ofNullable(given.get(key.name()))
-        .map(found -> key.kind().type().cast(found.value()));
+    return Optional.ofNullable(given.get(key.name())).map(found -> (T) found.value());
   }
 
   /** The value that was set, or the default. */
