@@ -34,7 +34,7 @@ final class DatagramKeys {
    * @param open all links to the peer that are open
    */
   void accept(Link link, List<Link> open) {
-    SealKeys session = link.session();
+    SealKeys session = link.session;
     if (session != null) {
       accepted.addFirst(new Keys(session, session.datagramsIn()));
       if (accepted.size() > MAX_OPENERS) {
@@ -42,7 +42,7 @@ final class DatagramKeys {
         Iterator<Keys> oldest = accepted.descendingIterator();
         while (oldest.hasNext()) {
           Keys keys = oldest.next();
-          if (open.stream().noneMatch(each -> each.session() == keys.session())) {
+          if (open.stream().noneMatch(each -> each.session == keys.session())) {
             oldest.remove();
             return;
           }
@@ -53,7 +53,7 @@ final class DatagramKeys {
 
   /** From now on, datagrams are sealed as this link was, or not at all. */
   void use(Link link) {
-    sealer = link.sealer();
+    sealer = link.sealer;
   }
 
   /** Seals datagrams to the peer, or is null if there is no key. Any thread may call this. */

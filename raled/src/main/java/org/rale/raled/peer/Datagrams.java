@@ -68,7 +68,7 @@ final class Datagrams implements DatagramPort.Listener {
   void applySecurity() {
     ignoresPlain = !peers.layers.allowsPlainDatagrams();
     Secrets secrets = peers.layers.security().secrets();
-    peers.all().forEach(peer -> peer.datagramKeys().keepOnly(secrets));
+    peers.all().forEach(peer -> peer.datagramKeys.keepOnly(secrets));
   }
 
   /** Queues the message until {@link #flush}. Returns false if it can't be sent as a datagram. */
@@ -78,7 +78,7 @@ final class Datagrams implements DatagramPort.Listener {
         && now != null
         && now.self().inCluster()
         && peer.datagramAddress() != null
-        && maySend(peer.datagramKeys().sealer())) {
+        && maySend(peer.datagramKeys.sealer())) {
       outgoing.add(new Outgoing(now.self(), peer, ((PeerMessage.Raft) message).message()));
       return true;
     }
@@ -106,16 +106,16 @@ final class Datagrams implements DatagramPort.Listener {
     for (Outgoing each : batch) {
       Peer peer = each.peer();
       InetSocketAddress address = peer.datagramAddress();
-      DatagramSealer sealer = peer.datagramKeys().sealer();
+      DatagramSealer sealer = peer.datagramKeys.sealer();
       if (address != null && maySend(sealer)) {
         Datagram datagram =
             new Datagram(
                 each.sender(),
                 peers.process,
-                peer.nodeId(),
+                peer.nodeId,
                 peer.nextSequence(),
-                peer.udpPath().hears(),
-                peer.stamps(),
+                peer.udpPath.hears(),
+                peer.quality.stampsToSend(),
                 each.message());
         port.send(datagram, sealer, address);
       }
@@ -126,7 +126,7 @@ final class Datagrams implements DatagramPort.Listener {
   @Override
   public @Nullable DatagramOpener opener(long id) {
     for (Peer peer : peers.all()) {
-      DatagramOpener opener = peer.datagramKeys().opener(id);
+      DatagramOpener opener = peer.datagramKeys.opener(id);
       if (opener != null) {
         return opener;
       }
@@ -139,11 +139,13 @@ final class Datagrams implements DatagramPort.Listener {
     Peer peer = sender(datagram);
     if (peer == null || !comesFrom(peer, datagram, opener)) {
       peers.counters.count(Drop.FOREIGN_DATAGRAM);
-    } else if (!peer.replayWindow().accept(datagram.sequence())) {
+    } else if (!peer.replayWindow.accept(datagram.sequence())) {
       peers.counters.count(Drop.REPLAYED_DATAGRAM);
-    } else if (opener != null && !peer.isFresh(datagram)) {
+    } else if (opener != null && !peer.quality.isFresh(datagram.stamps())) {
       peers.counters.count(Drop.STALE_DATAGRAM);
-      peer.staleDatagramReceived(datagram);
+      // An attacker may have delayed it. Only its clock reading is used, so that this node's next
+      // datagram can prove to be recent.
+      peer.quality.arrived(datagram.sequence(), datagram.stamps());
     } else {
       peer.datagramReceived(datagram);
       if (!peers.events().received(datagram.sender(), new PeerMessage.Raft(datagram.message()))) {
@@ -175,6 +177,6 @@ final class Datagrams implements DatagramPort.Listener {
   private boolean comesFrom(Peer peer, Datagram datagram, @Nullable DatagramOpener opener) {
     return opener == null
         ? !ignoresPlain && peer.acceptsProcess(datagram.process())
-        : peer.datagramKeys().opener(opener.id()) == opener;
+        : peer.datagramKeys.opener(opener.id()) == opener;
   }
 }

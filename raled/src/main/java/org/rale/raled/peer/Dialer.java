@@ -96,10 +96,7 @@ final class Dialer {
   /** Dials now instead of waiting for the timer. Does nothing unless the dialer is waiting. */
   void wake() {
     if (state == State.WAITING) {
-      ScheduledFuture<?> waiting = retry;
-      if (waiting != null) {
-        waiting.cancel(false);
-      }
+      cancelRetry();
       dial();
     }
   }
@@ -112,27 +109,22 @@ final class Dialer {
    * have been behind the same cut, and its answer is not waited for.
    */
   void heardAgain() {
-    Channel channel = attempt;
-    if (state == State.DIALLING && channel == null) {
+    if (state == State.DIALLING && attempt == null) {
       dialKnown(lookups);
-    } else if (state == State.DIALLING && channel != null && !channel.isActive()) {
+    } else if (state == State.DIALLING && attempt != null && !attempt.isActive()) {
       redial = true;
-      channel.close();
+      attempt.close();
     } else {
       wake();
     }
   }
 
   void stop() {
-    ScheduledFuture<?> waiting = retry;
-    if (waiting != null) {
-      waiting.cancel(false);
-    }
+    cancelRetry();
     boolean trying = state == State.DIALLING;
     state = State.STOPPED;
-    Channel channel = attempt;
-    if (trying && channel != null) {
-      channel.close();
+    if (trying && attempt != null) {
+      attempt.close();
     }
   }
 
@@ -161,10 +153,9 @@ final class Dialer {
    * link; if it fails, the existing link stays.
    */
   void renew() {
-    InetAddress address = lastAddress;
-    if (state == State.LINKED && address != null) {
+    if (state == State.LINKED && lastAddress != null) {
       leftOut.clear();
-      environment.connect(this, new InetSocketAddress(address, member.dstorePort()));
+      environment.connect(this, new InetSocketAddress(lastAddress, member.dstorePort()));
     }
   }
 
@@ -200,6 +191,12 @@ final class Dialer {
         backoff.slowest();
       }
       scheduleRetry();
+    }
+  }
+
+  private void cancelRetry() {
+    if (retry != null) {
+      retry.cancel(false);
     }
   }
 

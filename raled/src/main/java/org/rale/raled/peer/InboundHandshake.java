@@ -42,7 +42,7 @@ final class InboundHandshake extends LinkHandshake {
               hello.version(),
               /* dialled= */ false,
               peers.nanos(),
-              peers.getOrAdd(sender.nodeId()).contact());
+              peers.getOrAdd(sender.nodeId()).contact);
       refused.ifPresentOrElse(
           reason -> links.provisional.add(this, handler, link, reason), () -> links.admit(link));
       handler.open(link, new Handshake.Welcome(peers.view().self(), peers.process, peers.priority));
@@ -63,7 +63,7 @@ final class InboundHandshake extends LinkHandshake {
 
   @Override
   void confirmed(Link link) {
-    if (links.admission.waitsForTwin(link.peer(), link.process())) {
+    if (links.admission.waitsForTwin(link.peer, link.process)) {
       // By the next handshake it is known which of the two processes is alive.
       link.close();
     } else {
@@ -73,12 +73,12 @@ final class InboundHandshake extends LinkHandshake {
 
   @Override
   void expired(Link link, Refused refused) {
-    logRefusal(link.channel(), link.peer(), refused);
+    logRefusal(link.channel, link.peer, refused);
   }
 
   @Override
   void rejected(Link link, Refused refused) {
-    logRefusal(link.channel(), link.peer(), refused);
+    logRefusal(link.channel, link.peer, refused);
   }
 
   private void logRefusal(Channel channel, Identity sender, Refused refused) {

@@ -38,16 +38,27 @@ final class Link {
   /** The messages of one turn, and their size in bytes. */
   record Batch(List<PeerMessage> messages, long bytes) {}
 
-  private final Channel channel;
-  private final Identity peer;
-  private final long process;
-  private final int priority;
-  private final int version;
-  private final boolean dialled;
-  private final long upSinceNanos;
+  final Channel channel;
+  final Identity peer;
+
+  /** The peer's process, see {@link org.rale.wire.Handshake.Hello}. */
+  final long process;
+
+  final int priority;
+
+  /** The version of the protocol that both nodes use on this link. */
+  final int version;
+
+  final boolean dialled;
+  final long upSinceNanos;
+
+  /** The handshake of its sealed channel, or null if the link is in plain text. */
+  final @Nullable SealKeys session;
+
+  /** Seals datagrams to the peer. Null if the link is in plain text. */
+  final @Nullable DatagramSealer sealer;
+
   private final LastContact contact;
-  private final @Nullable SealKeys session;
-  private final @Nullable DatagramSealer sealer;
 
   /** When the peer was last probed. Like {@link #probed}, used only on the peer event loop. */
   private long probedNanos;
@@ -65,9 +76,6 @@ final class Link {
   /** Their size in bytes. Used only by the node's loop. */
   private long unflushedBytes;
 
-  /**
-   * @param process the peer's process, see {@link org.rale.wire.Handshake.Hello}
-   */
   Link(
       Channel channel,
       Identity peer,
@@ -87,45 +95,6 @@ final class Link {
     this.contact = contact;
     this.session = channel.attr(SealedHandler.SESSION).get();
     this.sealer = session == null ? null : session.datagramsOut();
-  }
-
-  Channel channel() {
-    return channel;
-  }
-
-  Identity peer() {
-    return peer;
-  }
-
-  long process() {
-    return process;
-  }
-
-  int priority() {
-    return priority;
-  }
-
-  /** The version of the protocol that both nodes use on this link. */
-  int version() {
-    return version;
-  }
-
-  boolean dialled() {
-    return dialled;
-  }
-
-  long upSinceNanos() {
-    return upSinceNanos;
-  }
-
-  /** The handshake of its sealed channel, or null if the link is in plain text. */
-  @Nullable SealKeys session() {
-    return session;
-  }
-
-  /** Seals datagrams to the peer. Null if the link is in plain text. */
-  @Nullable DatagramSealer sealer() {
-    return sealer;
   }
 
   /**

@@ -15,15 +15,9 @@ import org.rale.wire.Identity;
  * Decides which nodes get a link. Besides the rules of {@link Admission}, it considers the links
  * that are already open. Confined to the peer event loop.
  */
-final class LinkAdmission {
+record LinkAdmission(PeerTable peers) {
   private static final long PROBE_TIMEOUT_NANOS =
       TimeUnit.MILLISECONDS.toNanos(LinkTiming.PROBE_TIMEOUT_MS);
-
-  private final PeerTable peers;
-
-  LinkAdmission(PeerTable peers) {
-    this.peers = peers;
-  }
 
   /** Judges a node that has dialled this node. Empty if it may have a link. */
   Optional<Refused> judge(Channel channel, Handshake.Hello hello) {

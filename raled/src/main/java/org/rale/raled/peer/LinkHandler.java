@@ -254,12 +254,11 @@ final class LinkHandler extends ChannelDuplexHandler {
         ctx.writeAndFlush(writer.encode(ctx.alloc(), new KeepAlive(true)));
       }
     } else if (message instanceof PeerMessage peerMessage) {
-      Link openLink = link;
-      if (state == State.OPEN && openLink != null && message instanceof Parting parting) {
-        owner.parted(openLink, parting);
+      if (state == State.OPEN && link != null && message instanceof Parting parting) {
+        owner.parted(link, parting);
         close(parting.reason());
-      } else if (state == State.OPEN && openLink != null) {
-        owner.received(openLink, peerMessage);
+      } else if (state == State.OPEN && link != null) {
+        owner.received(link, peerMessage);
       } else if (state != State.CLOSED) {
         close("a message came before the handshake was over");
       }
@@ -273,9 +272,8 @@ final class LinkHandler extends ChannelDuplexHandler {
   public void channelReadComplete(ChannelHandlerContext ctx) {
     asked = false;
     lastHeardNanos = timing.nanoClock().getAsLong();
-    Link openLink = link;
-    if (openLink != null) {
-      openLink.heard();
+    if (link != null) {
+      link.heard();
     }
     ctx.fireChannelReadComplete();
   }

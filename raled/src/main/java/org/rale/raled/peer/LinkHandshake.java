@@ -31,7 +31,7 @@ abstract sealed class LinkHandshake implements LinkOwner
   @Override
   public void received(Link link, PeerMessage message) {
     boolean accepted = link.isReported() || message instanceof PeerMessage.Members;
-    if (accepted && !peers.events().received(link.peer(), message)) {
+    if (accepted && !peers.events().received(link.peer, message)) {
       peers.counters.count(Drop.INBOX_FULL);
     }
   }
@@ -40,17 +40,17 @@ abstract sealed class LinkHandshake implements LinkOwner
   public void parted(Link link, PeerMessage.Parting parting) {
     peers.loop.execute(
         () -> {
-          int nodeId = link.peer().nodeId();
+          int nodeId = link.peer.nodeId();
           Optional<Refused> unconfirmed = links.provisional.remove(link);
           unconfirmed.ifPresent(refused -> rejected(link, refused));
           // A node that dialled and got only a provisional link may run on a replaced disk. Its
           // reason then says nothing about the member.
-          boolean isMember = link.isReported() || (unconfirmed.isPresent() && link.dialled());
+          boolean isMember = link.isReported() || (unconfirmed.isPresent() && link.dialled);
           if (isMember && peers.get(nodeId) != null && !peers.isClosed()) {
             peers.logLimiter.noteRejection(nodeId, peers.nanos());
             peers
                 .events()
-                .linkRefused(nodeId, new Refused(link.peer(), parting.refusal(), parting.reason()));
+                .linkRefused(nodeId, new Refused(link.peer, parting.refusal(), parting.reason()));
           }
         });
   }

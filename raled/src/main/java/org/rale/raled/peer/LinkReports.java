@@ -21,49 +21,45 @@ import org.slf4j.LoggerFactory;
  *       The older links lead to a node that is gone, and are closed.
  * </ul>
  */
-final class LinkReports {
+record LinkReports(PeerTable peers) {
   private static final Logger log = LoggerFactory.getLogger(LinkReports.class);
 
-  private final PeerTable peers;
-
-  LinkReports(PeerTable peers) {
-    this.peers = peers;
-  }
+  /** The identity and protocol version with which a node was reported as linked. */
+  record Reported(Identity identity, int version) {}
 
   /** Adds a link whose handshake has succeeded. */
   void opened(Peer peer, Link link) {
-    Identity before = peer.reportedIdentity();
-    Identity now = link.peer();
-    if (before != null && before.incarnation() != now.incarnation()) {
+    Reported before = peer.reported;
+    Identity now = link.peer;
+    if (before != null && before.identity.incarnation() != now.incarnation()) {
       closeOldLinks(peer, link);
-      peer.reportedIdentity(null);
-      peers.events().linkDown(peer.nodeId());
+      peer.reported = null;
+      peers.events().linkDown(peer.nodeId);
       before = null;
     }
-    peer.process(link.process());
+    peer.process(link.process);
     Link replaced = peer.put(link);
     if (replaced != null) {
       replaced.close();
-      peers.events().linkBroke(peer.nodeId());
+      peers.events().linkBroke(peer.nodeId);
     }
     boolean changed =
         before == null
-            || (now.inCluster() && before.clusterId() != now.clusterId())
-            || peer.version() != link.version();
+            || (now.inCluster() && before.identity.clusterId() != now.clusterId())
+            || before.version != link.version;
     link.report(
         () -> {
           if (changed) {
-            peer.reportedIdentity(now);
-            peer.version(link.version());
-            peers.events().linkUp(now, link.priority(), link.version());
+            peer.reported = new Reported(now, link.version);
+            peers.events().linkUp(now, link.priority, link.version);
           }
         });
-    log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId(), peers.nanos()))
+    log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId, peers.nanos()))
         .log(
             "link to node {} is open ({}, {})",
-            peer.nodeId(),
-            link.dialled() ? "dialled" : "accepted",
-            link.channel().remoteAddress());
+            peer.nodeId,
+            link.dialled ? "dialled" : "accepted",
+            link.channel.remoteAddress());
   }
 
   /**
@@ -71,7 +67,7 @@ final class LinkReports {
    * because the listener runs at once if the channel is closed already.
    */
   void watchForClose(Peer peer, Link link) {
-    link.channel()
+    link.channel
         .closeFuture()
         .addListener(done -> peers.loop.execute(() -> linkClosed(peer, link)));
   }
@@ -79,20 +75,20 @@ final class LinkReports {
   private void linkClosed(Peer peer, Link link) {
     boolean wasInUse = peer.remove(link);
     Dialer dialer = peer.dialer();
-    if (link.dialled() && dialer != null && wasInUse && !peers.isClosed()) {
-      dialer.linkLost(peers.nanos() - link.upSinceNanos());
+    if (link.dialled && dialer != null && wasInUse && !peers.isClosed()) {
+      dialer.linkLost(peers.nanos() - link.upSinceNanos);
     }
     peers.removeIfUnused(peer);
     if (peers.isClosed()) {
       return;
     }
     if (wasInUse && peer.linked()) {
-      peers.events().linkBroke(peer.nodeId());
-    } else if (!peer.linked() && peer.reportedIdentity() != null) {
-      peer.reportedIdentity(null);
-      log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId(), peers.nanos()))
-          .log("no link to node {} is left", peer.nodeId());
-      peers.events().linkDown(peer.nodeId());
+      peers.events().linkBroke(peer.nodeId);
+    } else if (!peer.linked() && peer.reported != null) {
+      peer.reported = null;
+      log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId, peers.nanos()))
+          .log("no link to node {} is left", peer.nodeId);
+      peers.events().linkDown(peer.nodeId);
     }
   }
 
@@ -105,7 +101,7 @@ final class LinkReports {
       peer.remove(old);
       old.close();
       Dialer dialer = peer.dialer();
-      if (old.dialled() && dialer != null && !next.dialled()) {
+      if (old.dialled && dialer != null && !next.dialled) {
         dialer.linkLost(0);
       }
     }

@@ -56,9 +56,9 @@ final class LinkUpgrades {
   private void closeUnprotected() {
     for (Peer peer : peers.all()) {
       for (Link link : peer.links()) {
-        Optional<String> missing = layers.missingOfNode(link.channel());
+        Optional<String> missing = layers.missingOfNode(link.channel);
         if (missing.isPresent() && !peers.isClosed()) {
-          log.warn("link to node {} is closed: {}", peer.nodeId(), missing.get());
+          log.warn("link to node {} is closed: {}", peer.nodeId, missing.get());
           link.close();
           peers.loop.schedule(this::closeUnprotected, CLOSE_NEXT_MS);
           return;
@@ -76,15 +76,15 @@ final class LinkUpgrades {
     Dialer dialer = peer.dialer();
     if (dialled != null
         && dialer != null
-        && layers.isOutdated(dialled.channel())
-        && !layers.isOutdated(link.channel())) {
+        && layers.isOutdated(dialled.channel)
+        && !layers.isOutdated(link.channel)) {
       dialer.renew();
     }
   }
 
   /** Called when a link that this node has dialled is open. */
   void dialled(Dialer dialer, Link link) {
-    if (layers.hasMissedAChange(link.channel())) {
+    if (layers.hasMissedAChange(link.channel)) {
       dialer.renew();
     }
     renewLater();
@@ -96,7 +96,7 @@ final class LinkUpgrades {
         () -> {
           Peer peer = peers.peerOf(dialer);
           Link link = peer == null ? null : peer.dialled();
-          if (link != null && layers.isOutdated(link.channel())) {
+          if (link != null && layers.isOutdated(link.channel)) {
             dialer.renew();
           }
         },
@@ -140,9 +140,9 @@ final class LinkUpgrades {
    * knows a newer secret once it has dialled with it.
    */
   private boolean canBeBetter(Link dialled, @Nullable Link accepted) {
-    return layers.lacking(dialled.channel()).isPresent()
-        || (layers.isOutdated(dialled.channel())
+    return layers.lacking(dialled.channel).isPresent()
+        || (layers.isOutdated(dialled.channel)
             && accepted != null
-            && !layers.isOutdated(accepted.channel()));
+            && !layers.isOutdated(accepted.channel));
   }
 }

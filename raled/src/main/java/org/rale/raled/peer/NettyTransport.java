@@ -42,7 +42,7 @@ public final class NettyTransport implements Transport {
    */
   private static final long DATAGRAM_GRACE_MS = 2_000;
 
-  private final PeerTable peers;
+  final PeerTable peers;
   private final PeerLinks links;
   private final DatagramPort port;
   private final Datagrams datagrams;
@@ -114,11 +114,11 @@ public final class NettyTransport implements Transport {
       peers.counters.count(Drop.NO_LINK);
       return;
     }
-    if (peer.udpPath().hasChanged()) {
+    if (peer.udpPath.hasChanged()) {
       peers.events().pathChanged(nodeId);
     }
     boolean asDatagram = datagrams.offer(peer, message);
-    if (asDatagram && peer.udpPath().works()) {
+    if (asDatagram && peer.udpPath.works()) {
       return;
     }
     Link link = peer.route();
@@ -194,7 +194,7 @@ public final class NettyTransport implements Transport {
     return (int)
         peers.all().stream()
             .flatMap(peer -> peer.links().stream())
-            .map(Link::channel)
+            .map(link -> link.channel)
             .filter(kind)
             .count();
   }
@@ -210,10 +210,6 @@ public final class NettyTransport implements Transport {
     return peers.counters.get(reason);
   }
 
-  long process() {
-    return peers.process;
-  }
-
   @Override
   public PathInfo path(int nodeId) {
     Peer peer = peers.get(nodeId);
@@ -222,7 +218,7 @@ public final class NettyTransport implements Transport {
 
   List<PeerPath> paths() {
     return peers.all().stream()
-        .sorted(Comparator.comparingInt(Peer::nodeId))
+        .sorted(Comparator.comparingInt(peer -> peer.nodeId))
         .map(PeerPath::of)
         .toList();
   }

@@ -69,7 +69,7 @@ final class OutboundHandshake extends LinkHandshake {
             welcome.version(),
             /* dialled= */ true,
             peers.nanos(),
-            peer.contact());
+            peer.contact);
     if (refused.isPresent()) {
       links.provisional.add(this, handler, link, refused.get());
       handler.open(link, null);
@@ -134,7 +134,7 @@ final class OutboundHandshake extends LinkHandshake {
   void confirmed(Link link) {
     if (!isWanted()) {
       link.close();
-    } else if (links.admission.waitsForTwin(link.peer(), link.process())) {
+    } else if (links.admission.waitsForTwin(link.peer, link.process)) {
       link.close();
       dialer.attemptFailed(false);
     } else {

@@ -15,24 +15,30 @@ import org.rale.wire.Identity;
 
 /**
  * The links and the UDP path to one node, and what is known about them. Confined to the peer event
- * loop, except for methods that say otherwise.
+ * loop, except for members that say otherwise.
  */
 final class Peer {
-  private final int nodeId;
-  private final UdpPath udpPath;
-  private final ReplayWindow replayWindow = new ReplayWindow();
-  private final PathQuality quality;
-  private final LastContact contact;
-  private final DatagramKeys datagramKeys = new DatagramKeys();
+  final int nodeId;
+
+  /** Any thread may read this. */
+  final UdpPath udpPath;
+
+  /** Any thread may use this. */
+  final LastContact contact;
+
+  /** Only {@link DatagramKeys#sealer} is for any thread. */
+  final DatagramKeys datagramKeys = new DatagramKeys();
+
+  final ReplayWindow replayWindow = new ReplayWindow();
+  final PathQuality quality;
   private long lastSequence;
 
   private @Nullable Dialer dialer;
   private volatile @Nullable Link dialled;
   private volatile @Nullable Link accepted;
-  private @Nullable Identity reportedIdentity;
 
-  /** The protocol version that was reported to {@link org.rale.PeerEvents}. */
-  private int version;
+  /** The last report to {@link org.rale.PeerEvents}, or null if the node is reported as down. */
+  LinkReports.@Nullable Reported reported;
 
   /** The process of the peer whose datagrams are accepted, or 0 before the first one. */
   private long process;
@@ -49,15 +55,6 @@ final class Peer {
     this.quality = quality;
     this.contact = contact;
     this.lastSequence = firstSequence;
-  }
-
-  int nodeId() {
-    return nodeId;
-  }
-
-  /** Any thread may call this. */
-  UdpPath udpPath() {
-    return udpPath;
   }
 
   /** The link that messages are sent over, or null if there is none. Any thread may call this. */
@@ -81,19 +78,13 @@ final class Peer {
     }
   }
 
-  /** Any thread may call this. */
-  LastContact contact() {
-    return contact;
-  }
-
   /** Takes note of a datagram that is known to be the peer's and no duplicate. */
   void datagramReceived(Datagram datagram) {
     if (!udpPath.hears()) {
       // The path was silent until now, so earlier measurements may belong to a different one.
       quality.forget();
-      Dialer waiting = dialer;
-      if (waiting != null) {
-        waiting.heardAgain();
+      if (dialer != null) {
+        dialer.heardAgain();
       }
     }
     quality.arrived(datagram.sequence(), datagram.stamps());
@@ -101,45 +92,12 @@ final class Peer {
     contact.heard();
   }
 
-  /**
-   * Takes note of a sealed datagram that may have been delayed by an attacker. Only its clock
-   * reading is used, so that this node's next datagram can prove to be recent.
-   */
-  void staleDatagramReceived(Datagram datagram) {
-    quality.arrived(datagram.sequence(), datagram.stamps());
-  }
-
-  /** Whether a sealed datagram was sent a moment ago. */
-  boolean isFresh(Datagram datagram) {
-    return quality.isFresh(datagram.stamps());
-  }
-
-  /** Only {@link DatagramKeys#sealer} is for any thread. */
-  DatagramKeys datagramKeys() {
-    return datagramKeys;
-  }
-
-  /** The clock readings for a datagram that is sent now. */
-  Datagram.Stamps stamps() {
-    return quality.stampsToSend();
-  }
-
   /** The path that messages take now, and its measurements. Any thread may call this. */
   PathInfo path() {
     if (udpPath.works()) {
-      return new PathInfo(
-          PathInfo.Use.UDP,
-          quality.roundTripMicros(),
-          quality.deviationMicros(),
-          quality.jitterMicros(),
-          quality.lossPermille(),
-          contact.silentMs());
+      return quality.measured(contact.silentMs());
     }
     return PathInfo.of(route == null ? PathInfo.Use.NONE : PathInfo.Use.TCP, contact.silentMs());
-  }
-
-  ReplayWindow replayWindow() {
-    return replayWindow;
   }
 
   /**
@@ -185,8 +143,8 @@ final class Peer {
 
   private static boolean isTwin(@Nullable Link link, Identity identity, long senderProcess) {
     return link != null
-        && link.process() != senderProcess
-        && link.peer().incarnation() == identity.incarnation();
+        && link.process != senderProcess
+        && link.peer.incarnation() == identity.incarnation();
   }
 
   long nextSequence() {
@@ -209,30 +167,10 @@ final class Peer {
     return accepted;
   }
 
-  /**
-   * The identity that was last reported to {@link org.rale.PeerEvents} as linked, or null if the
-   * node is reported as down.
-   */
-  @Nullable Identity reportedIdentity() {
-    return reportedIdentity;
-  }
-
-  void reportedIdentity(@Nullable Identity identity) {
-    reportedIdentity = identity;
-  }
-
-  int version() {
-    return version;
-  }
-
-  void version(int next) {
-    version = next;
-  }
-
   /** Adds a link, and returns the one that it replaces, or null. */
   @Nullable Link put(Link link) {
     Link replaced;
-    if (link.dialled()) {
+    if (link.dialled) {
       replaced = dialled;
       dialled = link;
     } else {

@@ -79,12 +79,11 @@ final class PeerLinks implements Dialer.Environment {
     peers.view(next);
     for (Peer peer : peers.all()) {
       Dialer dialer = peer.dialer();
-      if (dialer != null
-          && next.peer(peer.nodeId()).filter(dialer.member()::sameAddress).isEmpty()) {
+      if (dialer != null && next.peer(peer.nodeId).filter(dialer.member()::sameAddress).isEmpty()) {
         dialer.stop();
         peer.dialer(null);
         peer.datagramAddress(null);
-        peer.links().stream().filter(Link::dialled).forEach(Link::close);
+        peer.links().stream().filter(link -> link.dialled).forEach(Link::close);
       }
       peer.links().forEach(link -> recheck(link, joined));
     }
@@ -101,19 +100,19 @@ final class PeerLinks implements Dialer.Environment {
   }
 
   private void recheck(Link link, boolean joined) {
-    Optional<Refused> refused = Admission.judge(peers.view(), link.peer());
+    Optional<Refused> refused = Admission.judge(peers.view(), link.peer);
     if (refused.isPresent()) {
       peers.counters.count(Drop.REFUSED_HANDSHAKE);
-      log.warn("link to node {} is closed: {}", link.peer().nodeId(), refused.get().reason());
+      log.warn("link to node {} is closed: {}", link.peer.nodeId(), refused.get().reason());
       link.close();
-    } else if (joined && !link.peer().inCluster()) {
+    } else if (joined && !link.peer.inCluster()) {
       link.close();
     }
   }
 
   /** Adds a link that the peer has dialled, or a provisional link that has been confirmed. */
   void admit(Link link) {
-    Peer peer = peers.getOrAdd(link.peer().nodeId());
+    Peer peer = peers.getOrAdd(link.peer.nodeId());
     reports.opened(peer, link);
     reports.watchForClose(peer, link);
     Dialer dialer = peer.dialer();
@@ -141,7 +140,7 @@ final class PeerLinks implements Dialer.Environment {
     }
     peer.datagramAddress(new InetSocketAddress(address, dialer.member().ralePort()));
     if (!warnedOfBindAddress) {
-      Optional<String> warning = BindAddress.warning(bindAddress, peer.nodeId(), address);
+      Optional<String> warning = BindAddress.warning(bindAddress, peer.nodeId, address);
       warnedOfBindAddress = warning.isPresent();
       warning.ifPresent(log::warn);
     }

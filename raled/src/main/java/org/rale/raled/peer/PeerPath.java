@@ -15,9 +15,9 @@ record PeerPath(int nodeId, boolean datagrams, String link, long queuedBytes, Pa
   static PeerPath of(Peer peer) {
     Link route = peer.route();
     return new PeerPath(
-        peer.nodeId(),
-        peer.udpPath().works(),
-        route == null ? "none" : route.dialled() ? "dialled" : "accepted",
+        peer.nodeId,
+        peer.udpPath.works(),
+        route == null ? "none" : route.dialled ? "dialled" : "accepted",
         route == null ? 0 : route.queuedBytes(),
         peer.path());
   }

@@ -115,7 +115,7 @@ final class PeerTable {
 
   void removeIfUnused(Peer peer) {
     if (peer.dialer() == null && !peer.linked()) {
-      peers.remove(peer.nodeId(), peer);
+      peers.remove(peer.nodeId, peer);
     }
   }
 

@@ -58,7 +58,7 @@ final class ProvisionalLinks {
         && self.inCluster()
         && node.clusterId() == self.clusterId()
         && entries.keySet().stream()
-            .noneMatch(link -> link.peer().nodeId() == node.nodeId() && link.dialled() == dialled);
+            .noneMatch(link -> link.peer.nodeId() == node.nodeId() && link.dialled == dialled);
   }
 
   void add(LinkHandshake handshake, LinkHandler handler, Link link, Refused refused) {
@@ -70,7 +70,7 @@ final class ProvisionalLinks {
             handler.part(refused);
           }
         },
-        link.dialled() ? TIMEOUT_MS + EXTRA_DIALER_MS : TIMEOUT_MS);
+        link.dialled ? TIMEOUT_MS + EXTRA_DIALER_MS : TIMEOUT_MS);
   }
 
   /** Returns the link's pending refusal, or empty if the link was not provisional. */
@@ -83,7 +83,7 @@ final class ProvisionalLinks {
     new LinkedHashMap<>(entries)
         .forEach(
             (link, entry) -> {
-              if (Admission.judge(peers.view(), link.peer()).isEmpty()) {
+              if (Admission.judge(peers.view(), link.peer).isEmpty()) {
                 entries.remove(link);
                 entry.handshake.confirmed(link);
               }

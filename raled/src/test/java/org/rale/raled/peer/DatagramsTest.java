@@ -217,7 +217,7 @@ final class DatagramsTest {
         encode(
             new Datagram(
                 new Identity(0xbad, 1, 11),
-                one.transport.process(),
+                one.transport.peers.process,
                 2,
                 1,
                 true,
@@ -226,14 +226,20 @@ final class DatagramsTest {
     toTwo.send(
         encode(
             new Datagram(
-                ONE.inCluster(0), one.transport.process(), 2, 1, true, Stamps.NONE, heartbeat)));
+                ONE.inCluster(0),
+                one.transport.peers.process,
+                2,
+                1,
+                true,
+                Stamps.NONE,
+                heartbeat)));
     toTwo.send(
-        encode(new Datagram(ONE, one.transport.process(), 3, 1, true, Stamps.NONE, heartbeat)));
+        encode(new Datagram(ONE, one.transport.peers.process, 3, 1, true, Stamps.NONE, heartbeat)));
     toTwo.send(
         encode(
             new Datagram(new Identity(CLUSTER, 1, 666), 99, 2, 1, true, Stamps.NONE, heartbeat)));
     toTwo.send(
-        encode(new Datagram(TWO, one.transport.process(), 2, 1, true, Stamps.NONE, heartbeat)));
+        encode(new Datagram(TWO, one.transport.peers.process, 2, 1, true, Stamps.NONE, heartbeat)));
     TestNode.until("all are counted", () -> two.transport.dropped(Drop.FOREIGN_DATAGRAM) == 5);
     assertThat(copies(77)).isZero();
   }
@@ -241,7 +247,7 @@ final class DatagramsTest {
   @Test
   void S_06_whileAProcessIsLinkedDatagramsOfATwinOfItAreDropped() throws Exception {
     long before = two.transport.dropped(Drop.FOREIGN_DATAGRAM);
-    long twin = one.transport.process() + 2;
+    long twin = one.transport.peers.process + 2;
     toTwo.send(
         encode(
             new Datagram(
@@ -257,7 +263,7 @@ final class DatagramsTest {
         encode(
             new Datagram(
                 ONE,
-                one.transport.process(),
+                one.transport.peers.process,
                 2,
                 1L << 62,
                 true,
@@ -283,7 +289,7 @@ final class DatagramsTest {
           encode(
               new Datagram(
                   sender,
-                  one.transport.process(),
+                  one.transport.peers.process,
                   2,
                   1,
                   false,

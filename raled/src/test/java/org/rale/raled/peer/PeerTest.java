@@ -66,7 +66,7 @@ final class PeerTest {
   /** As many datagrams, each of which answers one that left just before. */
   private void hear(int count) {
     for (int i = 0; i < count; i++) {
-      Stamps asks = peer.stamps();
+      Stamps asks = peer.quality.stampsToSend();
       micros += RTT;
       Stamps answers = new Stamps(micros, asks.clock(), 0);
       peer.datagramReceived(

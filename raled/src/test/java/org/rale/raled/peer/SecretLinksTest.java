@@ -104,7 +104,7 @@ final class SecretLinksTest {
     DatagramCodec.encode(
         new Datagram(
             ONE,
-            one.transport.process(),
+            one.transport.peers.process,
             2,
             Long.MAX_VALUE,
             true,

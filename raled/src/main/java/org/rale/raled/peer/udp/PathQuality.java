@@ -1,6 +1,7 @@
 package org.rale.raled.peer.udp;
 
 import java.util.function.LongSupplier;
+import org.rale.request.PathInfo;
 import org.rale.wire.Datagram.Stamps;
 
 /**
@@ -89,23 +90,18 @@ public final class PathQuality {
     loss.forget();
   }
 
-  /** The smoothed round trip in microseconds, or {@link #UNKNOWN}. */
-  public long roundTripMicros() {
-    return roundTrip.smoothedMicros();
-  }
-
-  /** The mean deviation of the round trip in microseconds, or {@link #UNKNOWN}. */
-  public long deviationMicros() {
-    return roundTrip.deviationMicros();
-  }
-
-  /** The jitter in microseconds, or {@link #UNKNOWN}. */
-  public long jitterMicros() {
-    return jitter.micros();
-  }
-
-  /** The share of lost datagrams in thousandths, 0 to 1000, or {@link #UNKNOWN}. */
-  public int lossPermille() {
-    return loss.permille();
+  /**
+   * The measurements. Those that are not known are {@link #UNKNOWN}.
+   *
+   * @param silentMs how long ago the peer was last heard
+   */
+  public PathInfo measured(long silentMs) {
+    return new PathInfo(
+        PathInfo.Use.UDP,
+        roundTrip.smoothedMicros(),
+        roundTrip.deviationMicros(),
+        jitter.micros(),
+        loss.permille(),
+        silentMs);
   }
 }

@@ -27,14 +27,14 @@ final class PathQualityTest {
   @Test
   void bothSidesMeasureTheRoundTripWhateverTheyHeldBack() {
     send(one, two);
-    assertThat(two.roundTripMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(two.measured(0).rttMicros()).isEqualTo(PathQuality.UNKNOWN);
     pass(40_000);
     send(two, one);
-    assertThat(one.roundTripMicros()).isEqualTo(2 * WAY);
+    assertThat(one.measured(0).rttMicros()).isEqualTo(2 * WAY);
     pass(10_000);
     send(one, two);
-    assertThat(two.roundTripMicros()).isEqualTo(2 * WAY);
-    assertThat(two.jitterMicros()).isZero();
+    assertThat(two.measured(0).rttMicros()).isEqualTo(2 * WAY);
+    assertThat(two.measured(0).jitterMicros()).isZero();
   }
 
   @Test
@@ -79,7 +79,7 @@ final class PathQualityTest {
     one.arrived(3, new Stamps(5, now + 1, 0));
     one.arrived(4, new Stamps(5, now, 1));
     one.arrived(5, new Stamps(5, 1, 0));
-    assertThat(one.roundTripMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).rttMicros()).isEqualTo(PathQuality.UNKNOWN);
     assertThat(one.stampsToSend().echo()).isEqualTo(Long.MAX_VALUE);
   }
 
@@ -91,11 +91,11 @@ final class PathQualityTest {
     one.forget();
     pass(WAY);
     one.arrived(1, answer);
-    assertThat(one.roundTripMicros()).isEqualTo(PathQuality.UNKNOWN);
-    assertThat(one.jitterMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).rttMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).jitterMicros()).isEqualTo(PathQuality.UNKNOWN);
     send(one, two);
     send(two, one);
-    assertThat(one.roundTripMicros()).isEqualTo(2 * WAY);
+    assertThat(one.measured(0).rttMicros()).isEqualTo(2 * WAY);
   }
 
   @Test
@@ -104,12 +104,12 @@ final class PathQualityTest {
       send(one, two);
       send(two, one);
     }
-    assertThat(one.lossPermille()).isNotEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).lossPermille()).isNotEqualTo(PathQuality.UNKNOWN);
     one.forget();
-    assertThat(one.roundTripMicros()).isEqualTo(PathQuality.UNKNOWN);
-    assertThat(one.deviationMicros()).isEqualTo(PathQuality.UNKNOWN);
-    assertThat(one.jitterMicros()).isEqualTo(PathQuality.UNKNOWN);
-    assertThat(one.lossPermille()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).rttMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).rttDeviationMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).jitterMicros()).isEqualTo(PathQuality.UNKNOWN);
+    assertThat(one.measured(0).lossPermille()).isEqualTo(PathQuality.UNKNOWN);
     assertThat(one.stampsToSend().echo()).isZero();
   }
 }
