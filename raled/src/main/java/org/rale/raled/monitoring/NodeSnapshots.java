@@ -10,11 +10,14 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPoin
 import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 import org.rale.NodeMetrics;
 import org.rale.loop.Durations;
 import org.rale.raft.Member;
@@ -29,14 +32,8 @@ import org.rale.wire.Identity;
  * Gives the node's figures their names. Labels are commands, error codes, states and members: never
  * what a client wrote.
  */
-final class NodeSnapshots {
+record NodeSnapshots(MetricSnapshots.Builder all) {
   private static final double MICROS = 1e6;
-
-  private final MetricSnapshots.Builder all;
-
-  NodeSnapshots(MetricSnapshots.Builder all) {
-    this.all = all;
-  }
 
   void add(MonitoredNode node, NodeMetrics metrics) {
     ReplicaMetrics replica = metrics.replica();
@@ -100,12 +97,10 @@ final class NodeSnapshots {
         "rale_voters_online",
         "The voters that are linked to this node, itself included.",
         replica.votersOnline());
-    all.metricSnapshot(
-        GaugeSnapshot.builder()
-            .name("rale_state")
-            .help("1 for the state of this node, as STATUS has it.")
-            .dataPoint(point(1, Labels.of("state", replica.state())))
-            .build());
+    gauges(
+        "rale_state",
+        "1 for the state of this node, as STATUS has it.",
+        List.of(point(1, Labels.of("state", replica.state()))));
     counter(
         "rale_entries_committed",
         "The log index up to which this node knows the entries to be committed.",
@@ -117,26 +112,23 @@ final class NodeSnapshots {
   }
 
   private void peers(MonitoredNode node, RaftStatus raft) {
-    GaugeSnapshot.Builder roundTrips =
-        GaugeSnapshot.builder()
-            .name("rale_peer_round_trip_seconds")
-            .help("The smoothed round trip to another member, while datagrams reach it.");
+    List<GaugeDataPointSnapshot> roundTrips = new ArrayList<>();
     for (Member member : raft.membership().members()) {
       PathInfo path = node.path(member.id());
       if (path.rttMicros() != PathInfo.UNKNOWN) {
-        roundTrips.dataPoint(point(path.rttMicros() / MICROS, peer(member.id())));
+        roundTrips.add(point(path.rttMicros() / MICROS, peer(member.id())));
       }
     }
-    all.metricSnapshot(roundTrips.build());
-    GaugeSnapshot.Builder lags =
-        GaugeSnapshot.builder()
-            .name("rale_peer_lag_entries")
-            .help("At the leader: how many log entries another member lacks.");
-    raft.peers()
-        .forEach(
-            each ->
-                lags.dataPoint(point((double) (raft.lastIndex() - each.match()), peer(each.id()))));
-    all.metricSnapshot(lags.build());
+    gauges(
+        "rale_peer_round_trip_seconds",
+        "The smoothed round trip to another member, while datagrams reach it.",
+        roundTrips);
+    gauges(
+        "rale_peer_lag_entries",
+        "At the leader: how many log entries another member lacks.",
+        raft.peers().stream()
+            .map(each -> point((double) (raft.lastIndex() - each.match()), peer(each.id())))
+            .toList());
   }
 
   private static Labels peer(int id) {
@@ -166,23 +158,14 @@ final class NodeSnapshots {
   }
 
   private void requests(NodeMetrics.Requests requests) {
-    CounterSnapshot.Builder commands =
-        CounterSnapshot.builder()
-            .name("rale_requests")
-            .help("Requests of this node's clients, by command.");
-    requests
-        .byCommand()
-        .forEach(
-            (command, count) -> commands.dataPoint(count(count, Labels.of("command", command))));
-    all.metricSnapshot(commands.build());
-    CounterSnapshot.Builder errors =
-        CounterSnapshot.builder()
-            .name("rale_requests_failed")
-            .help("Requests that were refused or failed, by the error code of the protocol.");
-    requests
-        .errors()
-        .forEach((code, count) -> errors.dataPoint(count(count, Labels.of("code", code.name()))));
-    all.metricSnapshot(errors.build());
+    counters(
+        "rale_requests",
+        "Requests of this node's clients, by command.",
+        counts(requests.byCommand(), command -> Labels.of("command", command)));
+    counters(
+        "rale_requests_failed",
+        "Requests that were refused or failed, by the error code of the protocol.",
+        counts(requests.errors(), code -> Labels.of("code", code.name())));
     gauge("rale_changes_pending", "Changes without a reply yet.", requests.pendingChanges());
     counter(
         "rale_changes_failed",
@@ -204,63 +187,53 @@ final class NodeSnapshots {
         "rale_requests_forbidden",
         "Requests of users who lack the right, and that require_auth refuses.",
         access.forbidden());
-    CounterSnapshot.Builder former =
-        CounterSnapshot.builder()
-            .name("rale_requests_former_password")
-            .help("Requests of logins with a kept former password, by user.");
-    access
-        .formerPassword()
-        .forEach((user, count) -> former.dataPoint(count(count, Labels.of("user", user))));
-    all.metricSnapshot(former.build());
+    counters(
+        "rale_requests_former_password",
+        "Requests of logins with a kept former password, by user.",
+        counts(access.formerPassword(), user -> Labels.of("user", user)));
   }
 
   private void certificates(Map<CertificateUsage.Name, Instant> lastUsed) {
-    GaugeSnapshot.Builder used =
-        GaugeSnapshot.builder()
-            .name("rale_certificate_used_timestamp_seconds")
-            .help(
-                "When a client or node last had a connection with this certificate, in seconds"
-                    + " since 1970.");
-    lastUsed.forEach(
-        (name, last) ->
-            used.dataPoint(
-                point(
-                    (double) last.getEpochSecond(),
-                    Labels.of(
-                        "subject",
-                        name.subject(),
-                        "issuer",
-                        name.issuer(),
-                        "expires",
-                        name.expires().toString()))));
-    all.metricSnapshot(used.build());
+    gauges(
+        "rale_certificate_used_timestamp_seconds",
+        "When a client or node last had a connection with this certificate, in seconds since 1970.",
+        lastUsed.entrySet().stream()
+            .map(use -> point((double) use.getValue().getEpochSecond(), labels(use.getKey())))
+            .toList());
+  }
+
+  private static Labels labels(CertificateUsage.Name name) {
+    return Labels.of(
+        "subject", name.subject(), "issuer", name.issuer(), "expires", name.expires().toString());
   }
 
   private void info(String name, String help, Labels labels) {
     all.metricSnapshot(
-        InfoSnapshot.builder()
-            .name(name)
-            .help(help)
-            .dataPoint(InfoDataPointSnapshot.builder().labels(labels).build())
-            .build());
+        new InfoSnapshot(
+            new MetricMetadata(name, help), List.of(new InfoDataPointSnapshot(labels))));
   }
 
   private void gauge(String name, String help, long value) {
-    all.metricSnapshot(
-        GaugeSnapshot.builder()
-            .name(name)
-            .help(help)
-            .dataPoint(point((double) value, Labels.EMPTY))
-            .build());
+    gauges(name, help, List.of(point((double) value, Labels.EMPTY)));
+  }
+
+  private void gauges(String name, String help, List<GaugeDataPointSnapshot> points) {
+    all.metricSnapshot(new GaugeSnapshot(new MetricMetadata(name, help), points));
   }
 
   private void counter(String name, String help, long value) {
-    all.metricSnapshot(
-        CounterSnapshot.builder()
-            .name(name)
-            .help(help)
-            .dataPoint(count(value, Labels.EMPTY))
-            .build());
+    counters(name, help, List.of(count(value, Labels.EMPTY)));
+  }
+
+  private void counters(String name, String help, List<CounterDataPointSnapshot> points) {
+    all.metricSnapshot(new CounterSnapshot(new MetricMetadata(name, help), points));
+  }
+
+  private static <K> List<CounterDataPointSnapshot> counts(
+      Map<K, Long> counts, Function<K, Labels> labels) {
+    return counts.entrySet().stream()
+        .map(each -> count(each.getValue(), labels.apply(each.getKey())))
+        .toList();
   }
 
   private void histogram(String name, String help, Durations.Histogram histogram) {
@@ -270,16 +243,12 @@ final class NodeSnapshots {
       buckets.bucket(bounds.get(i) / MICROS, histogram.counts().get(i));
     }
     buckets.bucket(Double.POSITIVE_INFINITY, histogram.counts().get(bounds.size()));
-    all.metricSnapshot(
-        HistogramSnapshot.builder()
-            .name(name)
-            .help(help)
-            .dataPoint(
-                HistogramDataPointSnapshot.builder()
-                    .classicHistogramBuckets(buckets.build())
-                    .sum(histogram.sumMicros() / MICROS)
-                    .build())
-            .build());
+    HistogramDataPointSnapshot point =
+        HistogramDataPointSnapshot.builder()
+            .classicHistogramBuckets(buckets.build())
+            .sum(histogram.sumMicros() / MICROS)
+            .build();
+    all.metricSnapshot(new HistogramSnapshot(new MetricMetadata(name, help), List.of(point)));
   }
 
   private static GaugeDataPointSnapshot point(double value, Labels labels) {

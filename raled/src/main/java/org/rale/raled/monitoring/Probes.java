@@ -1,6 +1,9 @@
 package org.rale.raled.monitoring;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.rale.bytes.Bytes;
 import org.rale.raled.http.Answer;
@@ -13,23 +16,46 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /** Answers load balancers: 200 sends clients here, 503 keeps them away. */
-final class Probes {
+record Probes(MonitoredNode node) {
+  /** How long a request to the node may take, in milliseconds. */
+  private static final int TIMEOUT_MS = 2_000;
+
+  /** The node answers a request that timed out by itself, a little later. */
+  private static final int GRACE_MS = 500;
+
   /** Succeeds whether there are such keys or not. */
   private static final Request LINEARIZABLE_READ = new Request.Keys(Bytes.utf8("health"), 1);
 
   private static final Failed SILENT =
       Failed.of(ErrorCode.TIMEOUT, "the node does not answer", "read its log");
 
-  private final MonitoredNode node;
-
-  Probes(MonitoredNode node) {
-    this.node = node;
-  }
-
   /** Asks the node, which answers in time or counts as silent. */
   void ask(ClientSession session, Request request, Consumer<Response> then) {
-    NodeQuery.ask(
-        session, reply -> node.submit(request, NodeQuery.TIMEOUT_MS, reply), SILENT, then);
+    query(session, reply -> node.submit(request, TIMEOUT_MS, reply), SILENT, then);
+  }
+
+  /**
+   * Queries the node on behalf of an HTTP request. The answer arrives on the connection's event
+   * loop, and in time even if the node's loop hangs.
+   *
+   * @param ask passes the node a callback for its answer
+   * @param late the answer, if the node gives none
+   * @param then gets the answer, once
+   */
+  static <T> void query(
+      ClientSession session, Consumer<Consumer<T>> ask, T late, Consumer<T> then) {
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    Future<?> timer =
+        session
+            .channel()
+            .eventLoop()
+            .schedule(() -> answer.complete(late), TIMEOUT_MS + GRACE_MS, TimeUnit.MILLISECONDS);
+    answer.thenAccept(
+        first -> {
+          timer.cancel(false);
+          session.execute(() -> then.accept(first));
+        });
+    ask.accept(answer::complete);
   }
 
   /** Makes a linearizable read. Gives PONG if it succeeds. */

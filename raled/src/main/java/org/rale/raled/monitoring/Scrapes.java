@@ -35,7 +35,7 @@ final class Scrapes implements AutoCloseable {
 
   void serve(FullHttpRequest request, Answer answer) {
     String accept = request.headers().get(HttpHeaderNames.ACCEPT);
-    NodeQuery.<Optional<NodeMetrics>>ask(
+    Probes.<Optional<NodeMetrics>>query(
         answer.session(),
         reply -> node.metrics(metrics -> reply.accept(Optional.of(metrics))),
         Optional.empty(),

@@ -16,7 +16,7 @@ import org.rale.request.Response.Failed;
  * Serves {@code http_port} while the node reads its file. Load balancers are told that, and clients
  * of etcd are turned away at once, so that they try another node.
  */
-public final class StartupRoutes {
+public record StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
   private static final String STARTING = "etcdserver: server is starting";
 
   private static final HttpPort.BodyLimit LIMIT =
@@ -32,14 +32,6 @@ public final class StartupRoutes {
               answer.close();
             }
           });
-
-  private final Supplier<Failed> refusal;
-  private final BooleanSupplier started;
-
-  private StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
-    this.refusal = refusal;
-    this.started = started;
-  }
 
   /**
    * @param refusal supplies the node's current refusal
