@@ -87,8 +87,8 @@ final class Daemon {
     @Nullable PidFile pid = null;
     try {
       pid = PidFile.create(pidFile, ProcessHandle.current().pid());
-    } catch (PidFile.RefusedException e) {
-      return failed(ExitCode.FAILED, e.getMessage(), err);
+    } catch (StartException e) {
+      return failed(e.exitCode(), e.getMessage(), err);
     } catch (IOException e) {
       String problem = "PID file " + pidFile + " can't be written: " + e;
       if (Lack.toldBy(problem).isEmpty()) {

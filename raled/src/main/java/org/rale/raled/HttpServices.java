@@ -26,7 +26,7 @@ import org.rale.raled.security.SecurityContext;
 import org.rale.replica.ClusterView;
 import org.rale.request.AccessRight;
 
-/** All that {@code http_port} serves. */
+/** The services of {@code http_port}. */
 final class HttpServices {
   /** The page shows what is in the store. */
   private static final Need READS_ALL =
@@ -39,22 +39,7 @@ final class HttpServices {
   private final HttpGate gate;
   private final HttpPort port;
 
-  private HttpServices(
-      MemberStatuses members,
-      EtcdServer etcd,
-      Monitoring monitoring,
-      Page page,
-      HttpGate gate,
-      AllowedHosts names) {
-    this.members = members;
-    this.gate = gate;
-    this.etcd = etcd;
-    this.monitoring = monitoring;
-    this.page = page;
-    this.port = new HttpPort(this::route, names::contains, EtcdServer.JSON_LIMIT, etcd::acceptGrpc);
-  }
-
-  static HttpServices start(
+  HttpServices(
       RequestHandler requests,
       Access access,
       Rale node,
@@ -62,22 +47,22 @@ final class HttpServices {
       NodeConfig config,
       SecurityContext security,
       AllowedHosts names) {
-    MemberStatuses members =
+    members =
         new MemberStatuses(new MemberClient(net.loops(), security, access::nodeLogin), node.view());
     ClientUrls urls =
         new ClientUrls(
             config.nodeId(), config.ownHttpIp(), config.httpPort(), members::latest, security);
-    return new HttpServices(
-        members,
-        EtcdServer.start(
-            requests, access, node::view, node::appliedIndex, net.loops().clientLoop(), urls),
-        new Monitoring(new RunningNode(requests, access.counters(), node, net, config, security)),
-        Page.start(requests, node::view, config, members),
-        new HttpGate(access),
-        names);
+    etcd =
+        new EtcdServer(
+            requests, access, node::view, node::appliedIndex, net.loops().clientLoop(), urls);
+    monitoring =
+        new Monitoring(new RunningNode(requests, access.counters(), node, net, config, security));
+    page = new Page(requests, node::view, config, members);
+    gate = new HttpGate(access);
+    port = new HttpPort(this::route, names::contains, EtcdServer.JSON_LIMIT, etcd::acceptGrpc);
   }
 
-  /** What is behind a path, or null. No two of them have the same one. */
+  /** The route of a path, or null. No two services share a path. */
   private @Nullable Route route(String path) {
     Route found = monitoring.route(path);
     Need need = new Need.Login();

@@ -36,8 +36,18 @@ import picocli.CommandLine.ParameterException;
 /**
  * The entry point: reads the options and the configuration, then either checks the machine or runs
  * a {@link Daemon}.
+ *
+ * @param environment the environment of the process
+ * @param nodeFactory creates the node, which opens nothing before {@link Node#start}
+ * @param terminal reads the operator's answers, or null if there is no terminal
  */
-public final class Main {
+public record Main(
+    Map<String, String> environment,
+    ConfigSearch search,
+    Function<NodeConfig, Node> nodeFactory,
+    @Nullable BufferedReader terminal,
+    PrintStream out,
+    PrintStream err) {
   /**
    * The system property that scripts/raled sets when it has put this process into the background. A
    * Java process can't fork, so {@code --daemon} is refused without it.
@@ -49,33 +59,6 @@ public final class Main {
    * terminal.
    */
   static final String TERMINAL_PROPERTY = "rale.terminal";
-
-  private final Map<String, String> environment;
-  private final ConfigSearch search;
-  private final Function<NodeConfig, Node> nodeFactory;
-  private final @Nullable BufferedReader terminal;
-  private final PrintStream out;
-  private final PrintStream err;
-
-  /**
-   * @param environment the environment of the process
-   * @param nodeFactory creates the node, which opens nothing before {@link Node#start}
-   * @param terminal reads the operator's answers, or null if there is no terminal
-   */
-  public Main(
-      Map<String, String> environment,
-      ConfigSearch search,
-      Function<NodeConfig, Node> nodeFactory,
-      @Nullable BufferedReader terminal,
-      PrintStream out,
-      PrintStream err) {
-    this.environment = environment;
-    this.search = search;
-    this.nodeFactory = nodeFactory;
-    this.terminal = terminal;
-    this.out = out;
-    this.err = err;
-  }
 
   /** Runs the daemon and exits with one of {@link ExitCode}. */
   public static void main(String[] args) {

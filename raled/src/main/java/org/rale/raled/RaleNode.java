@@ -37,7 +37,6 @@ import org.rale.raled.process.Warmup;
 import org.rale.raled.security.SecurityContext;
 import org.rale.raled.security.seal.SealWarmup;
 import org.rale.raled.session.SessionFactory;
-import org.rale.raled.startup.MemberEntryCheck;
 import org.rale.raled.startup.MemberListCheck;
 import org.rale.raled.startup.StartProgress;
 import org.rale.replica.ClusterView;
@@ -124,10 +123,10 @@ public final class RaleNode implements Node {
       Rale node = Rale.init(config.raleConfig(), net.transport(), progress);
       rale = node;
       log.info("{}", describeFile(node.view().self()));
-      MemberEntryCheck.warning(ownEntry(), node.view().membership()).ifPresent(log::warn);
+      MemberListCheck.warningOfOwnEntry(ownEntry(), node.view().membership()).ifPresent(log::warn);
       MemberListCheck.warning(config.founders(), node.view().membership()).ifPresent(log::warn);
       if (config.httpPort() != 0) {
-        http = HttpServices.start(handler(0), access, node, net, config, security, names);
+        http = new HttpServices(handler(0), access, node, net, config, security, names);
       }
       node.runOn(net.scheduler(this::turnFailed));
 
@@ -360,14 +359,9 @@ public final class RaleNode implements Node {
       return "starting";
     }
     Runtime runtime = Runtime.getRuntime();
-    return net.connections()
-        + " client connections over "
-        + net.loops().kind()
-        + "; "
-        + net.transport().health()
-        + "; "
-        + ((runtime.totalMemory() - runtime.freeMemory()) >> 20)
-        + " MiB of heap in use";
+    long usedMib = (runtime.totalMemory() - runtime.freeMemory()) >> 20;
+    return "%s client connections over %s; %s; %s MiB of heap in use"
+        .formatted(net.connections(), net.loops().kind(), net.transport().health(), usedMib);
   }
 
   /**

@@ -151,14 +151,12 @@ public final class Access implements AutoCloseable {
 
   /** The users and roles as this node knows them. */
   public Users users() {
-    CurrentUsers.Known known = users.known();
-    return known == null ? Users.NONE : known.users();
+    return users.all();
   }
 
   /** The revision of the users and roles; 0 if there are none. */
   public long revision() {
-    CurrentUsers.Known known = users.known();
-    return known == null ? 0 : known.revision();
+    return Math.max(0, users.revision());
   }
 
   /** Checks a password. A node's password is its token. */

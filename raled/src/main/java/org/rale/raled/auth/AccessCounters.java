@@ -13,8 +13,6 @@ public final class AccessCounters {
   final LongAdder forbidden = new LongAdder();
   private final Map<String, Long> formerPassword = new ConcurrentHashMap<>();
 
-  public AccessCounters() {}
-
   /** How many logins failed. */
   public long loginsFailed() {
     return loginsFailed.sum();

@@ -13,9 +13,9 @@ import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 
 /**
- * Finds out who sends the requests of one connection, whatever its protocol. The connection has a
- * caller, which a login over the text protocol changes. A request over gRPC or HTTP may bring a
- * token or a password of its own. Any valid credentials end the connection's anonymity.
+ * Identifies the sender of the requests of one connection, whatever its protocol. The connection
+ * has a caller, which a login over the text protocol changes. A request over gRPC or HTTP may bring
+ * a token or a password of its own. Any valid credentials end the connection's anonymity.
  */
 public final class Authenticator {
   private static final String BEARER = "Bearer ";
@@ -30,7 +30,7 @@ public final class Authenticator {
   private volatile AccessRequest.@Nullable Login latest;
 
   /**
-   * @param caller whom the connection itself has proved, by a certificate or a secret
+   * @param caller the identity that the connection itself has proved, by a certificate or a secret
    * @param withSecret returns the caller if a text proves the shared secret
    */
   public Authenticator(

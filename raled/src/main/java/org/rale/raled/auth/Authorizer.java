@@ -18,15 +18,9 @@ import org.rale.request.Response.Failed;
  * Passes on the requests whose callers have the rights for them, and hides the key of the users
  * from every request.
  */
-public final class Authorizer {
+public record Authorizer(Access access) {
   /** The read by which {@code --rejoin} learns that a node still leads. It ignores the result. */
   private static final Request LEADER_CHECK = new Request.Keys(Bytes.EMPTY, 1);
-
-  private final Access access;
-
-  public Authorizer(Access access) {
-    this.access = access;
-  }
 
   /**
    * Passes a request on if the caller may make it.
@@ -165,7 +159,7 @@ public final class Authorizer {
     }
   }
 
-  /** Watches on if only the users have changed. */
+  /** Keeps watching if only the users have changed. */
   private static void watch(
       RequestHandler node, Request.Watch watch, long end, Consumer<Response> reply) {
     long leftMs = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());

@@ -36,11 +36,11 @@ public final class CallerIdentifier {
     }
   }
 
-  private final SecurityContext protection;
+  private final SecurityContext context;
   private volatile Known known = new Known(List.of(), List.of(), List.of());
 
-  public CallerIdentifier(SecurityContext protection) {
-    this.protection = protection;
+  public CallerIdentifier(SecurityContext context) {
+    this.context = context;
   }
 
   public synchronized void viewChanged(ClusterView view) {
@@ -70,8 +70,7 @@ public final class CallerIdentifier {
   public Optional<Caller> withSecret(Channel channel, String proof) {
     Optional<X509Certificate> client = Tls.certificate(channel);
     Optional<Certificate> own = Tls.ownCertificate(channel);
-    List<String> secrets =
-        protection.settings().secrets().stream().map(SharedSecret::text).toList();
+    List<String> secrets = context.settings().secrets().stream().map(SharedSecret::text).toList();
     return client.isPresent()
             && own.isPresent()
             && SecretProof.proves(proof, secrets, client.get(), own.get())
@@ -80,7 +79,7 @@ public final class CallerIdentifier {
   }
 
   private Caller of(Channel channel, boolean hasSecret) {
-    SecuritySettings security = protection.settings();
+    SecuritySettings security = context.settings();
     if (hasSecret && (security.tls().isEmpty() || security.allowPlain())) {
       return Caller.NODE;
     }
@@ -121,7 +120,7 @@ public final class CallerIdentifier {
    * would protect nothing, since every client may add a node.
    */
   public Optional<String> unknownNode(Channel channel) {
-    SecuritySettings security = protection.settings();
+    SecuritySettings security = context.settings();
     Known now = known;
     if (!security.requireAuth()
         || security.allowPlain()

@@ -74,6 +74,18 @@ final class CurrentUsers {
     return known;
   }
 
+  /** Returns the users; none as long as the node has not looked. */
+  Users all() {
+    Known now = known;
+    return now == null ? Users.NONE : now.users();
+  }
+
+  /** The revision of the users; -1 as long as the node has not looked. */
+  long revision() {
+    Known now = known;
+    return now == null ? -1 : now.revision();
+  }
+
   /** Called on the node's loop after each turn. */
   void turned() {
     long applied = appliedIndex.getAsLong();

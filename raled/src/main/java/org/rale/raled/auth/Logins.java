@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Logins implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Logins.class);
 
-  /** A turn of all takes a few minutes. */
+  /** Serving each of them once takes a few minutes. */
   private static final int MAX_WAITING_HOSTS = 256;
 
   /** Each refresh is a request at the node, and must leave room for those of users. */
@@ -118,14 +118,14 @@ final class Logins implements AutoCloseable {
       refuse(Access.BUSY, reply);
       return;
     }
-    long before = revision();
+    long before = users.revision();
     users.refresh(
         REFRESH_MS,
         response -> {
           refreshes.release();
           if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
             refuse(cannotCheck(login.user(), failed), reply);
-          } else if (revision() == before) {
+          } else if (users.revision() == before) {
             fail(login, from, reply);
           } else {
             check(login, from, reply, () -> fail(login, from, reply));
@@ -137,10 +137,8 @@ final class Logins implements AutoCloseable {
     counters.loginsFailed.increment();
     failures.warn(
         from,
-        host(from)
-            + " could not log in as \""
-            + login.user()
-            + "\": there is no such user, or the password is wrong");
+        "%s could not log in as \"%s\": there is no such user, or the password is wrong"
+            .formatted(host(from), login.user()));
     refuse(wrongPassword(login.user()), reply);
   }
 
@@ -165,18 +163,8 @@ final class Logins implements AutoCloseable {
         FatalErrors.guarded(() -> reply.accept(refused)), REFUSAL_MS, TimeUnit.MILLISECONDS);
   }
 
-  private long revision() {
-    CurrentUsers.Known now = users.known();
-    return now == null ? -1 : now.revision();
-  }
-
-  private @Nullable User user(String name) {
-    CurrentUsers.Known now = users.known();
-    return now == null ? null : now.users().user(name);
-  }
-
   private Caller.@Nullable User remembered(Login login) {
-    User user = user(login.user());
+    User user = users.all().user(login.user());
     if (user != null) {
       for (StoredPassword password : user.passwords()) {
         if (right.has(mark(login, password))) {
@@ -197,8 +185,7 @@ final class Logins implements AutoCloseable {
     if (wrong.has(wrongMark)) {
       return null;
     }
-    CurrentUsers.Known now = users.known();
-    Users all = now == null ? Users.NONE : now.users();
+    Users all = users.all();
     User user = all.user(login.user());
     StoredPassword matching = user == null ? null : matching(login, user.passwords());
     if (matching != null) {
@@ -242,7 +229,7 @@ final class Logins implements AutoCloseable {
   }
 
   private String wrongMark(Login login) {
-    return wrong.mark(login.user(), login.password().text(), Long.toString(revision()));
+    return wrong.mark(login.user(), login.password().text(), Long.toString(users.revision()));
   }
 
   /**
@@ -256,7 +243,7 @@ final class Logins implements AutoCloseable {
     random.nextBytes(salt);
     Runnable work =
         () -> {
-          User user = user(login.user());
+          User user = users.all().user(login.user());
           List<StoredPassword> current =
               user == null
                   ? List.of()

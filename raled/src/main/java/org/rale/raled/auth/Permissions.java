@@ -100,12 +100,8 @@ public final class Permissions {
   private static Failed lacks(User user, Need.Part part) {
     String kind = part.kind().name();
     return forbidden(
-        "user "
-            + user.name()
-            + " may not "
-            + kind.toLowerCase(Locale.ROOT)
-            + " "
-            + Need.words(part.range()),
+        "user %s may not %s %s"
+            .formatted(user.name(), kind.toLowerCase(Locale.ROOT), Need.words(part.range())),
         "an administrator can allow it: ROLE GRANT role " + kind + " prefix");
   }
 

@@ -27,23 +27,12 @@ import org.rale.request.Response.Failed;
  * and otherwise begins again with the new document. So two administrators never undo each other's
  * changes.
  */
-final class UserAdministration {
+record UserAdministration(
+    RequestHandler node, CurrentUsers users, Logins logins, SecureRandom random) {
   /** More than there are administrators. */
   private static final int MAX_TRIES = 20;
 
   private static final int NODE_KEY_BYTES = 32;
-
-  private final RequestHandler node;
-  private final CurrentUsers users;
-  private final Logins logins;
-  private final SecureRandom random;
-
-  UserAdministration(RequestHandler node, CurrentUsers users, Logins logins, SecureRandom random) {
-    this.node = node;
-    this.users = users;
-    this.logins = logins;
-    this.random = random;
-  }
 
   /**
    * Carries out any request but a login. The caller's right is checked again against the cluster's
@@ -55,7 +44,7 @@ final class UserAdministration {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     AccessRequest.Login login = login(request);
     if (login == null) {
-      new Change(request, null, caller, end, reply).begin(MAX_TRIES);
+      begin(new Change(request, null, caller, end, reply), MAX_TRIES);
       return;
     }
     logins.hash(
@@ -64,7 +53,7 @@ final class UserAdministration {
           if (stored == null) {
             reply.accept(new Refused(Access.BUSY));
           } else {
-            new Change(request, stored, caller, end, reply).begin(MAX_TRIES);
+            begin(new Change(request, stored, caller, end, reply), MAX_TRIES);
           }
         });
   }
@@ -79,88 +68,76 @@ final class UserAdministration {
         : null;
   }
 
-  /** One request, which may need several tries. */
-  private final class Change {
-    private final AccessRequest request;
-    private final @Nullable StoredPassword password;
-    private final Caller caller;
-
-    /** The deadline, as {@link System#nanoTime} counts. */
-    private final long end;
-
-    private final Consumer<AccessResponse> reply;
-
-    Change(
-        AccessRequest request,
-        @Nullable StoredPassword password,
-        Caller caller,
-        long end,
-        Consumer<AccessResponse> reply) {
-      this.request = request;
-      this.password = password;
-      this.caller = caller;
-      this.end = end;
-      this.reply = reply;
-    }
-
-    private int leftMs() {
+  /**
+   * One request, which may need several tries.
+   *
+   * @param end the deadline, as {@link System#nanoTime} counts
+   */
+  private record Change(
+      AccessRequest request,
+      @Nullable StoredPassword password,
+      Caller caller,
+      long end,
+      Consumer<AccessResponse> reply) {
+    int leftMs() {
       return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()));
     }
+  }
 
-    void begin(int tries) {
-      users.refresh(
-          leftMs(),
-          response -> {
-            CurrentUsers.Known known = users.known();
-            if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
-              reply.accept(new Refused(failed));
-            } else if (known == null || known.fault() != null) {
-              reply.accept(new Refused(unreadable(known)));
-            } else {
-              edit(response instanceof Failed ? 0 : known.revision(), known.users(), tries);
-            }
-          });
-    }
+  private void begin(Change change, int tries) {
+    users.refresh(
+        change.leftMs(),
+        response -> {
+          CurrentUsers.Known known = users.known();
+          if (response instanceof Failed failed && failed.code() != ErrorCode.KEY_NOT_FOUND) {
+            change.reply.accept(new Refused(failed));
+          } else if (known == null || known.fault() != null) {
+            change.reply.accept(new Refused(unreadable(known)));
+          } else {
+            edit(change, response instanceof Failed ? 0 : known.revision(), known.users(), tries);
+          }
+        });
+  }
 
-    private void edit(long revision, Users before, int tries) {
-      Failed forbidden = Permissions.refusal(caller, new Need.Admin(), before);
-      if (forbidden != null) {
-        reply.accept(new Refused(forbidden));
-      } else if (request instanceof AccessRequest.ListUsers) {
-        reply.accept(before.listUsers());
-      } else if (request instanceof AccessRequest.ListRoles) {
-        reply.accept(before.listRoles());
-      } else {
-        Edit edit = Edit.of(before, request, password, caller.equals(Caller.OWNER));
-        if (edit instanceof Edit.Made made) {
-          store(revision, made, tries);
-        } else if (edit instanceof Edit.Refused refused) {
-          reply.accept(new Refused(refused.failure()));
-        }
+  private void edit(Change change, long revision, Users before, int tries) {
+    Failed forbidden = Permissions.refusal(change.caller, new Need.Admin(), before);
+    if (forbidden != null) {
+      change.reply.accept(new Refused(forbidden));
+    } else if (change.request instanceof AccessRequest.ListUsers) {
+      change.reply.accept(before.listUsers());
+    } else if (change.request instanceof AccessRequest.ListRoles) {
+      change.reply.accept(before.listRoles());
+    } else {
+      Edit edit =
+          Edit.of(before, change.request, change.password, change.caller.equals(Caller.OWNER));
+      if (edit instanceof Edit.Made made) {
+        store(change, revision, made, tries);
+      } else if (edit instanceof Edit.Refused refused) {
+        change.reply.accept(new Refused(refused.failure()));
       }
     }
+  }
 
-    private void store(long revision, Edit.Made made, int tries) {
-      Users next = made.users().nodeKey().isEmpty() ? withNodeKey(made.users()) : made.users();
-      StoreCommand command =
-          new StoreCommand.CompareAndSet(
-              Origin.NONE, UsersKey.KEY, revision, UsersFormat.write(next));
-      node.submit(
-          new Request.Change(command),
-          leftMs(),
-          response -> {
-            if (response instanceof Response.Stored stored) {
-              users.learn(new CurrentUsers.Known(stored.revision(), next, null));
-              reply.accept(new AccessResponse.Done(made.message()));
-            } else if (response instanceof Failed failed) {
-              if (failed.code() == ErrorCode.REVISION_MISMATCH && tries > 1) {
-                begin(tries - 1);
-              } else {
-                reply.accept(new Refused(reworded(failed, made)));
-              }
+  private void store(Change change, long revision, Edit.Made made, int tries) {
+    Users next = made.users().nodeKey().isEmpty() ? withNodeKey(made.users()) : made.users();
+    StoreCommand command =
+        new StoreCommand.CompareAndSet(
+            Origin.NONE, UsersKey.KEY, revision, UsersFormat.write(next));
+    node.submit(
+        new Request.Change(command),
+        change.leftMs(),
+        response -> {
+          if (response instanceof Response.Stored stored) {
+            users.learn(new CurrentUsers.Known(stored.revision(), next, null));
+            change.reply.accept(new AccessResponse.Done(made.message()));
+          } else if (response instanceof Failed failed) {
+            if (failed.code() == ErrorCode.REVISION_MISMATCH && tries > 1) {
+              begin(change, tries - 1);
+            } else {
+              change.reply.accept(new Refused(reworded(failed, made)));
             }
-          });
-    }
+          }
+        });
   }
 
   /** The node's own words would be about the key that holds the users. */

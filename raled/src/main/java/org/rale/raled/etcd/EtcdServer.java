@@ -54,14 +54,6 @@ public final class EtcdServer {
   private final JsonRoutes json;
   private final Route health;
 
-  private EtcdServer(OpenCalls calls, GrpcServer grpc, JsonRoutes json, Route health) {
-    this.calls = calls;
-
-    this.grpc = grpc;
-    this.json = json;
-    this.health = health;
-  }
-
   /**
    * @param access checks the rights of callers
    * @param view the node's view of its cluster
@@ -69,7 +61,7 @@ public final class EtcdServer {
    * @param loops the threads that the connections have
    * @param urls where clients reach the members
    */
-  public static EtcdServer start(
+  public EtcdServer(
       RequestHandler requests,
       Access access,
       Supplier<ClusterView> view,
@@ -77,7 +69,7 @@ public final class EtcdServer {
       EventLoopGroup loops,
       ClientUrls urls) {
     EtcdNode node = new EtcdNode(requests, access, view, appliedIndex);
-    OpenCalls calls = new OpenCalls(node, new GuardedLoop(loops.next()));
+    calls = new OpenCalls(node, new GuardedLoop(loops.next()));
 
     List<BindableService> services =
         List.of(
@@ -98,11 +90,9 @@ public final class EtcdServer {
                         service, authentication, new UnsupportedCalls(), calls))
             .toList();
     calls.viewChanged(view.get());
-    return new EtcdServer(
-        calls,
-        new GrpcServer(guarded, loops, MAX_REQUEST_BYTES),
-        new JsonRoutes(guarded),
-        Route.get((request, answer) -> askHealth(node, answer)));
+    grpc = new GrpcServer(guarded, loops, MAX_REQUEST_BYTES);
+    json = new JsonRoutes(guarded);
+    health = Route.get((request, answer) -> askHealth(node, answer));
   }
 
   /** The node is healthy if it can serve a linearizable read. */

@@ -86,14 +86,13 @@ final class Collector {
 
   /** The command that founds a cluster with this node, or adds it to one. */
   private String add() {
-    return String.join(
-        " ",
-        "ralectrl ADD",
-        "" + config.nodeId(),
-        config.nodeName(),
-        config.nodeIp(),
-        "" + config.ralePort(),
-        "" + config.dstorePort());
+    return "ralectrl ADD %s %s %s %s %s"
+        .formatted(
+            config.nodeId(),
+            config.nodeName(),
+            config.nodeIp(),
+            config.ralePort(),
+            config.dstorePort());
   }
 
   /**

@@ -81,14 +81,11 @@ final class Diagnosis {
       String name = own.text("node_name");
       int others = cluster.voters() - 1;
       int reached = cluster.votersPresent() - 1;
+      String share = reached > 0 ? "only " + reached + " of the " + others : "none of the";
       findings.add(
           new Finding(
               BROKEN,
-              "No leader: "
-                  + name
-                  + " reaches "
-                  + (reached > 0 ? "only " + reached + " of the " + others : "none of the")
-                  + " other nodes",
+              "No leader: " + name + " reaches " + share + " other nodes",
               // A node that is alone can't know whether the others go on.
               "If they are down, nothing can be written"
                   + (postgres ? " and PostgreSQL has no primary" : "")

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -41,19 +42,23 @@ public final class Page implements AutoCloseable {
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-  private final ThreadPoolExecutor threads;
+  private final ThreadPoolExecutor threads = Workers.pool("rale-page", 1, Workers.UNBOUNDED);
   private final Recent<State> recent;
   private final Map<String, Route> routes;
-  private final String before;
-  private final String between;
-  private final String after;
 
   /** The rendered page, with its HTTP status. */
   private record State(HttpResponseStatus status, String title, String body) {}
 
-  private Page(Collector collector, ThreadPoolExecutor threads, String name) {
-    this.threads = threads;
-    this.recent = new Recent<>(() -> state(collector, name), RECENT_NANOS, threads);
+  /**
+   * @param view the node's view of its cluster
+   */
+  public Page(
+      RequestHandler requests,
+      Supplier<ClusterView> view,
+      NodeConfig config,
+      MemberStatuses others) {
+    Collector collector = new Collector(requests, view, config, others);
+    this.recent = new Recent<>(() -> state(collector, config.nodeName()), RECENT_NANOS, threads);
     String style = resource("style.css");
     String script = resource("script.js");
     CRC32 version = new CRC32();
@@ -62,32 +67,15 @@ public final class Page implements AutoCloseable {
         resource("page.html")
             .replace("{version}", Long.toHexString(version.getValue()))
             .split("\\{title}|\\{body}", -1);
-    this.before = shell[0];
-    this.between = shell[1];
-    this.after = shell[2];
+    Function<State, String> whole =
+        state -> shell[0] + new Html().add("{}", state.title) + shell[1] + state.body + shell[2];
     this.routes =
         Map.of(
-            "/",
-                live(
-                    state ->
-                        before + new Html().add("{}", state.title) + between + state.body + after),
+            "/", live(whole),
             "/page/live", live(State::body),
             "/page/style.css", file(style, "text/css; charset=utf-8"),
             "/page/script.js", file(script, "text/javascript; charset=utf-8"),
             "/page/icon.svg", file(resource("icon.svg"), "image/svg+xml"));
-  }
-
-  /**
-   * @param view the node's view of its cluster
-   */
-  public static Page start(
-      RequestHandler requests,
-      Supplier<ClusterView> view,
-      NodeConfig config,
-      MemberStatuses others) {
-    ThreadPoolExecutor threads = Workers.pool("rale-page", 1, Workers.UNBOUNDED);
-
-    return new Page(new Collector(requests, view, config, others), threads, config.nodeName());
   }
 
   /** The route of a path, or null. */
@@ -151,10 +139,7 @@ public final class Page implements AutoCloseable {
 
   private static String resource(String name) {
     try (InputStream in = Page.class.getResourceAsStream(name)) {
-      if (in == null) {
-        throw new IllegalStateException("missing resource " + name);
-      }
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      return new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

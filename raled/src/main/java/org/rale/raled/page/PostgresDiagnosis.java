@@ -53,11 +53,8 @@ final class PostgresDiagnosis {
           new Finding(
               WARNING,
               name + " has no standby",
-              "If "
-                  + cluster.chosen()
-                  + " fails, no other server can take over. Start "
-                  + cluster.agent().title
-                  + " on another server."));
+              "If %s fails, no other server can take over. Start %s on another server."
+                  .formatted(cluster.chosen(), cluster.agent().title)));
     }
     if (cluster.paused()) {
       findings.add(

@@ -1,12 +1,12 @@
 package org.rale.raled.page;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
@@ -185,10 +185,7 @@ final class PostgresKeys {
   }
 
   private static Bytes below(Bytes directory, String name) {
-    byte[] text = name.getBytes(StandardCharsets.UTF_8);
-    byte[] key = Arrays.copyOf(directory.toByteArray(), directory.length() + text.length);
-    System.arraycopy(text, 0, key, directory.length(), text.length);
-    return Bytes.wrap(key);
+    return new ByteWriter(64).raw(directory).raw(Bytes.utf8(name)).toBytes();
   }
 
   /** Returns a result for each step, empty ones if the node does not answer. */

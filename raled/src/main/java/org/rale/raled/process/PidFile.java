@@ -4,7 +4,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -59,19 +59,12 @@ public final class PidFile {
     this.fileKey = fileKey;
   }
 
-  /** Thrown if the file can't be created. The message says why, and what to do. */
-  public static final class RefusedException extends Exception {
-    RefusedException(String message) {
-      super(message);
-    }
-  }
-
   public static Path defaultPath(int ralePort) {
     return Path.of("/tmp/raled_" + ralePort + ".pid");
   }
 
   /** Creates the file, and replaces one that a dead raled left behind, whole or half-written. */
-  public static PidFile create(Path path, long pid) throws IOException, RefusedException {
+  public static PidFile create(Path path, long pid) throws IOException, StartException {
     try {
       return write(path, pid);
     } catch (FileAlreadyExistsException e) {
@@ -81,7 +74,8 @@ public final class PidFile {
     try {
       return write(path, pid);
     } catch (FileAlreadyExistsException e) {
-      throw new RefusedException("PID file " + path + " was just created by another process");
+      throw new StartException(
+          ExitCode.FAILED, "PID file " + path + " was just created by another process");
     }
   }
 
@@ -91,20 +85,17 @@ public final class PidFile {
    * @param ownPid this process. In a container, each start may have the same process id, so a file
    *     with this one does not mean that another process is running.
    */
-  public static void check(Path path, long ownPid) throws IOException, RefusedException {
+  public static void check(Path path, long ownPid) throws IOException, StartException {
     String content;
     try {
       BasicFileAttributes found =
           Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
       if (!found.isRegularFile()) {
-        throw new RefusedException(
-            "PID file "
-                + path
-                + " is "
-                + (found.isSymbolicLink()
-                    ? "a symbolic link, which is not followed"
-                    : "not a regular file")
-                + ": remove it, or choose another with --pid-file");
+        String kind =
+            found.isSymbolicLink()
+                ? "a symbolic link, which is not followed"
+                : "not a regular file";
+        throw unusable(path, "is " + kind);
       }
       content = read(path);
     } catch (NoSuchFileException e) {
@@ -115,19 +106,20 @@ public final class PidFile {
     }
     Optional<Long> other = pid(content);
     if (other.isEmpty()) {
-      throw new RefusedException(
-          "PID file "
-              + path
-              + " does not contain a process id, so it is not raled's: remove it, or choose another"
-              + " with --pid-file");
+      throw unusable(path, "does not contain a process id, so it is not raled's");
     }
     if (other.get() != ownPid && isRaled(other.get())) {
-      throw new RefusedException(
-          "raled is already running with process id "
-              + other.get()
-              + ", according to PID file "
-              + path);
+      throw new StartException(
+          ExitCode.FAILED,
+          "raled is already running with process id %s, according to PID file %s"
+              .formatted(other.get(), path));
     }
+  }
+
+  private static StartException unusable(Path path, String problem) {
+    return new StartException(
+        ExitCode.FAILED,
+        "PID file %s %s: remove it, or choose another with --pid-file".formatted(path, problem));
   }
 
   /** Removes the file if it is still the one that this process created. */
@@ -145,11 +137,8 @@ public final class PidFile {
   private static PidFile write(Path path, long pid) throws IOException {
     var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r--r--"));
     try (SeekableByteChannel channel = Files.newByteChannel(path, CREATE, mode)) {
-      ByteBuffer text = ByteBuffer.wrap((pid + "\n").getBytes(StandardCharsets.US_ASCII));
       try {
-        while (text.hasRemaining()) {
-          channel.write(text);
-        }
+        Channels.newOutputStream(channel).write((pid + "\n").getBytes(StandardCharsets.US_ASCII));
       } catch (IOException e) {
         Files.delete(path);
         throw e;

@@ -40,7 +40,10 @@ public final class Warmup {
       }
       if (fileBytes >= LONG_FILE_BYTES) {
         Thread.sleep(COLLECTION_DELAY_MS - REHEARSAL_DELAY_MS);
-        collectGarbage();
+        // Reading a long file leaves a third of the node's memory as garbage until the next regular
+        // collection. Directly after the start, the collector can't tell yet what will stay in use.
+        // The launcher configures a concurrent collection, so only this thread waits.
+        System.gc();
       }
       Thread.currentThread().setName("rale-heap");
       HeapHeadroom.follow();
@@ -60,17 +63,5 @@ public final class Warmup {
       return;
     }
     log.debug("rehearsed elections for {} ms", (System.nanoTime() - begin) / 1_000_000);
-  }
-
-  /**
-   * Frees the memory that reading a long file left behind: a third of the memory of a node with a
-   * large table. Without this call, it would stay until the next regular collection.
-   *
-   * <p>Directly after the start, the collector can't tell yet what will stay in use. The launcher
-   * configures a concurrent collection, so the node continues meanwhile. Only the calling thread
-   * waits.
-   */
-  private static void collectGarbage() {
-    System.gc();
   }
 }

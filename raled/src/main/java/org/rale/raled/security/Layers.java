@@ -20,7 +20,7 @@ import org.rale.tls.Certificates;
  * The security layers of a TCP connection, outermost first: TLS, then the sealed channel. This
  * class adds them to pipelines, and tells which of them a connection lacks.
  */
-public final class Layers {
+public record Layers(SecurityContext security) {
   public enum Layer {
     TLS,
     SEALED_CHANNEL
@@ -29,16 +29,6 @@ public final class Layers {
   /** The settings under which this node has dialled. */
   private static final AttributeKey<SecuritySettings> DIALLED_UNDER =
       AttributeKey.valueOf(Layers.class, "dialled under");
-
-  private final SecurityContext security;
-
-  public Layers(SecurityContext security) {
-    this.security = security;
-  }
-
-  public SecurityContext security() {
-    return security;
-  }
 
   /**
    * The handler of the layer that begins with this byte, on an accepted connection. The handler
@@ -100,7 +90,7 @@ public final class Layers {
    */
   public boolean allowsPlainDatagrams() {
     SecuritySettings settings = security.settings();
-    return settings.allowPlain() || (settings.tls().isEmpty() && settings.secrets().isEmpty());
+    return settings.allowPlain() || settings.isOpen();
   }
 
   /** Why the node behind a link is refused; see {@link #lacking}. */

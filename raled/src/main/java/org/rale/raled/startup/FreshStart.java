@@ -26,20 +26,10 @@ import org.rale.wire.Identity;
  * <p>Each option works only once, so it does no harm if it stays in a systemd unit. Later, {@code
  * --restore} finds an existing file, and the confirmation of {@code --force-new-cluster} names a
  * cluster that no longer exists.
+ *
+ * @param terminal for questions to the operator, or null if there is no terminal
  */
-public final class FreshStart {
-  private final NodeConfig config;
-  private final @Nullable BufferedReader terminal;
-  private final PrintStream err;
-
-  /**
-   * @param terminal for questions to the operator, or null if there is no terminal
-   */
-  public FreshStart(NodeConfig config, @Nullable BufferedReader terminal, PrintStream err) {
-    this.config = config;
-    this.terminal = terminal;
-    this.err = err;
-  }
+public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, PrintStream err) {
 
   /** Founds a cluster from a backup. */
   public void restore(Path backup) throws StartException {

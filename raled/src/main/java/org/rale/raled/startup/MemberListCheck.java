@@ -8,17 +8,13 @@ import org.rale.RaleConfig.Founder;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 
-/**
- * Compares the setting {@code cluster_members} with the members in {@code cluster.db}. Once a
- * cluster is founded, the setting has no effect, and an operator who edits it to change the cluster
- * must be told so.
- */
+/** Compares the configuration with the members in {@code cluster.db}. */
 public final class MemberListCheck {
   private MemberListCheck() {}
 
   /**
-   * Returns a warning with all differences. Empty if there are none, or if there is nothing to
-   * compare.
+   * Returns a warning with all differences from {@code cluster_members}. Once a cluster is founded,
+   * the setting has no effect, and an operator who edits it to change the cluster must be told so.
    *
    * @param listed the members in the setting; empty if it is not set
    * @param known the members in {@code cluster.db}; none if the node is in no cluster
@@ -34,6 +30,40 @@ public final class MemberListCheck {
             "cluster_members differs from cluster.db, which takes precedence: "
                 + String.join("; ", differences)
                 + ". Correct the list; ADD and REMOVE change the members");
+  }
+
+  /**
+   * Returns a warning if this node's entry differs from its configuration. Other nodes use the name
+   * and ports that ADD gave, so a later change of the configuration does not reach them. The data
+   * directory may also belong to another cluster, in which this id is another node.
+   *
+   * @param own this node by its configuration. The host is not compared, since ADD may have used
+   *     another name for it.
+   */
+  public static Optional<String> warningOfOwnEntry(Founder own, Membership known) {
+    return known
+        .member(own.id())
+        .filter(
+            member ->
+                !member.name().equals(own.name())
+                    || member.ralePort() != own.ralePort()
+                    || member.dstorePort() != own.dstorePort())
+        .map(member -> difference(own, member));
+  }
+
+  private static String difference(Founder own, Member member) {
+    return String.format(
+        Locale.ROOT,
+        "the cluster knows node %d as %s with ports %d and %d, but the configuration has %s with %d"
+            + " and %d: check that the data directory is this node's. To change name or ports,"
+            + " REMOVE the node and ADD it again",
+        member.id(),
+        member.name(),
+        member.ralePort(),
+        member.dstorePort(),
+        own.name(),
+        own.ralePort(),
+        own.dstorePort());
   }
 
   private static List<String> differences(List<Founder> listed, Membership known) {

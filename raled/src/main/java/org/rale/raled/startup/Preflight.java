@@ -56,7 +56,7 @@ public final class Preflight {
   /** A check that returns the problem, or null. */
   @FunctionalInterface
   private interface Probe {
-    @Nullable String problem() throws IOException;
+    @Nullable String problem() throws IOException, StartException;
   }
 
   /** Prints one line for each check. Returns true if all have passed. */
@@ -120,7 +120,7 @@ public final class Preflight {
     String problem;
     try {
       problem = probe.problem();
-    } catch (IOException e) {
+    } catch (IOException | StartException e) {
       problem = e.getMessage() == null ? e.toString() : e.getMessage();
     }
     if (problem != null && firstProblem == null) {
@@ -167,13 +167,9 @@ public final class Preflight {
     long needed = held + config.rewrite().maxBytes() + SPARE_BYTES;
     if (free < needed) {
       warn(
-          "data directory "
-              + config.dataDirectory()
-              + ": "
-              + (free >> 20)
-              + " MiB are free, and a rewrite of cluster.db may need "
-              + (needed >> 20)
-              + " MiB: free some space, or set a lower rewrite_max_size");
+          "data directory %s: %s MiB are free, and a rewrite of cluster.db may need %s MiB:"
+                  .formatted(config.dataDirectory(), free >> 20, needed >> 20)
+              + " free some space, or set a lower rewrite_max_size");
     }
   }
 
@@ -218,16 +214,12 @@ public final class Preflight {
     }
   }
 
-  private static @Nullable String pidFile(Path path) throws IOException {
+  private static @Nullable String pidFile(Path path) throws IOException, StartException {
     Path directory = path.toAbsolutePath().getParent();
     if (directory == null || !Files.isDirectory(directory) || !Files.isWritable(directory)) {
       return "it can't be created in " + directory;
     }
-    try {
-      PidFile.check(path, ProcessHandle.current().pid());
-      return null;
-    } catch (PidFile.RefusedException e) {
-      return e.getMessage();
-    }
+    PidFile.check(path, ProcessHandle.current().pid());
+    return null;
   }
 }

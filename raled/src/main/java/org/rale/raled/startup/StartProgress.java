@@ -21,11 +21,7 @@ public final class StartProgress implements Opening.Progress {
   /** The time between two log lines. A shorter start logs none. */
   private static final long LOG_INTERVAL_NANOS = 2_000_000_000L;
 
-  private record Position(long done, long size) {
-    int percent() {
-      return size == 0 ? 0 : (int) (100 * done / size);
-    }
-  }
+  private record Position(long done, long size) {}
 
   private final int nodeId;
   private final String nodeName;
@@ -61,7 +57,7 @@ public final class StartProgress implements Opening.Progress {
         "reading cluster.db: %d of %d MiB, %d %%",
         current.done() >> 20,
         current.size() >> 20,
-        current.percent());
+        current.size() == 0 ? 0 : 100 * current.done() / current.size());
   }
 
   /** The answer to STATUS. Values that are not known yet are -1. */

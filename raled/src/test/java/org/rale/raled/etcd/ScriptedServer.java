@@ -64,7 +64,7 @@ final class ScriptedServer implements AutoCloseable {
     access = new Access(requests, appliedIndex, /* required= */ false, "");
     sessions = new SessionFactory(access, connection -> requests, MEMORY_BYTES, System::nanoTime);
     server =
-        EtcdServer.start(
+        new EtcdServer(
             requests,
             access,
             live == null ? () -> view : live,

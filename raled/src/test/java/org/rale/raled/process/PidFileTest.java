@@ -25,7 +25,7 @@ class PidFileTest {
 
   private void refused(String message) {
     assertThatThrownBy(() -> PidFile.create(path, PID))
-        .isInstanceOf(PidFile.RefusedException.class)
+        .isInstanceOf(StartException.class)
         .hasMessageContaining(path.toString())
         .hasMessageContaining(message);
   }

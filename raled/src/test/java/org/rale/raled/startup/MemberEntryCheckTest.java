@@ -14,20 +14,27 @@ class MemberEntryCheckTest {
 
   @Test
   void anotherNameOfTheHostIsNoDifference() {
-    assertThat(MemberEntryCheck.warning(new Founder(1, "node1", "10.0.0.1", 7400, 7401), KNOWN))
+    assertThat(
+            MemberListCheck.warningOfOwnEntry(
+                new Founder(1, "node1", "10.0.0.1", 7400, 7401), KNOWN))
         .isEmpty();
   }
 
   @Test
   void whoIsNoMemberHasNothingToCompare() {
-    assertThat(MemberEntryCheck.warning(new Founder(2, "x", "10.0.0.2", 1, 2), KNOWN)).isEmpty();
-    assertThat(MemberEntryCheck.warning(new Founder(1, "x", "10.0.0.1", 1, 2), Membership.NONE))
+    assertThat(MemberListCheck.warningOfOwnEntry(new Founder(2, "x", "10.0.0.2", 1, 2), KNOWN))
+        .isEmpty();
+    assertThat(
+            MemberListCheck.warningOfOwnEntry(
+                new Founder(1, "x", "10.0.0.1", 1, 2), Membership.NONE))
         .isEmpty();
   }
 
   @Test
   void anotherNodesDataDirectoryIsNoticed() {
-    assertThat(MemberEntryCheck.warning(new Founder(1, "other", "10.0.0.1", 8400, 7401), KNOWN))
+    assertThat(
+            MemberListCheck.warningOfOwnEntry(
+                new Founder(1, "other", "10.0.0.1", 8400, 7401), KNOWN))
         .contains(
             "the cluster knows node 1 as node1 with ports 7400 and 7401, but the configuration has"
                 + " other with 8400 and 7401: check that the data directory is this node's. To"

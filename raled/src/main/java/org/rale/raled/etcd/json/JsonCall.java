@@ -72,17 +72,16 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
   }
 
   private void deliver() {
-    Listener<Q> listener = service;
-    if (listener == null) {
+    if (service == null) {
       return;
     }
     while (wanted > 0 && !requests.isEmpty() && !closed && !cancelled) {
       wanted--;
-      listener.onMessage(requests.remove());
+      service.onMessage(requests.remove());
     }
     if (requests.isEmpty() && !halfClosed && !closed && !cancelled) {
       halfClosed = true;
-      listener.onHalfClose();
+      service.onHalfClose();
     }
   }
 
@@ -129,9 +128,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
       }
       out.end();
     }
-    Listener<Q> listener = service;
-    if (listener != null) {
-      listener.onComplete();
+    if (service != null) {
+      service.onComplete();
     }
   }
 
@@ -160,19 +158,17 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
   /** Tells the service that the client takes more. */
   @Override
   public void writable() {
-    Listener<Q> listener = service;
-    if (listener != null && !closed && !cancelled) {
-      listener.onReady();
+    if (service != null && !closed && !cancelled) {
+      service.onReady();
     }
   }
 
   /** Tells the service that the client has gone. */
   @Override
   public void closed() {
-    Listener<Q> listener = service;
-    if (listener != null && !closed && !cancelled) {
+    if (service != null && !closed && !cancelled) {
       cancelled = true;
-      listener.onCancel();
+      service.onCancel();
     }
   }
 

@@ -9,7 +9,6 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.Status.Code;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -17,6 +16,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.service.Authentication;
@@ -40,8 +40,7 @@ public final class JsonRoutes {
 
   /** Refuses longer requests in etcd's words. */
   public static HttpPort.BodyLimit bodyLimit(int maxBytes) {
-    Status status =
-        Code.INVALID_ARGUMENT.toStatus().withDescription("etcdserver: request is too large");
+    Status status = EtcdError.TOO_LARGE.status();
     return new HttpPort.BodyLimit(
         maxBytes, JsonErrors.httpStatus(status), () -> JsonErrors.error(status));
   }
@@ -67,30 +66,24 @@ public final class JsonRoutes {
     String token = request.headers().get(HttpHeaderNames.AUTHORIZATION);
     if (request.content().readableBytes() > AnonymousConnections.MAX_MESSAGE_BYTES
         && answer.session().isAnonymous()) {
-      refuse(answer, token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN);
+      refuse(answer, (token == null ? EtcdError.USER_EMPTY : EtcdError.INVALID_TOKEN).status());
       return;
     }
     if (hasTooManyValues(request.content())) {
-      refuse(answer, EtcdError.TOO_LARGE);
+      refuse(answer, EtcdError.TOO_LARGE.status());
       return;
     }
-    Message prototype =
-        (Message)
-            ((PrototypeMarshaller<?>) method.getMethodDescriptor().getRequestMarshaller())
-                .getMessagePrototype();
+    var marshaller = (PrototypeMarshaller<?>) method.getMethodDescriptor().getRequestMarshaller();
+    Message prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
     List<Message> messages;
     try {
-      if (prototype == null) {
-        throw new IllegalStateException("a message of protobuf has a prototype");
-      }
       String text = request.content().toString(StandardCharsets.UTF_8);
       messages =
           method.getMethodDescriptor().getType().clientSendsOneMessage()
               ? List.of(JsonReading.one(text, prototype))
               : JsonReading.all(text, prototype);
     } catch (InvalidProtocolBufferException e) {
-      Status status = Status.INVALID_ARGUMENT.withDescription(e.getMessage());
-      answer.whole(HttpResponseStatus.BAD_REQUEST, Answer.JSON, JsonErrors.error(status));
+      refuse(answer, Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
       return;
     }
     Metadata headers = new Metadata();
@@ -101,7 +94,7 @@ public final class JsonRoutes {
     JsonCall.start(method, messages, headers, answer);
   }
 
-  /** Counts without parsing. Keys and values are in Base64, which has none of these signs. */
+  /** Counts without parsing. Keys and values are in Base64, which has none of these characters. */
   private static boolean hasTooManyValues(ByteBuf body) {
     int[] values = {0};
     return body.readableBytes() > MAX_VALUES
@@ -112,8 +105,7 @@ public final class JsonRoutes {
             >= 0;
   }
 
-  private static void refuse(Answer answer, EtcdError error) {
-    answer.whole(
-        JsonErrors.httpStatus(error.status()), Answer.JSON, JsonErrors.error(error.status()));
+  private static void refuse(Answer answer, Status status) {
+    answer.whole(JsonErrors.httpStatus(status), Answer.JSON, JsonErrors.error(status));
   }
 }

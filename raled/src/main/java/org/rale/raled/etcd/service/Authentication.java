@@ -15,16 +15,10 @@ import org.rale.raled.etcd.proto.LeaseGrpc;
 import org.rale.raled.session.Client;
 
 /** Identifies the sender of a call, by its token or the certificate of its connection. */
-public final class Authentication implements ServerInterceptor {
+public record Authentication(Access access) implements ServerInterceptor {
   /** The header in which clients send their token. */
   public static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-
-  private final Access access;
-
-  public Authentication(Access access) {
-    this.access = access;
-  }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -2,7 +2,6 @@ package org.rale.raled.etcd.service;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import org.rale.bytes.Bytes;
@@ -26,7 +25,7 @@ final class ElectionObserver {
   private final ElectionService elections;
   private final ServerCallStreamObserver<LeaderResponse> call;
   private final Bytes prefix;
-  private final Map<Bytes, Item> contenders = new HashMap<>();
+  private final Map<Bytes, KeyItem> contenders = new HashMap<>();
 
   /** The revision of the leader's key when the client was last told of it. */
   private long told;
@@ -43,7 +42,7 @@ final class ElectionObserver {
     this.node = node;
     this.elections = elections;
     this.call = call;
-    this.prefix = LockContender.under(Ranges.bytes(request.getName()));
+    this.prefix = LockContender.under(request.getName());
     call.setOnCancelHandler(() -> ended = true);
     call.setOnReadyHandler(this::await);
   }
@@ -58,7 +57,7 @@ final class ElectionObserver {
           if (response instanceof Response.NestedTxn read) {
             contenders.clear();
             try {
-              ElectionService.items(read).forEach(each -> contenders.put(each.key(), each.item()));
+              ElectionService.items(read).forEach(each -> contenders.put(each.key(), each));
             } catch (StatusRuntimeException e) {
               ended = true;
               call.onError(e);
@@ -99,17 +98,13 @@ final class ElectionObserver {
     if (item == null) {
       contenders.remove(change.key());
     } else {
-      contenders.put(change.key(), item);
+      contenders.put(change.key(), new KeyItem(change.key(), item));
     }
     tell(change.revision());
   }
 
   private void tell(long revision) {
-    ElectionService.oldest(
-            new ArrayList<>(
-                contenders.entrySet().stream()
-                    .map(each -> new KeyItem(each.getKey(), each.getValue()))
-                    .toList()))
+    ElectionService.oldest(contenders.values())
         .filter(leader -> leader.item().revision() != told)
         .ifPresent(
             leader -> {

@@ -3,17 +3,17 @@ package org.rale.raled.etcd.service;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
-import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StepResult.KeyItem;
-import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
 import org.rale.raled.etcd.proto.CampaignRequest;
 import org.rale.raled.etcd.proto.CampaignResponse;
@@ -41,28 +41,13 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> call) {
-    ServerCallStreamObserver<CampaignResponse> client =
-        (ServerCallStreamObserver<CampaignResponse>) call;
-    LockContender contender =
-        new LockContender(
-            node,
-            client,
-            Ranges.bytes(request.getName()),
-            request.getLease(),
-            won ->
-                EtcdNode.answer(
-                    CampaignResponse.newBuilder()
-                        .setHeader(node.header())
-                        .setLeader(
-                            LeaderKey.newBuilder()
-                                .setName(request.getName())
-                                .setKey(KeyValues.string(won.key()))
-                                .setRev(won.createdRevision())
-                                .setLease(won.lease()))
-                        .build(),
-                    call));
-    client.setOnCancelHandler(contender::leave);
-    contender.enter(Ranges.bytes(request.getValue()));
+    Consumer<LeaderKey.Builder> won =
+        key -> {
+          CampaignResponse.Builder answer = CampaignResponse.newBuilder().setHeader(node.header());
+          EtcdNode.answer(answer.setLeader(key.setName(request.getName())).build(), call);
+        };
+    new LockContender(node, call, request.getName(), request.getLease(), won)
+        .enter(Ranges.bytes(request.getValue()));
   }
 
   @Override
@@ -107,25 +92,16 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             LockContender.created(Ranges.bytes(leader.getKey()), leader.getRev()),
             List.of(step),
             List.of());
-    node.answer(
-        new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, txn)),
-        Response.NestedTxn.class,
-        answer,
-        call);
+    node.answer(EtcdNode.change(txn), Response.NestedTxn.class, answer, call);
   }
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> call) {
     node.answer(
-        contenders(LockContender.under(Ranges.bytes(request.getName()))),
+        contenders(LockContender.under(request.getName())),
         Response.NestedTxn.class,
-        done -> {
-          Optional<KeyItem> leader = oldest(items(done));
-          if (leader.isEmpty()) {
-            throw NO_LEADER.asRuntimeException();
-          }
-          return answer(leader.get(), done.revision());
-        },
+        done ->
+            answer(oldest(items(done)).orElseThrow(NO_LEADER::asRuntimeException), done.revision()),
         call);
   }
 
@@ -149,7 +125,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   }
 
   /**
-   * @throws io.grpc.StatusRuntimeException if there are more than one answer has
+   * @throws io.grpc.StatusRuntimeException if they do not fit into one answer
    */
   static List<KeyItem> items(Response.NestedTxn read) {
     StepResult.Found found = (StepResult.Found) read.result().results().get(0);
@@ -159,7 +135,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     return found.items();
   }
 
-  static Optional<KeyItem> oldest(List<KeyItem> contenders) {
+  static Optional<KeyItem> oldest(Collection<KeyItem> contenders) {
     return contenders.stream().min(Comparator.comparingLong(each -> each.item().createdRevision()));
   }
 }

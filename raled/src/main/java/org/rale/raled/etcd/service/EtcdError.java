@@ -22,7 +22,6 @@ public enum EtcdError {
   VALUE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: value is provided"),
   LEASE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: lease is provided"),
   LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
-  LEASE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: lease already exists"),
   TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   COMPACTED(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
   FUTURE_REVISION(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),

@@ -14,7 +14,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.access.Need;
+import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
+import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.ResponseHeader;
@@ -79,7 +81,7 @@ public final class EtcdNode {
     submit(request, timeLeftMs(), reply);
   }
 
-  /** Does the same with another time limit. */
+  /** Submits a request for the current call, with its own time limit. */
   public void submit(Request request, int timeoutMs, Consumer<Response> reply) {
     submit(CurrentClient.get().caller(), request, timeoutMs, reply);
   }
@@ -157,6 +159,11 @@ public final class EtcdNode {
           }
           answer(built, call);
         });
+  }
+
+  /** The request that carries out a transaction. */
+  static Request change(Step.Branch txn) {
+    return new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, txn));
   }
 
   /** Gives the only answer of a call. */

@@ -7,9 +7,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.dstore.KeyRange;
-import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
-import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.Event;
 import org.rale.raled.etcd.proto.KeyValue;
@@ -134,12 +132,8 @@ final class KeyWatch {
       // Patroni watches from the revision that it has read. A node that has just got a snapshot
       // would refuse that one again and again, so it makes a newer one.
       asking = true;
-      StoreCommand nothing = new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of()));
-      node.submit(
-          Caller.NODE,
-          new Request.Change(nothing),
-          Freshness.LIMIT_MS,
-          done -> compacted(failed.revision()));
+      Request nothing = EtcdNode.change(new Step.Branch(List.of()));
+      node.submit(Caller.NODE, nothing, Freshness.LIMIT_MS, done -> compacted(failed.revision()));
     }
   }
 

@@ -148,11 +148,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     if (txn.fault() != null) {
       throw EtcdError.TOO_LARGE.exception();
     }
-    node.answer(
-        change(new StoreCommand.NestedTxn(Origin.NONE, txn)),
-        Response.NestedTxn.class,
-        answer,
-        call);
+    node.answer(EtcdNode.change(txn), Response.NestedTxn.class, answer, call);
   }
 
   /**

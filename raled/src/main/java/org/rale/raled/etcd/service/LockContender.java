@@ -1,7 +1,9 @@
 package org.rale.raled.etcd.service;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -18,6 +20,7 @@ import org.rale.dstore.StepResult;
 import org.rale.dstore.StepResult.KeyItem;
 import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.etcd.proto.LeaderKey;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -48,7 +51,7 @@ final class LockContender {
   private static final int WITHDRAWALS = 300;
 
   private static final int WITHDRAWAL_PAUSE_MS = 1_000;
-  private static final Set<ErrorCode> PASSING =
+  private static final Set<ErrorCode> TRANSIENT =
       Set.of(
           ErrorCode.NO_LEADER, ErrorCode.TIMEOUT, ErrorCode.UNKNOWN_OUTCOME, ErrorCode.OVERLOADED);
 
@@ -56,7 +59,7 @@ final class LockContender {
   private final ServerCallStreamObserver<?> call;
   private final KeyRange contenders;
   private final Bytes prefix;
-  private final Consumer<LockContender> won;
+  private final Consumer<LeaderKey.Builder> won;
   private Bytes key = Bytes.EMPTY;
   private Bytes value = Bytes.EMPTY;
   private long lease;
@@ -81,16 +84,16 @@ final class LockContender {
   /**
    * @param name of the lock or election
    * @param lease 0 to grant a new one
-   * @param won called when the key is the oldest
+   * @param won gets the key, its lease and its creation revision once the key is the oldest
    */
   LockContender(
       EtcdNode node,
-      ServerCallStreamObserver<?> call,
-      Bytes name,
+      StreamObserver<?> call,
+      ByteString name,
       long lease,
-      Consumer<LockContender> won) {
+      Consumer<LeaderKey.Builder> won) {
     this.node = node;
-    this.call = call;
+    this.call = (ServerCallStreamObserver<?>) call;
     this.prefix = under(name);
     this.contenders = KeyRange.startingWith(prefix);
     this.lease = lease;
@@ -98,8 +101,8 @@ final class LockContender {
   }
 
   /** The prefix of all keys of a lock or an election. */
-  static Bytes under(Bytes name) {
-    return joined(name, "/");
+  static Bytes under(ByteString name) {
+    return joined(Ranges.bytes(name), "/");
   }
 
   private static Bytes joined(Bytes first, String second) {
@@ -113,23 +116,11 @@ final class LockContender {
         RangeCompare.number(KeyRange.of(key), Target.CREATED_REVISION, Relation.EQUAL, revision));
   }
 
-  Bytes key() {
-    return key;
-  }
-
-  long lease() {
-    return lease;
-  }
-
-  long createdRevision() {
-    return created;
-  }
-
   /**
    * Deletes the key, unless another call of the client may have won with it. The client may have
    * asked again at another node, and the deletion may come late.
    */
-  void leave() {
+  private void leave() {
     ended = true;
     if (created == 0) {
       return;
@@ -149,12 +140,12 @@ final class LockContender {
   private void withdraw(Step.Branch deletion, int attemptsLeft) {
     node.submit(
         Caller.NODE,
-        change(deletion),
+        EtcdNode.change(deletion),
         EtcdNode.TIMEOUT_MS,
         response -> {
           if (attemptsLeft > 1
               && response instanceof Failed failed
-              && PASSING.contains(failed.code())) {
+              && TRANSIENT.contains(failed.code())) {
             EtcdNode.later(WITHDRAWAL_PAUSE_MS, () -> withdraw(deletion, attemptsLeft - 1));
           }
         });
@@ -166,6 +157,7 @@ final class LockContender {
    */
   void enter(Bytes value) {
     this.value = value;
+    call.setOnCancelHandler(this::leave);
     if (lease != 0) {
       put(0);
       return;
@@ -193,7 +185,7 @@ final class LockContender {
     Step put = new Step.Put(key, lease, value, /* previous= */ false);
     Step read = new Step.Read(KeyRange.of(key), 1, 0);
     node.submit(
-        change(new Step.Branch(created(key, expected), List.of(put), List.of(read))),
+        EtcdNode.change(new Step.Branch(created(key, expected), List.of(put), List.of(read))),
         EtcdNode.TIMEOUT_MS,
         response -> {
           if (!(response instanceof Response.NestedTxn done)) {
@@ -240,7 +232,11 @@ final class LockContender {
             keyIsGone(!held(done, 0) && held(done, 1));
           } else if (held(done, 0)) {
             ended = true;
-            won.accept(this);
+            won.accept(
+                LeaderKey.newBuilder()
+                    .setKey(KeyValues.string(key))
+                    .setRev(created)
+                    .setLease(lease));
           } else {
             await(seen == 0 ? done.revision() : seen);
           }
@@ -302,10 +298,6 @@ final class LockContender {
 
   private static boolean isDeletion(KeyChange change) {
     return change.item() == null;
-  }
-
-  private static Request change(Step.Branch txn) {
-    return new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, txn));
   }
 
   private void fail(Failed failed) {

@@ -1,12 +1,12 @@
 package org.rale.raled.etcd.service;
 
 import com.google.protobuf.ByteString;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
+import org.rale.raled.etcd.proto.LeaderKey;
 import org.rale.raled.etcd.proto.LockGrpc;
 import org.rale.raled.etcd.proto.LockRequest;
 import org.rale.raled.etcd.proto.LockResponse;
@@ -25,33 +25,20 @@ public final class LockService extends LockGrpc.LockImplBase {
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> call) {
-    ServerCallStreamObserver<LockResponse> client = (ServerCallStreamObserver<LockResponse>) call;
-    LockContender contender =
-        new LockContender(
-            node,
-            client,
-            Ranges.bytes(request.getName()),
-            request.getLease(),
-            won ->
-                EtcdNode.answer(
-                    LockResponse.newBuilder()
-                        .setHeader(node.header())
-                        .setKey(KeyValues.string(won.key()))
-                        .build(),
-                    call));
-    client.setOnCancelHandler(contender::leave);
-    contender.enter(Bytes.EMPTY);
+    Consumer<LeaderKey.Builder> won =
+        key ->
+            EtcdNode.answer(
+                LockResponse.newBuilder().setHeader(node.header()).setKey(key.getKey()).build(),
+                call);
+    new LockContender(node, call, request.getName(), request.getLease(), won).enter(Bytes.EMPTY);
   }
 
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> call) {
-    Bytes key;
-    try {
-      key = Ranges.of(request.getKey(), ByteString.EMPTY).from();
-    } catch (StatusRuntimeException e) {
-      call.onError(e);
-      return;
-    }
+    EtcdError.guard(call, () -> unlock(Ranges.of(request.getKey(), ByteString.EMPTY).from(), call));
+  }
+
+  private void unlock(Bytes key, StreamObserver<UnlockResponse> call) {
     node.answer(
         new Request.Change(new StoreCommand.Delete(Origin.NONE, key)),
         Response.Deleted.class,

@@ -2,9 +2,7 @@ package org.rale.raled.etcd.service;
 
 import io.grpc.stub.StreamObserver;
 import java.util.HexFormat;
-import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.rale.raled.etcd.proto.AlarmRequest;
 import org.rale.raled.etcd.proto.AlarmResponse;
 import org.rale.raled.etcd.proto.DefragmentRequest;
@@ -18,10 +16,10 @@ import org.rale.raled.etcd.proto.MoveLeaderRequest;
 import org.rale.raled.etcd.proto.MoveLeaderResponse;
 import org.rale.raled.etcd.proto.StatusRequest;
 import org.rale.raled.etcd.proto.StatusResponse;
+import org.rale.raled.members.NodeReport;
 import org.rale.request.Limits;
 import org.rale.request.Request;
 import org.rale.request.Response;
-import org.rale.request.Response.Field;
 
 /** etcd's Maintenance service: the state of this node, and operators' commands. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
@@ -40,45 +38,33 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   /** Asks the node for its STATUS, and makes an answer of the fields. */
-  private <A> void ask(Function<Map<String, String>, A> answer, StreamObserver<A> call) {
+  private <A> void ask(Function<NodeReport, A> answer, StreamObserver<A> call) {
     node.answer(
         new Request.Status(),
         Response.StatusReport.class,
-        report -> answer.apply(fields(report)),
+        report -> answer.apply(NodeReport.of(report, null).orElseThrow()),
         call);
   }
 
-  private static Map<String, String> fields(Response.StatusReport report) {
-    return report.fields().stream().collect(Collectors.toMap(Field::name, Field::value));
-  }
-
-  private StatusResponse status(Map<String, String> fields) {
+  private StatusResponse status(NodeReport report) {
     // etcdctl divides by it.
-    long size = Math.max(1, number(fields, "live_bytes"));
+    long size = Math.max(1, report.number("live_bytes"));
     StatusResponse.Builder answer =
         StatusResponse.newBuilder()
             .setHeader(node.header())
             .setVersion(ETCD_VERSION)
             .setDbSize(size)
             .setDbSizeInUse(size)
-            .setLeader(Math.max(0, number(fields, "leader_id")))
-            .setRaftIndex(number(fields, "last_log_index"))
-            .setRaftTerm(number(fields, "term"))
-            .setRaftAppliedIndex(number(fields, "last_applied"))
-            .setIsLearner("learner".equals(fields.get("role")));
-    String problem = fields.get("problem");
+            .setLeader(Math.max(0, report.number("leader_id")))
+            .setRaftIndex(report.number("last_log_index"))
+            .setRaftTerm(report.number("term"))
+            .setRaftAppliedIndex(report.number("last_applied"))
+            .setIsLearner(report.text("role").equals("learner"));
+    String problem = report.fields().get("problem");
     if (problem != null) {
       answer.addErrors(problem);
     }
     return answer.build();
-  }
-
-  private static long number(Map<String, String> fields, String name) {
-    String value = fields.get(name);
-    if (value == null) {
-      throw new IllegalStateException("STATUS has no " + name);
-    }
-    return Long.parseLong(value);
   }
 
   /** RALE has no alarms that would need to be disarmed. */
@@ -90,10 +76,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void hash(HashRequest request, StreamObserver<HashResponse> call) {
     ask(
-        fields ->
+        report ->
             HashResponse.newBuilder()
-                .setHeader(node.header(number(fields, "last_applied")))
-                .setHash(hash(fields))
+                .setHeader(node.header(report.number("last_applied")))
+                .setHash(hash(report))
                 .build(),
         call);
   }
@@ -102,8 +88,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> call) {
     ask(
-        fields -> {
-          long revision = number(fields, "last_applied");
+        report -> {
+          long revision = report.number("last_applied");
           if (request.getRevision() > revision) {
             throw EtcdError.FUTURE_REVISION.exception();
           } else if (request.getRevision() != 0 && request.getRevision() < revision) {
@@ -111,15 +97,15 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
           }
           return HashKVResponse.newBuilder()
               .setHeader(node.header(revision))
-              .setHash(hash(fields))
+              .setHash(hash(report))
               .setHashRevision(revision)
               .build();
         },
         call);
   }
 
-  private static int hash(Map<String, String> fields) {
-    return Long.hashCode(HexFormat.fromHexDigitsToLong(String.valueOf(fields.get("state_hash"))));
+  private static int hash(NodeReport report) {
+    return Long.hashCode(HexFormat.fromHexDigitsToLong(report.text("state_hash")));
   }
 
   /** A node rewrites its file by itself when that saves room. */

@@ -181,11 +181,10 @@ public final class OpenCalls implements ServerInterceptor {
       }
       session.execute(
           () -> {
-            ServerCall.Listener<Q> listener = service;
             if (finish()) {
               delegate().close(status, new Metadata());
-              if (listener != null) {
-                listener.onCancel();
+              if (service != null) {
+                service.onCancel();
               }
             }
           });

@@ -22,30 +22,16 @@ import org.rale.request.Request;
  *
  * <p>This node deletes nothing until its removal is committed. Until then, the cluster relies on
  * the votes and acknowledgements that the file holds.
+ *
+ * @param self this node, as its configuration describes it
+ * @param clusterId its former cluster, or 0 if that is unknown
  */
-final class MembershipCheck {
-  private final LocalData own;
-  private final Request.Add self;
-  private final long clusterId;
-  private final MemberClient client;
-  private final List<MemberAddress> servers;
-
-  /**
-   * @param self this node, as its configuration describes it
-   * @param clusterId its former cluster, or 0 if that is unknown
-   */
-  MembershipCheck(
-      LocalData own,
-      Request.Add self,
-      long clusterId,
-      MemberClient client,
-      List<MemberAddress> servers) {
-    this.own = own;
-    this.self = self;
-    this.clusterId = clusterId;
-    this.client = client;
-    this.servers = List.copyOf(servers);
-  }
+record MembershipCheck(
+    LocalData own,
+    Request.Add self,
+    long clusterId,
+    MemberClient client,
+    List<MemberAddress> servers) {
 
   /**
    * The cluster's answer.

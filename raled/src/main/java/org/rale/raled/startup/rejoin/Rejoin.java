@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -170,20 +170,19 @@ public final class Rejoin {
       return false;
     }
     if (own.membership().contains(config.nodeId())) {
-      throw new StartException(
+      throw refusal(
           ExitCode.FAILED,
-          "node "
-              + config.nodeId()
-              + " can't rejoin: it is the only member of its cluster, so no other node has the"
-              + " data. cluster.db is unchanged; \"ralectrl DB check\" says what is readable in"
-              + " it");
+          "it is the only member of its cluster, so no other node has the data. cluster.db is"
+              + " unchanged; \"ralectrl DB check\" says what is readable in it");
     }
-    throw new StartException(
+    throw refusal(
         ExitCode.USAGE,
-        "node "
-            + config.nodeId()
-            + " can't rejoin: no member of its cluster is known, neither from cluster_members nor"
-            + " from cluster.db. Name one with --server HOST:PORT");
+        "no member of its cluster is known, neither from cluster_members nor from cluster.db."
+            + " Name one with --server HOST:PORT");
+  }
+
+  private StartException refusal(int exitCode, String reason) {
+    return new StartException(exitCode, "node " + config.nodeId() + " can't rejoin: " + reason);
   }
 
   private void logState(LocalData own, List<MemberAddress> servers) {
@@ -238,11 +237,9 @@ public final class Rejoin {
       log.warn("cluster.db is intact and no member has refused it: starting with it ({})", reason);
       return false;
     }
-    throw new StartException(
+    throw refusal(
         ExitCode.FAILED,
-        "node "
-            + config.nodeId()
-            + " can't rejoin: the cluster did not agree. Its data is unchanged. ("
+        "the cluster did not agree. Its data is unchanged. ("
             + reason
             + ") Bring a majority of the others up and try again; if a majority is lost for good,"
             + " see raled --force-new-cluster. For the first start of a new cluster, omit"
@@ -265,11 +262,8 @@ public final class Rejoin {
   private boolean discardData(Storage storage, LocalData own, MembershipCheck.Verdict verdict)
       throws IOException {
     log.info(
-        "{}",
-        String.format(
-            Locale.ROOT,
-            "cluster %016x no longer relies on this node's data",
-            verdict.clusterId()));
+        "cluster {} no longer relies on this node's data",
+        HexFormat.of().toHexDigits(verdict.clusterId()));
     new RejoinNote(verdict.clusterId(), verdict.servers()).write(storage);
     if (storage.exists(UNFINISHED_REWRITE)) {
       storage.delete(UNFINISHED_REWRITE);

@@ -40,10 +40,8 @@ record RejoinNote(long clusterId, List<MemberAddress> servers) {
     } catch (IllegalArgumentException e) {
       throw new StartException(
           ExitCode.USAGE,
-          "file \""
-              + storage.describe(FILE)
-              + "\" is damaged. Delete it, and name the members with"
-              + " --server");
+          "file \"%s\" is damaged. Delete it, and name the members with --server"
+              .formatted(storage.describe(FILE)));
     }
   }
 
