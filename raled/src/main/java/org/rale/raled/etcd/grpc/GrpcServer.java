@@ -13,6 +13,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
 import java.io.IOException;
@@ -63,6 +64,9 @@ public final class GrpcServer {
             .channelFactory(() -> port)
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(new SharedEventLoops())
+            // The connection has this option already, and may be closed by the time grpc would set
+            // it.
+            .withChildOption(ChannelOption.SO_KEEPALIVE, null)
             .directExecutor()
             // A window that adapts itself sends a ping for each lone request.
             .flowControlWindow(BoundedCall.WINDOW_BYTES)
