@@ -145,7 +145,7 @@ public final class Network implements AutoCloseable {
    */
   public void bindHttp(String host, int port) throws PortException {
     ServerBootstrap server = server(acceptor.httpGate, loops.clientLoop());
-    // gRPC starts every call that it reads, so a connection gets one short read in each round.
+    // Decoding HTTP is expensive, so a connection gets one short read in each round.
     server.childOption(
         ChannelOption.RECVBUF_ALLOCATOR,
         new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(1));

@@ -1,9 +1,13 @@
 package org.rale.raled.etcd.grpc;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 import org.rale.raled.limits.MemoryPool;
 import org.rale.raled.session.ClientSession;
 
@@ -14,6 +18,13 @@ final class GrpcConnection extends ChannelDuplexHandler {
    */
   private static final long STREAM_BYTES = 4 << 10;
 
+  /** Input is decoded in slices of this length, which hold a few dozen short calls at most. */
+  private static final int SLICE_BYTES = 2 << 10;
+
+  /** After this time, the rest of the input waits for the event loop's next round. */
+  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private final Deque<ByteBuf> input = new ArrayDeque<>();
   private final ClientSession session;
   private final Channel channel;
   private long streamBytes;
@@ -35,7 +46,48 @@ final class GrpcConnection extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    ctx.fireChannelRead(message);
+    input.add((ByteBuf) message);
+    if (input.size() == 1) {
+      decode(ctx);
+    }
+  }
+
+  /** grpc starts every call that it decodes, and that takes far longer than reading it. */
+  private void decode(ChannelHandlerContext ctx) {
+    long began = System.nanoTime();
+    while (!input.isEmpty() && System.nanoTime() - began < TURN_NANOS) {
+      ByteBuf bytes = input.element();
+      ctx.fireChannelRead(
+          bytes.readableBytes() > SLICE_BYTES
+              ? bytes.readRetainedSlice(SLICE_BYTES)
+              : input.remove());
+    }
+    if (!input.isEmpty()) {
+      session.loop().schedule(() -> resume(ctx), 0);
+    }
+    channel.config().setAutoRead(mayRead());
+    countStreams(ctx);
+  }
+
+  private void resume(ChannelHandlerContext ctx) {
+    if (!ctx.isRemoved()) {
+      decode(ctx);
+      ctx.fireChannelReadComplete();
+    }
+  }
+
+  /** Headers and refusals are not under flow control, so a client that reads none gets no more. */
+  private boolean mayRead() {
+    return input.isEmpty() && channel.isWritable();
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+    input.forEach(ByteBuf::release);
+    input.clear();
+  }
+
+  private void countStreams(ChannelHandlerContext ctx) {
     Http2ConnectionHandler http2 =
         session.isAnonymous() ? ctx.pipeline().get(Http2ConnectionHandler.class) : null;
     long bytes = http2 == null ? 0 : http2.connection().numActiveStreams() * STREAM_BYTES;
@@ -46,16 +98,15 @@ final class GrpcConnection extends ChannelDuplexHandler {
     }
   }
 
-  /** Headers and refusals are not under flow control, so a client that reads none gets no more. */
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    channel.config().setAutoRead(channel.isWritable());
+    channel.config().setAutoRead(mayRead());
     ctx.fireChannelWritabilityChanged();
   }
 
   @Override
   public void read(ChannelHandlerContext ctx) {
-    if (channel.isWritable()) {
+    if (mayRead()) {
       ctx.read();
     }
   }

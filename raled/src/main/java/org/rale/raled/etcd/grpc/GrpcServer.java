@@ -101,7 +101,7 @@ public final class GrpcServer {
     ClientSession session = ClientSession.of(connection);
     connections.put(ends, session);
     connection.closeFuture().addListener(closed -> connections.remove(ends, session));
-    connection.pipeline().addLast(new GrpcConnection(session), new Waiting(received));
+    connection.pipeline().addLast(new Waiting(received), new GrpcConnection(session));
     port.accept(connection);
   }
 
