@@ -89,9 +89,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       ctx.channel().config().setAutoRead(true);
       return;
     }
-    // In the loop's next round, so that other connections are read in between.
+
     busy = true;
-    ClientSession.of(ctx.channel()).loop().schedule(() -> serveWaiting(ctx), 0);
+    ClientSession.of(ctx.channel()).loop().executeNextRound(() -> serveWaiting(ctx));
   }
 
   private void serveWaiting(ChannelHandlerContext ctx) {

@@ -38,6 +38,19 @@ public final class GuardedLoop implements Executor {
     }
   }
 
+  /**
+   * Runs the task after the loop has read its sockets again. Netty goes on with ordinary tasks for
+   * up to a second, so work that never runs out must use this.
+   */
+  public void executeNextRound(Runnable work) {
+    if (loop.inEventLoop()) {
+      schedule(work, 0);
+    } else {
+      // A timer that is set by another thread, and is due, would run like an ordinary task.
+      execute(() -> schedule(work, 0));
+    }
+  }
+
   public @Nullable ScheduledFuture<?> schedule(Runnable work, long delayMs) {
     try {
       return loop.schedule(FatalErrors.guarded(work), delayMs, TimeUnit.MILLISECONDS);

@@ -54,7 +54,9 @@ public final class ClientSession {
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private Runnable afterReplies = () -> {};
 
-  /** Whether each reply starts a waiting call, so that the work of this session never runs out. */
+  /**
+   * Whether each reply starts a waiting request, so that the work of this session never runs out.
+   */
   private volatile boolean flooding;
 
   /** Whether a callback is running whose reply has been admitted to the memory. */
@@ -189,9 +191,7 @@ public final class ClientSession {
     tasks.add(task);
     if (scheduled.compareAndSet(false, true)) {
       if (flooding) {
-        // Netty runs tasks for up to a second before it reads again; a timer waits for the next
-        // round.
-        loop.schedule(this::runTasks, 0);
+        loop.executeNextRound(this::runTasks);
       } else {
         loop.execute(this::runTasks);
       }
@@ -211,7 +211,7 @@ public final class ClientSession {
     renewals.advance();
     afterReplies.run();
     stalledReader.watch(stalledReaderContext);
-    flooding = !pipelined && (requests.isBacklogged() || renewals.isBacklogged());
+    flooding = requests.isBacklogged() || renewals.isBacklogged();
   }
 
   /** A login changes the rights of the requests after it, so these requests run alone. */

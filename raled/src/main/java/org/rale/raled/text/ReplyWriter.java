@@ -108,7 +108,7 @@ final class ReplyWriter {
         || (hasUnreadReplies() && memory.isExhausted())) {
       paused = true;
       write.addListener(
-          done -> new GuardedLoop(ctx.channel().eventLoop()).schedule(this::endPause, 0));
+          done -> new GuardedLoop(ctx.channel().eventLoop()).executeNextRound(this::endPause));
     }
   }
 

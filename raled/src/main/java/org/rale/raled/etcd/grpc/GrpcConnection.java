@@ -63,7 +63,7 @@ final class GrpcConnection extends ChannelDuplexHandler {
               : input.remove());
     }
     if (!input.isEmpty()) {
-      session.loop().schedule(() -> resume(ctx), 0);
+      session.loop().executeNextRound(() -> resume(ctx));
     }
     channel.config().setAutoRead(mayRead());
     countStreams(ctx);
