@@ -103,10 +103,12 @@ public final class Network implements AutoCloseable {
         .group(loops.clientLoop(), connections)
         .option(ChannelOption.AUTO_READ, false)
         .option(ChannelOption.SO_BACKLOG, BACKLOG)
-        // With Netty's few in each round, a client would wait for seconds behind a burst of others.
+        // Netty accepts one in each round, so a client would wait for seconds behind a burst.
         .option(
             ChannelOption.RECVBUF_ALLOCATOR,
-            new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(BACKLOG))
+            new ServerChannelRecvByteBufAllocator()
+                .respectMaybeMoreData(false)
+                .maxMessagesPerRead(BACKLOG))
         .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, ClientLimits.UNREAD_BYTES);
   }
 
