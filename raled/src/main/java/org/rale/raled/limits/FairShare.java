@@ -86,15 +86,24 @@ public final class FairShare {
     private int inFlight;
     private long busyNanos = nanoClock.getAsLong() - MEMORY_NANOS;
 
+    /** Whether the connection has wanted more than a light one since its last batch of replies. */
+    private boolean busy;
+
+    /** Whether another, light connection was active when this one became busy. */
+    private boolean yields;
+
     /** Whether another request may begin. */
     public boolean hasRoom() {
       boolean free = inFlight == 0 || inFlight < SIZE - total.get();
       if (free && inFlight < LIGHT) {
         return true;
       }
-      busyNanos = nanoClock.getAsLong();
-      return free
-          && busyNanos - (lastLight == this ? otherLightNanos : lastLightNanos) >= MEMORY_NANOS;
+      if (!busy) {
+        busy = true;
+        busyNanos = nanoClock.getAsLong();
+        yields = busyNanos - (lastLight == this ? otherLightNanos : lastLightNanos) < MEMORY_NANOS;
+      }
+      return free && !yields;
     }
 
     /** Counts a request that begins. */
@@ -107,9 +116,16 @@ public final class FairShare {
     public void end(int weight) {
       inFlight -= weight;
       total.addAndGet(-weight);
+    }
+
+    /**
+     * Called after a batch of replies. Only now is it known whether the connection is light: a
+     * flood, too, begins with few requests.
+     */
+    public void endBatch() {
+      busy = false;
       long now = nanoClock.getAsLong();
-      // Only now is it known that the connection is light: a flood, too, begins with few requests.
-      if (weight > 0 && now - busyNanos >= MEMORY_NANOS) {
+      if (now - busyNanos >= MEMORY_NANOS) {
         if (lastLight != this) {
           otherLightNanos = lastLightNanos;
           lastLight = this;

@@ -67,7 +67,13 @@ public final class MemoryPool {
     }
 
     /** Adds bytes that are in use already, or releases them if the number is negative. */
-    public synchronized void add(long bytes) {
+    public void add(long bytes) {
+      if (bytes != 0) {
+        change(bytes);
+      }
+    }
+
+    private synchronized void change(long bytes) {
       if (!closed) {
         count(held, -1);
         held += bytes;

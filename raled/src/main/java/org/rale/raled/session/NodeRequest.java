@@ -47,7 +47,7 @@ final class NodeRequest implements RequestQueue.Job {
   private final RequestQueue queue;
   private final Ordering ordering;
   private final int weight;
-  private long beganNanos = System.nanoTime();
+  private long beganNanos;
   private long waitingBytes;
 
   NodeRequest(
@@ -108,6 +108,7 @@ final class NodeRequest implements RequestQueue.Job {
       queue.add(this);
     } else if (session.requestMemory.tryAdd(request.bytes())) {
       waitingBytes = request.bytes();
+      beganNanos = System.nanoTime();
       queue.add(this);
     } else {
       cancel(QUEUE_FULL);
@@ -122,10 +123,9 @@ final class NodeRequest implements RequestQueue.Job {
 
   @Override
   public void start() {
-    if (session.pipelined) {
-      beganNanos = System.nanoTime();
-    }
     if (waitingBytes == 0) {
+      // A sequenced request is never repeated, and the clock is too slow to ask for nothing.
+      beganNanos = ordering == Ordering.SEQUENCED ? 0 : System.nanoTime();
       send(timeoutMs);
       return;
     }

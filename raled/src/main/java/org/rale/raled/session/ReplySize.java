@@ -8,6 +8,7 @@ import org.rale.dstore.KeyChange;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StepResult.KeyItem;
 import org.rale.dstore.TxnResult;
+import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
@@ -18,12 +19,15 @@ public final class ReplySize {
   /** The objects around a key, in the reply and in its protobuf message. */
   private static final int ROW_BYTES = 128;
 
+  /** A value up to this length is no larger than its request, and not worth counting. */
+  private static final int SHORT_VALUE_BYTES = Request.FIXED_BYTES;
+
   private ReplySize() {}
 
-  /** Returns the size in bytes; 0 for replies that are always short. */
+  /** Returns the size in bytes; 0 for short replies. */
   public static long of(Response response) {
     if (response instanceof Response.Value value) {
-      return value.value().length();
+      return value.value().length() <= SHORT_VALUE_BYTES ? 0 : value.value().length();
     } else if (response instanceof Response.NestedTxn txn) {
       return of(txn.result());
     } else if (response instanceof Response.Events events) {

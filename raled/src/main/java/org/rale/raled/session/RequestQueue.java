@@ -28,6 +28,7 @@ final class RequestQueue {
   private final FairShare.Part share;
   private final Deque<Job> waiting = new ArrayDeque<>();
   private int running;
+  private boolean answered;
 
   /** The ordering of the running requests. */
   private Ordering ordering = Ordering.READ;
@@ -53,10 +54,15 @@ final class RequestQueue {
   void end(Job job) {
     running--;
     share.end(job.weight());
+    answered |= job.weight() > 0;
   }
 
-  /** Starts the waiting requests whose turn has come. */
+  /** Starts the waiting requests whose turn has come, after a batch of replies. */
   void advance() {
+    if (answered) {
+      answered = false;
+      share.endBatch();
+    }
     while (!waiting.isEmpty() && admits(waiting.element())) {
       start(waiting.remove());
     }

@@ -20,6 +20,7 @@ final class ReplyQueue {
   private final Deque<Entry> entries = new ArrayDeque<>();
   private final ClientSession session;
   private long lineBytes;
+  private long countedLineBytes;
 
   ReplyQueue(ClientSession session) {
     this.session = session;
@@ -30,8 +31,14 @@ final class ReplyQueue {
     Entry entry = new Entry(form, bytes);
     entries.add(entry);
     lineBytes += bytes;
-    session.requestMemory().add(bytes);
+
     return entry;
+  }
+
+  /** Brings the session's memory up to date, once for a batch of lines and replies. */
+  void countLines() {
+    session.requestMemory().add(lineBytes - countedLineBytes);
+    countedLineBytes = lineBytes;
   }
 
   boolean isEmpty() {
@@ -55,7 +62,7 @@ final class ReplyQueue {
   void remove() {
     Entry oldest = entries.remove();
     lineBytes -= oldest.lineBytes;
-    session.requestMemory().add(-oldest.lineBytes);
+
     session.replyMemory().add(-oldest.replyBytes);
   }
 

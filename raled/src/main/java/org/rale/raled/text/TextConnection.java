@@ -172,6 +172,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     while (moved) {
       moved = takeLines();
       moved |= out.write(replies);
+      replies.countLines();
     }
     out.flush();
     if (state == State.FINISHING && replies.isEmpty()) {

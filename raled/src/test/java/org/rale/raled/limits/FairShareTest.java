@@ -39,6 +39,7 @@ final class FairShareTest {
         part.end(1);
         underWay--;
       }
+      part.endBatch();
     }
   }
 
@@ -107,7 +108,11 @@ final class FairShareTest {
     goOn(List.of(flood), 100);
     assertThat(flood.underWay).isEqualTo(FairShare.LIGHT);
 
-    nanos += FairShare.MEMORY_NANOS;
+    flood.asks(1);
+    nanos += FairShare.MEMORY_NANOS / 2;
+    goOn(List.of(flood), 1);
+    nanos += FairShare.MEMORY_NANOS / 2;
+    flood.hears(1);
     flood.asks(Integer.MAX_VALUE);
     assertThat(flood.underWay).isEqualTo(FairShare.SIZE / 2);
   }
