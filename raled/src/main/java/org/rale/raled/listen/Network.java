@@ -152,10 +152,10 @@ public final class Network implements AutoCloseable {
    */
   public void bindHttp(String host, int port) throws PortException {
     ServerBootstrap server = server(acceptor.httpGate, loops.clientLoop());
-    // Decoding HTTP is expensive, so a connection gets one short read in each round.
+    // Decoding HTTP is expensive, so reads are short: a handler can pause after each.
     server.childOption(
         ChannelOption.RECVBUF_ALLOCATOR,
-        new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(1));
+        new AdaptiveRecvByteBufAllocator(64, 2 << 10, HTTP_READ_BYTES).maxMessagesPerRead(16));
     http =
         bindTcp(
             server, new InetSocketAddress(address("http_ip", host), port), "http_port", "http_ip");

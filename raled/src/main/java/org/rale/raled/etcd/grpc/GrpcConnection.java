@@ -19,15 +19,19 @@ final class GrpcConnection extends ChannelDuplexHandler {
   private static final long STREAM_BYTES = 4 << 10;
 
   /** Input is decoded in slices of this length, which hold a few dozen short calls at most. */
-  private static final int SLICE_BYTES = 2 << 10;
+  private static final int SLICE_BYTES = 4 << 10;
 
-  /** After this time, the rest of the input waits for the event loop's next round. */
-  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  /** After this time in one round of the event loop, the rest of the input waits for the next. */
+  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+
+  /** The same while calls of this connection are waiting anyway. */
+  private static final long BACKLOGGED_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Deque<ByteBuf> input = new ArrayDeque<>();
   private final ClientSession session;
   private final Channel channel;
   private long streamBytes;
+  private long turnNanos;
 
   GrpcConnection(ClientSession session) {
     this.session = session;
@@ -54,13 +58,15 @@ final class GrpcConnection extends ChannelDuplexHandler {
 
   /** grpc starts every call that it decodes, and that takes far longer than reading it. */
   private void decode(ChannelHandlerContext ctx) {
-    long began = System.nanoTime();
-    while (!input.isEmpty() && System.nanoTime() - began < TURN_NANOS) {
+    long began = System.nanoTime() - turnNanos;
+    while (!input.isEmpty()
+        && turnNanos < (session.isBacklogged() ? BACKLOGGED_TURN_NANOS : TURN_NANOS)) {
       ByteBuf bytes = input.element();
       ctx.fireChannelRead(
           bytes.readableBytes() > SLICE_BYTES
               ? bytes.readRetainedSlice(SLICE_BYTES)
               : input.remove());
+      turnNanos = System.nanoTime() - began;
     }
     if (!input.isEmpty()) {
       session.loop().executeNextRound(() -> resume(ctx));
@@ -71,9 +77,16 @@ final class GrpcConnection extends ChannelDuplexHandler {
 
   private void resume(ChannelHandlerContext ctx) {
     if (!ctx.isRemoved()) {
+      turnNanos = 0;
       decode(ctx);
-      ctx.fireChannelReadComplete();
+      channelReadComplete(ctx);
     }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    turnNanos = 0;
+    ctx.fireChannelReadComplete();
   }
 
   /** Headers and refusals are not under flow control, so a client that reads none gets no more. */
