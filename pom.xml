@@ -41,6 +41,7 @@
     <jna.version>5.19.1</jna.version>
     <netty.version>4.2.22.Final</netty.version>
     <jmh.version>1.37</jmh.version>
+    <pgjdbc.version>42.7.15</pgjdbc.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
 
@@ -217,6 +218,18 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>${pgjdbc.version}</version>
+        <exclusions>
+          <!-- Annotations for a static checker. -->
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>

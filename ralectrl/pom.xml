@@ -12,7 +12,7 @@
 
   <artifactId>ralectrl</artifactId>
   <name>ralectrl</name>
-  <description>The command line.</description>
+  <description>The command line, and rale-pg, the agent for PostgreSQL.</description>
 
   <dependencies>
     <dependency>
@@ -35,6 +35,11 @@
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
+    </dependency>
+    <!-- For rale-pg's agent alone. -->
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
     </dependency>
     <dependency>
       <groupId>org.rale</groupId>

@@ -1,0 +1,230 @@
+package org.rale.pg.cluster;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.rale.bytes.Bytes;
+import org.rale.dstore.Compare;
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnOp;
+import org.rale.dstore.TxnResult;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/**
+ * Reads and changes the keys of one cluster. It uses only requests that raled has known since
+ * commit f753b76. It is not thread-safe.
+ *
+ * <p>All methods throw {@link Failure} if no raled answers or one refuses. A change may then have
+ * been made, or may still be made later.
+ */
+public final class ClusterStore {
+  private static final int MAX_STEPS = 128;
+  private static final int MAX_KEYS = 10_000;
+
+  /** The way to raled. */
+  public interface Channel {
+    /**
+     * Returns the reply, which is never {@link Response.Failed}. A change is sent at most once.
+     *
+     * @throws Failure with the reply's code if it is an error, or if there is no reply
+     */
+    Response ask(Request request) throws Failure;
+  }
+
+  private final Channel channel;
+  private final String prefix;
+  private List<String> listed = List.of();
+  private ClusterState last = ClusterState.EMPTY;
+
+  public ClusterStore(Channel channel, String cluster) {
+    this.channel = channel;
+    this.prefix = prefix(cluster);
+  }
+
+  /** Returns the beginning of all keys of a cluster. */
+  public static String prefix(String cluster) {
+    return "pg/" + cluster + "/";
+  }
+
+  /** Returns the current state; the read is linearizable. */
+  public ClusterState read() throws Failure {
+    // The keys of the servers are listed afterwards, to find those that the read did not include.
+    for (int attempt = 0; attempt < 5; attempt++) {
+      List<String> paths = new ArrayList<>();
+      for (Key key : Key.values()) {
+        paths.add(key.path());
+      }
+      paths.addAll(listed);
+      Map<String, Entry> entries = get(paths);
+      List<String> asked = listed;
+      listed = list(ClusterState.SERVER, ClusterState.NODE);
+      if (asked.equals(listed) || new HashSet<>(asked).containsAll(listed)) {
+        last = new ClusterState(entries, last);
+        return last;
+      }
+    }
+    throw failure("keys keep appearing below " + prefix, "Stop the program that writes them.");
+  }
+
+  /** Returns the PostgreSQL settings that each of these servers reports, by server and setting. */
+  public Map<String, Map<String, String>> settings(Collection<Member> members) throws Failure {
+    List<String> paths = new ArrayList<>();
+    for (Member member : members) {
+      paths.add(ClusterState.SETTINGS + member.name());
+    }
+    Map<String, Map<String, String>> settings = new TreeMap<>();
+    for (Map.Entry<String, Entry> each : get(paths).entrySet()) {
+      String name = each.getKey().substring(ClusterState.SETTINGS.length());
+      settings.put(name, Text.fields(each.getValue().value()));
+    }
+    return settings;
+  }
+
+  /** Returns the recorded promotions, the oldest first. */
+  public List<PrimaryChange> history() throws Failure {
+    List<PrimaryChange> changes = new ArrayList<>();
+    List<Entry> entries = new ArrayList<>(get(list(ClusterState.HISTORY)).values());
+    entries.sort(Comparator.comparingLong(Entry::revision));
+    for (Entry entry : entries) {
+      changes.add(PrimaryChange.parse(entry.value()));
+    }
+    return changes;
+  }
+
+  /** Applies the update, and returns whether its conditions held. */
+  public boolean write(Update update) throws Failure {
+    return ask(new Request.Change(prepare(update)), Response.Txn.class).succeeded();
+  }
+
+  /** Returns the update as a transaction, after granting the leases that it asks for. */
+  public StoreCommand.Txn prepare(Update update) throws Failure {
+    List<Compare> compares = new ArrayList<>();
+    for (Update.Condition condition : update.conditions()) {
+      compares.add(
+          Compare.number(
+              key(condition.path()),
+              Compare.Target.REVISION,
+              Compare.Relation.EQUAL,
+              condition.revision()));
+    }
+    List<TxnOp> steps = new ArrayList<>();
+    for (Update.Change change : update.changes()) {
+      String value = change.value();
+      long lease = change.ttlMs() == 0 ? change.lease() : grant(change.ttlMs());
+      steps.add(
+          value == null
+              ? new TxnOp.Delete(key(change.path()))
+              : new TxnOp.Put(key(change.path()), Bytes.utf8(value), lease));
+    }
+    return new StoreCommand.Txn(Origin.NONE, compares, steps, List.of());
+  }
+
+  /** Returns the id of a new lease. */
+  public long grant(long ttlMs) throws Failure {
+    StoreCommand grant = new StoreCommand.LeaseGrant(Origin.NONE, ttlMs);
+    return ask(new Request.Change(grant), Response.LeaseGranted.class).lease();
+  }
+
+  /** Renews a lease, and returns its ttl in milliseconds; 0 if the lease has ended. */
+  public long renew(long lease) throws Failure {
+    try {
+      return ask(new Request.LeaseKeepAlive(lease), Response.LeaseKept.class).ttlMs();
+    } catch (Failure e) {
+      if (e.code() == ErrorCode.LEASE_NOT_FOUND) {
+        return 0;
+      }
+      throw e;
+    }
+  }
+
+  /** Ends a lease, and deletes its keys. */
+  public void revoke(long lease) throws Failure {
+    channel.ask(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
+  }
+
+  /** One transaction reads all keys, unless they exceed its 128 steps or its 1 MiB of values. */
+  private Map<String, Entry> get(List<String> paths) throws Failure {
+    Map<String, Entry> entries = new HashMap<>();
+    Deque<String> unread = new ArrayDeque<>(paths);
+    while (!unread.isEmpty()) {
+      int before = unread.size();
+      List<String> batch = new ArrayList<>();
+      List<TxnOp> steps = new ArrayList<>();
+      while (!unread.isEmpty() && batch.size() < MAX_STEPS) {
+        batch.add(unread.getFirst());
+        steps.add(new TxnOp.Get(key(unread.removeFirst())));
+      }
+      StoreCommand txn = new StoreCommand.Txn(Origin.NONE, List.of(), steps, List.of());
+      List<TxnResult> results = ask(new Request.Change(txn), Response.Txn.class).results();
+      for (int index = 0; index < batch.size(); index++) {
+        if (index >= results.size() || !(results.get(index) instanceof TxnResult.Got got)) {
+          throw mismatch();
+        }
+        Bytes value = got.value();
+        if (value != null) {
+          entries.put(batch.get(index), new Entry(got.revision(), Text.clean(value.toText())));
+        } else if (got.found()) {
+          unread.addLast(batch.get(index));
+        }
+      }
+      if (unread.size() == before) {
+        throw mismatch();
+      }
+    }
+    return entries;
+  }
+
+  /** Returns the paths in these directories, without those that can't belong to a server. */
+  private List<String> list(String... directories) throws Failure {
+    List<String> paths = new ArrayList<>();
+    for (String directory : directories) {
+      Response.KeyList list =
+          ask(new Request.Keys(key(directory), MAX_KEYS), Response.KeyList.class);
+      if (list.truncated()) {
+        throw failure(
+            "there are more than " + MAX_KEYS + " keys below " + prefix + directory,
+            "Delete those that belong to no server.");
+      }
+      String start = prefix + directory;
+      for (Bytes key : list.keys()) {
+        String text = key.toText();
+        if (text.startsWith(start) && Text.isName(text.substring(start.length()))) {
+          paths.add(text.substring(prefix.length()));
+        }
+      }
+    }
+    return paths;
+  }
+
+  private Bytes key(String path) {
+    return Bytes.utf8(prefix + path);
+  }
+
+  private <R extends Response> R ask(Request request, Class<R> type) throws Failure {
+    Response response = channel.ask(request);
+    if (!type.isInstance(response)) {
+      throw mismatch();
+    }
+    return type.cast(response);
+  }
+
+  private static Failure mismatch() {
+    return failure("the reply of raled does not match the request", "Check the setting rale.");
+  }
+
+  private static Failure failure(String message, String hint) {
+    return Failure.of(ExitCode.FAILED, ErrorCode.INTERNAL, message, List.of(), hint);
+  }
+}

@@ -1,0 +1,32 @@
+package org.rale.pg.cluster;
+
+/**
+ * The value of a key.
+ *
+ * @param revision 0 if the key does not exist
+ */
+public record Entry(long revision, String value) {
+  public static final Entry ABSENT = new Entry(0, "");
+
+  public boolean exists() {
+    return revision != 0;
+  }
+
+  /** Returns a word of the value, counted from 0; empty if there are fewer. */
+  public String word(int index) {
+    int start = 0;
+    for (int skipped = 0; skipped < index; skipped++) {
+      start = value.indexOf(' ', start) + 1;
+      if (start == 0) {
+        return "";
+      }
+    }
+    int end = value.indexOf(' ', start);
+    return value.substring(start, end < 0 ? value.length() : end);
+  }
+
+  /** Returns the value as a number; 0 if it is none. */
+  public long number() {
+    return Math.max(0, Text.number(value));
+  }
+}

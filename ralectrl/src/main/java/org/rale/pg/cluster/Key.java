@@ -1,0 +1,48 @@
+package org.rale.pg.cluster;
+
+/** The keys that a cluster has once. */
+public enum Key {
+  /** The lock: {@code NODE INSTANCE LEASE}, on that lease. Its revision is the fencing token. */
+  PRIMARY("primary"),
+  /** The server that took the lock last. It is written with the lock, and outlasts it. */
+  LAST("last"),
+  /** Why the lock was released: {@code TOKEN TEXT}. */
+  REASON("reason"),
+  /** Exists during maintenance. */
+  PAUSE("pause"),
+  /** A request for a switchover: {@code to=NODE} or {@code to=any}. */
+  SWITCHOVER("switchover"),
+  /** Written with {@link #SWITCHOVER} if the switchover need not wait for the WAL archive. */
+  SWITCHOVER_FORCE("switchover-force"),
+  /** Why the primary refused a switchover. It is written when the request is deleted. */
+  SWITCHOVER_REFUSAL("switchover-refusal"),
+  /** The only server that may take the lock, while this key lasts. */
+  HANDOVER("handover"),
+  /** The servers that have all acknowledged WAL: {@code PRIMARY STANDBY} or {@code PRIMARY -}. */
+  SYNC("sync"),
+  /** The highest timeline that was reserved. */
+  TIMELINE("timeline"),
+  /** The last position that the primary reported: {@code TIMELINE LSN}. */
+  POSITION("position"),
+  /** The shutdown checkpoint from which a primary last continued its timeline. */
+  RESUMED("resumed"),
+  /** The highest timeline that was left without proof that the successor had all its commits. */
+  ABANDONED("abandoned"),
+  /** PostgreSQL's system identifier. */
+  SYSTEM("system"),
+  /** The timeline up to which the WAL archive has every history file. */
+  ARCHIVED("archived"),
+  /** A restart or reload: {@code VERB NODE LEASE}, then {@code done NODE TEXT}. */
+  REQUEST("request");
+
+  private final String path;
+
+  Key(String path) {
+    this.path = path;
+  }
+
+  /** Returns the name below {@code pg/CLUSTER/}. */
+  public String path() {
+    return path;
+  }
+}

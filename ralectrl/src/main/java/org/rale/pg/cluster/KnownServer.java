@@ -1,0 +1,31 @@
+package org.rale.pg.cluster;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server that belongs to the cluster, whether its agent runs or not: the key {@code server/NAME}.
+ *
+ * @param acknowledged the end of the WAL that the server is known to have acknowledged when it was
+ *     last the primary; {@link Position#ZERO} if none. It is the end of a record
+ */
+public record KnownServer(String name, @Nullable Address address, Position acknowledged) {
+
+  static KnownServer parse(String name, String value) {
+    Map<String, String> fields = Text.fields(value);
+    return new KnownServer(
+        name,
+        Address.parse(fields.getOrDefault("conn", "")),
+        Position.of(fields.getOrDefault("tl", ""), fields.getOrDefault("acknowledged", "")));
+  }
+
+  /** Returns the value for the store. */
+  public String encode() {
+    return "conn="
+        + address
+        + " tl="
+        + acknowledged.timeline()
+        + " acknowledged="
+        + acknowledged.lsn();
+  }
+}

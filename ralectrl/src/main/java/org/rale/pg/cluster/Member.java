@@ -1,0 +1,157 @@
+package org.rale.pg.cluster;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a running agent reports of its server, in the key {@code node/NAME} on its lease. A number
+ * is {@link Text#UNKNOWN} if it is missing.
+ *
+ * @param instance identifies the state directory during one boot of its machine
+ * @param lsn the end of the WAL that the server has, in bytes
+ * @param after the revision of {@link Key#LAST} if the position was measured after that lock had
+ *     ended, otherwise 0
+ * @param replayed the end of the WAL that a standby has replayed, in bytes
+ * @param pendingRestart the settings that wait for a restart
+ * @param lagSeconds how long a standby has been behind the primary's reported position
+ * @param yields whether the server has released the lock, and lets the others go first
+ * @param problem what the agent waits for; empty if nothing
+ * @param warnings conditions that need attention, but don't hold the agent up
+ */
+public record Member(
+    String name,
+    String instance,
+    @Nullable Address address,
+    State state,
+    long timeline,
+    long lsn,
+    long after,
+    boolean streaming,
+    long replayed,
+    Pause pause,
+    List<String> pendingRestart,
+    long lagSeconds,
+    boolean mayLead,
+    boolean yields,
+    String problem,
+    List<String> warnings) {
+
+  private static final int MAX_WARNINGS = 9;
+
+  /** The state of the server. The store and {@code rale-pg status} have it in lower case. */
+  public enum State {
+    /** There is no database yet. */
+    EMPTY,
+    /** The data directory contains something other than a database. */
+    FOREIGN,
+    DEAD,
+    STARTING,
+    HUNG,
+    /** A primary that does not answer its agent at the moment. */
+    BUSY,
+    REPLICA,
+    /** A primary before its first checkpoint, which pg_rewind can't use as a source yet. */
+    PROMOTED,
+    PRIMARY,
+    INITDB,
+    CLONE,
+    REWIND,
+    UNKNOWN;
+
+    private static final List<State> ALL = List.of(values());
+
+    private final String word = name().toLowerCase(Locale.ROOT);
+
+    public String word() {
+      return word;
+    }
+
+    static State of(String word) {
+      for (State state : ALL) {
+        if (state.word.equals(word)) {
+          return state;
+        }
+      }
+      return UNKNOWN;
+    }
+  }
+
+  /** Whether replay is paused, and why. */
+  public enum Pause {
+    NONE("0"),
+    /** A setting such as max_connections is lower than on the primary. */
+    SETTING("1"),
+    /** By {@code pg_wal_replay_pause()}. */
+    REQUESTED("asked");
+
+    private final String word;
+
+    Pause(String word) {
+      this.word = word;
+    }
+
+    static Pause of(String word) {
+      return word.equals(SETTING.word) ? SETTING : word.equals(REQUESTED.word) ? REQUESTED : NONE;
+    }
+  }
+
+  static Member parse(String name, String value) {
+    Map<String, String> fields = Text.fields(value);
+    List<String> warnings = new ArrayList<>();
+    while (warnings.size() < MAX_WARNINGS && fields.containsKey("warn" + warnings.size())) {
+      warnings.add(Text.fromWord(fields.getOrDefault("warn" + warnings.size(), "")));
+    }
+    String pending = fields.getOrDefault("pending", "0");
+    return new Member(
+        name,
+        fields.getOrDefault("id", ""),
+        Address.parse(fields.getOrDefault("conn", "")),
+        State.of(fields.getOrDefault("state", "")),
+        Text.number(fields.getOrDefault("tl", "")),
+        Text.number(fields.getOrDefault("lsn", "")),
+        Text.number(fields.getOrDefault("after", "")),
+        Text.number(fields.getOrDefault("streaming", "")) > 0,
+        Text.number(fields.getOrDefault("replay", "")),
+        Pause.of(fields.getOrDefault("paused", "")),
+        pending.isEmpty() || pending.equals("0") ? List.of() : List.of(pending.split(",")),
+        Text.number(fields.getOrDefault("lag", "")),
+        !"off".equals(fields.get("lead")),
+        "1".equals(fields.get("yields")),
+        Text.fromWord(fields.getOrDefault("says", "")),
+        List.copyOf(warnings));
+  }
+
+  /** Returns the value for the store. */
+  public String encode() {
+    StringBuilder text = new StringBuilder(192);
+    text.append("id=").append(instance).append(" conn=").append(address);
+    text.append(" state=").append(state.word).append(" tl=").append(timeline);
+    text.append(" lsn=").append(lsn).append(" after=").append(after);
+    text.append(" streaming=").append(streaming ? 1 : 0).append(" replay=").append(replayed);
+    text.append(" paused=").append(pause.word).append(" pending=");
+    text.append(pendingRestart.isEmpty() ? "0" : Text.toWord(String.join(",", pendingRestart)));
+    text.append(" lag=").append(lagSeconds).append(" lead=").append(mayLead ? "on" : "off");
+    if (yields) {
+      text.append(" yields=1");
+    }
+    if (!problem.isEmpty()) {
+      text.append(" says=").append(Text.toWord(problem));
+    }
+    for (int index = 0; index < Math.min(MAX_WARNINGS, warnings.size()); index++) {
+      text.append(" warn").append(index).append('=').append(Text.toWord(warnings.get(index)));
+    }
+    return text.toString();
+  }
+
+  public Position position() {
+    return new Position(Math.max(0, timeline), Math.max(0, lsn));
+  }
+
+  /** Returns whether the server reports that it accepts writes. */
+  public boolean acceptsWrites() {
+    return state == State.PRIMARY || state == State.PROMOTED;
+  }
+}

@@ -1,0 +1,50 @@
+package org.rale.pg.cluster;
+
+import java.util.Map;
+
+/**
+ * A promotion, as {@code rale-pg history} shows it. The store has those of the last hundred
+ * timelines.
+ *
+ * @param epochMs when the new primary began to accept writes, by its own clock
+ * @param from the previous primary; empty if there was none
+ * @param outageMs about how long no server accepted writes; {@link Text#UNKNOWN} if the new primary
+ *     did not see the previous one
+ */
+public record PrimaryChange(
+    long epochMs, long timeline, String from, String to, long outageMs, String cause) {
+
+  static final int KEPT = 100;
+
+  static PrimaryChange parse(String value) {
+    Map<String, String> fields = Text.fields(value);
+    return new PrimaryChange(
+        Text.number(fields.getOrDefault("at", "")),
+        Text.number(fields.getOrDefault("tl", "")),
+        fields.getOrDefault("from", ""),
+        fields.getOrDefault("to", ""),
+        Text.number(fields.getOrDefault("outage", "")),
+        Text.fromWord(fields.getOrDefault("cause", "")));
+  }
+
+  /** Returns the name of its key below {@code pg/CLUSTER/}. */
+  public String path() {
+    return ClusterState.HISTORY + timeline % KEPT;
+  }
+
+  /** Returns the value for the store. */
+  public String encode() {
+    return "at="
+        + epochMs
+        + " tl="
+        + timeline
+        + " from="
+        + from
+        + " to="
+        + to
+        + " outage="
+        + outageMs
+        + " cause="
+        + Text.toWord(cause);
+  }
+}

@@ -1,0 +1,105 @@
+package org.rale.pg.cluster;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The encoding of values in the store. Agents of commit 16c71bed read them with a shell. */
+public final class Text {
+  /** Stands for a number that is missing or malformed. */
+  public static final long UNKNOWN = -1;
+
+  private static final int MAX_VALUE_CHARS = 16 << 10;
+  private static final int MAX_WORD_CHARS = 300;
+  private static final int MAX_NAME_CHARS = 40;
+  private static final int MAX_DIGITS = 18;
+
+  private Text() {}
+
+  /** Returns a decimal number, or {@link #UNKNOWN}. Leading zeros are allowed. */
+  public static long number(String text) {
+    if (text.isEmpty() || text.length() > MAX_DIGITS) {
+      return UNKNOWN;
+    }
+    long number = 0;
+    for (int index = 0; index < text.length(); index++) {
+      char digit = text.charAt(index);
+      if (digit < '0' || digit > '9') {
+        return UNKNOWN;
+      }
+      number = number * 10 + (digit - '0');
+    }
+    return number;
+  }
+
+  /** Returns whether the text is 1 to 40 letters, digits, {@code _} and {@code -}. */
+  public static boolean isName(String text) {
+    return text.length() <= MAX_NAME_CHARS && consistsOf(text, "_-");
+  }
+
+  /** Returns whether the text is not empty, and has only ASCII letters, digits and these marks. */
+  public static boolean consistsOf(String text, String marks) {
+    for (int index = 0; index < text.length(); index++) {
+      if (!isAllowed(text.charAt(index), marks)) {
+        return false;
+      }
+    }
+    return !text.isEmpty();
+  }
+
+  /** Encodes a message as one word of at most 300 characters. */
+  public static String toWord(String message) {
+    return keep(message.replace(' ', '~'), MAX_WORD_CHARS, "_.,:;/()+~'-");
+  }
+
+  /** Reverses {@link #toWord}. */
+  public static String fromWord(String word) {
+    return word.replace('~', ' ');
+  }
+
+  /** Cuts a value from the store, and replaces each character that no agent writes. */
+  static String clean(String value) {
+    return keep(value, MAX_VALUE_CHARS, "_.,:;/()+~'=# -");
+  }
+
+  private static String keep(String text, int limit, String marks) {
+    char[] kept = text.substring(0, Math.min(limit, text.length())).toCharArray();
+    for (int index = 0; index < kept.length; index++) {
+      if (!isAllowed(kept[index], marks)) {
+        kept[index] = '_';
+      }
+    }
+    return new String(kept);
+  }
+
+  private static boolean isAllowed(char c, String marks) {
+    return (c >= 'a' && c <= 'z')
+        || (c >= '0' && c <= '9')
+        || (c >= 'A' && c <= 'Z')
+        || marks.indexOf(c) >= 0;
+  }
+
+  /** Parses {@code name=value} pairs with blanks between them. The first of a name counts. */
+  public static Map<String, String> fields(String value) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    for (String word : value.split(" ")) {
+      int equals = word.indexOf('=');
+      if (equals > 0) {
+        fields.putIfAbsent(word.substring(0, equals), word.substring(equals + 1));
+      }
+    }
+    return fields;
+  }
+
+  /** Formats a size as PostgreSQL's {@code pg_size_pretty} does, such as "312 bytes" or "30 MB". */
+  public static String size(long bytes) {
+    List<String> units = List.of("bytes", "kB", "MB", "GB", "TB");
+    int unit = 0;
+    long amount = bytes;
+    while (amount >= 10 * 1024 && unit < units.size() - 1) {
+      amount = (amount + 512) / 1024;
+      unit++;
+    }
+    return amount + " " + units.get(unit);
+  }
+}

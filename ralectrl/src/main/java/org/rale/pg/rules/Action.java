@@ -1,0 +1,57 @@
+package org.rale.pg.rules;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Update;
+
+/** What an {@link Agent} wants done. Actions are begun in order, and none is waited for. */
+public sealed interface Action {
+  /**
+   * Talks to the store: applies the update, renews the lease, and reads the cluster, in this order.
+   * If the update fails with an error, the rest is still done. It yields {@link Input.Exchanged},
+   * {@link Input.LeaseEnded} or {@link Input.StoreFailed}. At most one is under way.
+   *
+   * @param lease 0 asks for a new lease of {@link Policy#ttlMs}
+   */
+  record Exchange(long lease, @Nullable Update update) implements Action {}
+
+  /**
+   * Carries out the commands, then looks at the server; yields {@link Input.Visited}. At most one
+   * is under way.
+   */
+  record Visit(List<Command> commands) implements Action {}
+
+  /**
+   * Tells the present or next guard when to kill PostgreSQL. It takes effect before later actions.
+   *
+   * @param at by the clock of {@link Agent#step}; {@link #NONE} if the server is a standby. Then
+   *     the guard kills it as soon as it is promoted
+   */
+  record Deadline(long at) implements Action {
+    public static final long NONE = -1;
+  }
+
+  /**
+   * Kills all processes of PostgreSQL and ends the guard, even while a visit hangs; yields {@link
+   * Input.ServerChanged}.
+   */
+  record Fence() implements Action {}
+
+  /** Begins a job; yields {@link Input.JobEnded}. */
+  record Run(Job job) implements Action {}
+
+  /** Ends the running job early. It still yields {@link Input.JobEnded}. */
+  record Cancel() implements Action {}
+
+  /** Runs on_promote. The guard runs on_demote. */
+  record Promoted(long token) implements Action {}
+
+  record Log(String message) implements Action {}
+
+  /**
+   * Ends the agent. No other action follows.
+   *
+   * @param revoke a lease to revoke first, if the store answers; 0 for none
+   */
+  record Exit(int code, long revoke) implements Action {}
+}

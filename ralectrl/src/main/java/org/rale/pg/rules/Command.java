@@ -1,0 +1,65 @@
+package org.rale.pg.rules;
+
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+
+/** A short operation on the local server. */
+public sealed interface Command {
+  /** The value of synchronous_standby_names that makes commits wait without any standby. */
+  String NOBODY = "rale_nobody";
+
+  /**
+   * Starts PostgreSQL as a standby, below a new guard, with restore_command in use.
+   *
+   * @param source the server to stream from; null for none
+   * @param syncNames synchronous_standby_names, for the time after a promotion
+   */
+  record Start(@Nullable Address source, String syncNames) implements Command {}
+
+  /**
+   * Starts a cleanly shut down primary without recovery, below a new guard. It continues its
+   * timeline, and keeps its unlogged tables. The data become {@link Data.Role#PRIMARY} first. The
+   * guard starts nothing unless it has a {@link Action.Deadline} that has not passed.
+   */
+  record Resume(String syncNames) implements Command {}
+
+  /** Begins a fast shutdown. */
+  record Stop() implements Command {}
+
+  /** Ends all WAL senders but those to these servers, because a shutdown waits for each. */
+  record EndSenders(Set<String> except) implements Command {}
+
+  /** Makes a running standby stream from this server, and try to connect at once. */
+  record Follow(Address source) implements Command {}
+
+  /** Sets synchronous_standby_names to one name, or to none if it is empty. */
+  record SetSyncNames(String name) implements Command {}
+
+  /** Ends the sessions whose queries may block replay. */
+  record EndReaders() implements Command {}
+
+  /** Makes restore_command fail at once, including a call that is under way, or lets it run. */
+  record UseArchive(boolean use) implements Command {}
+
+  /** Begins to look in the archive for the history files of this timeline and later ones. */
+  record ScanArchive(long from) implements Command {}
+
+  /**
+   * Asks the standby to promote itself to this timeline, once the guard has confirmed a {@link
+   * Action.Deadline}. The data become {@link Data.Role#PRIMARY} first. Even if the command fails,
+   * the server may be promoted.
+   */
+  record Promote(long timeline) implements Command {}
+
+  /**
+   * Declares the data good, so that a directory that a clone has replaced can be removed.
+   *
+   * @param standby true if the server streams on the primary's timeline, which makes the data
+   *     {@link Data.Role#STANDBY}. False if it is the primary, which cancels a reinit
+   */
+  record Confirm(boolean standby) implements Command {}
+
+  /** Makes the agent and PostgreSQL read their configuration; yields {@link Input.Reloaded}. */
+  record Reload() implements Command {}
+}

@@ -1,0 +1,26 @@
+package org.rale.pg.rules;
+
+/**
+ * The database in the data directory.
+ *
+ * @param system PostgreSQL's system identifier
+ * @param wal while a session answers, it ends where the server has flushed, received or replayed,
+ *     whichever is furthest. After a clean shutdown of a primary it ends at the start of the
+ *     shutdown checkpoint. Otherwise it ends within a page of the last byte in pg_wal
+ * @param highestTimeline the highest number that has a history file in pg_wal or, as far as {@link
+ *     Command.ScanArchive} has found, in the archive. Numbers that were only kept free don't count
+ */
+public record Data(String system, Wal wal, long highestTimeline, Role role) {
+  public static final Data NONE = new Data("", Wal.NONE, 0, Role.STANDBY);
+
+  /** What the data have been since they were last cloned, rewound or found to stream. */
+  public enum Role {
+    STANDBY,
+    /** An agent promoted them, resumed them, or was about to. */
+    PRIMARY,
+    /** They accepted writes without an agent: promoted by hand, or made by initdb or pg_upgrade. */
+    UNMANAGED,
+    /** pg_rewind was interrupted. Only a clone helps. */
+    HALF_REWOUND
+  }
+}

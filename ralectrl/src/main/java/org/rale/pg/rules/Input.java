@@ -1,0 +1,53 @@
+package org.rale.pg.rules;
+
+import org.rale.pg.cluster.ClusterState;
+
+/** What an {@link Agent} is told. */
+public sealed interface Input {
+  /** The time of {@link Agent#wakeAt} has come. */
+  record Tick() implements Input {}
+
+  /**
+   * The lease was granted or renewed, and the cluster was read afterwards.
+   *
+   * @param written whether the update is known to have been applied
+   * @param writeError why the update failed, if its outcome is unknown or raled refused it; empty
+   *     if there was none, or if only its conditions did not hold
+   */
+  record Exchanged(long lease, long ttlMs, ClusterState cluster, boolean written, String writeError)
+      implements Input {}
+
+  /** The lease could not be renewed because it has ended. */
+  record LeaseEnded() implements Input {}
+
+  /**
+   * The exchange failed. Its update may have been applied, or may be applied later.
+   *
+   * @param problem what is wrong, and what to do
+   */
+  record StoreFailed(String problem) implements Input {}
+
+  /** A key of the cluster may have changed. This only saves time: each renewal reads them, too. */
+  record StoreChanged() implements Input {}
+
+  record Visited(Report report) implements Input {}
+
+  /** PostgreSQL may have ended. This only saves time, too. */
+  record ServerChanged() implements Input {}
+
+  record JobEnded(Job.Result result) implements Input {}
+
+  /**
+   * The result of {@link Command.Reload}. It comes before the {@link Visited} of that visit.
+   *
+   * @param policy the settings in force from now on
+   * @param message what was done, or what is wrong with the files
+   */
+  record Reloaded(Policy policy, String message) implements Input {}
+
+  /** The configuration is to be reloaded. */
+  record ReloadRequested() implements Input {}
+
+  /** PostgreSQL is to be shut down, and then the agent. */
+  record StopRequested() implements Input {}
+}

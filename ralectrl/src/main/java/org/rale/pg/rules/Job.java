@@ -1,0 +1,67 @@
+package org.rale.pg.rules;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Position;
+
+/** An operation that may take long. At most one runs at a time. */
+public sealed interface Job {
+  /** Creates the first database. */
+  record Initdb() implements Job {}
+
+  /**
+   * Runs checkpoints, and yields {@link Result.Checkpointed}.
+   *
+   * @param count how many, one after the other
+   */
+  record Checkpoint(int count) implements Job {}
+
+  /**
+   * Connects to the primary as a standby would, and yields {@link Result.Inspected}. It changes
+   * nothing, and is refused if the source is unreachable, rejects the login or is in recovery.
+   */
+  record Inspect(Address source) implements Job {}
+
+  /**
+   * Runs pg_rewind on the stopped server. Its WAL beyond the fork is copied aside first if that
+   * contains commits.
+   */
+  record Rewind(Address source, Position fork) implements Job {}
+
+  /**
+   * Replaces the data of the stopped server by a copy of the primary's.
+   *
+   * @param fork as in {@link Rewind}; null if the data have not diverged
+   * @param keep whether the old directory is kept until an administrator removes it
+   */
+  record Clone(Address source, @Nullable Position fork, boolean keep) implements Job {}
+
+  /** How a job ended. */
+  sealed interface Result {
+    record Done() implements Result {}
+
+    /**
+     * A precondition did not hold, or the job was cancelled. That says nothing about the data.
+     *
+     * @param problem what is wrong, and what to do
+     */
+    record Refused(String problem) implements Result {}
+
+    /** The work itself failed. */
+    record Failed(String problem) implements Result {}
+
+    /**
+     * @param flushed the end of the flushed WAL after the last checkpoint, in bytes
+     */
+    record Checkpointed(long flushed) implements Result {}
+
+    /**
+     * @param primary the primary's WAL
+     * @param oldest the LSN at which the primary's oldest WAL segment begins; 0 if unknown
+     * @param commits whether the local WAL has, or may have, a commit beyond {@link Wal#forkFrom}.
+     *     If the local data are {@link Data.Role#UNMANAGED} and the primary's history has their
+     *     timeline's number, it is whether they have one on that timeline
+     */
+    record Inspected(Wal primary, long oldest, boolean commits) implements Result {}
+  }
+}

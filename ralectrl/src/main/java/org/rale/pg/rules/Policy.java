@@ -1,0 +1,28 @@
+package org.rale.pg.rules;
+
+import org.rale.pg.cluster.Address;
+
+/**
+ * The settings that decisions depend on. docs/POSTGRESQL.md explains each.
+ *
+ * @param address where the other servers reach this one
+ * @param maximumLag in bytes
+ */
+public record Policy(
+    String node,
+    Address address,
+    long ttlMs,
+    long fenceMarginMs,
+    Mode mode,
+    long healthTimeoutMs,
+    long startTimeoutMs,
+    long maximumLag,
+    boolean mayLead) {
+
+  /** The values of synchronous_mode. */
+  public enum Mode {
+    OFF,
+    ON,
+    STRICT
+  }
+}

@@ -1,0 +1,35 @@
+package org.rale.pg.rules;
+
+import java.util.List;
+
+/**
+ * All that one look at the local server has found.
+ *
+ * @param data {@link Data#NONE} if there is no database
+ * @param reinit whether {@code rale-pg reinit} has asked for a clone
+ * @param scanningArchive whether a {@link Command.ScanArchive} is still under way
+ * @param failure why a command of this visit failed, and what to do; empty if none did. The
+ *     commands after it were skipped
+ */
+public record Report(
+    Server server,
+    Data data,
+    boolean reinit,
+    boolean scanningArchive,
+    String failure,
+    Notes notes) {
+
+  /**
+   * What the agent only passes on to the store.
+   *
+   * @param pendingRestart the settings that wait for a restart
+   * @param settings the value for the key {@code settings/NODE}; empty if not known yet
+   * @param archivedTimeline the timeline up to which the archive has every history file; 0 if not
+   *     known
+   * @param warnings conditions that need attention, each with what to do
+   */
+  public record Notes(
+      List<String> pendingRestart, String settings, long archivedTimeline, List<String> warnings) {
+    public static final Notes NONE = new Notes(List.of(), "", 0, List.of());
+  }
+}

@@ -1,0 +1,127 @@
+package org.rale.pg.rules;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+
+/** What the local PostgreSQL is doing. */
+public sealed interface Server {
+  /** The data directory is missing or empty. */
+  record Empty() implements Server {}
+
+  /**
+   * The data directory contains something other than a readable database.
+   *
+   * @param problem what is wrong, and what to do
+   */
+  record Foreign(String problem) implements Server {}
+
+  /**
+   * There is a database, but no guard and no process of PostgreSQL.
+   *
+   * @param recoveryFailed whether the last start ended because the startup process failed. That
+   *     points to the data, and not to the configuration or the machine
+   * @param unlogged whether there are unlogged relations. It is determined only for data that the
+   *     agent finds {@link Data.Role#UNMANAGED} at its start
+   * @param unarchived the number of WAL segments that wait for a configured archive
+   */
+  record Stopped(Ending ending, boolean recoveryFailed, boolean unlogged, int unarchived)
+      implements Server {}
+
+  /** How PostgreSQL ended, according to its control file. */
+  enum Ending {
+    /** A primary shut down cleanly. */
+    CLEAN,
+    /** A primary crashed or was killed. */
+    CRASHED,
+    /** It was in recovery, or the data are a fresh base backup. */
+    IN_RECOVERY
+  }
+
+  /** PostgreSQL or its guard runs. */
+  sealed interface Running extends Server {
+    Vitals vitals();
+  }
+
+  /**
+   * Signs of life of the running processes.
+   *
+   * @param activity changes whenever recovery or shutdown makes progress. Waiting and retrying
+   *     don't change it. It need not be measured while a standby streams or a primary answers
+   * @param crashes how often this postmaster has reinitialized after the crash of a child
+   * @param guardSilentMs for how long the guard has not checked the deadline
+   * @param source the server in primary_conninfo; null if none, or if the agent did not set it
+   */
+  record Vitals(long activity, int crashes, long guardSilentMs, @Nullable Address source) {}
+
+  /**
+   * PostgreSQL did not answer the agent.
+   *
+   * @param writable whether it is not a standby
+   * @param detail PostgreSQL's message; empty if there is none
+   */
+  record Unavailable(Vitals vitals, Cause cause, boolean writable, String detail)
+      implements Running {}
+
+  /** Why PostgreSQL did not answer. */
+  enum Cause {
+    /** It starts, or recovers from a crash, and accepts no sessions yet. */
+    STARTING,
+    STOPPING,
+    /** It serves other clients, but refuses the agent both a session and a WAL sender. */
+    REFUSING,
+    /** A query or a connection attempt timed out. */
+    SILENT
+  }
+
+  /**
+   * A hot standby.
+   *
+   * @param replayed the end of the replayed WAL, in bytes
+   * @param streaming whether its WAL receiver streams
+   * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
+   */
+  record Standby(
+      Vitals vitals, long replayed, boolean streaming, long sourceSilentMs, Replay replay)
+      implements Running {}
+
+  /** What the startup process of a standby is doing. */
+  enum Replay {
+    /** It replays, or waits for recovery_min_apply_delay. */
+    BUSY,
+    /** It has replayed all WAL that it can get, and waits for more. */
+    IDLE,
+    /** It waits for queries that conflict with a record. */
+    BLOCKED,
+    /** It waits for restore_command. */
+    RESTORING,
+    /** It is paused by {@code pg_wal_replay_pause()}. */
+    PAUSED,
+    /** It is paused until a restart, because a setting is lower than on the primary. */
+    NEEDS_RESTART
+  }
+
+  /**
+   * A server that accepts writes.
+   *
+   * @param checkpointTimeline the timeline of its last checkpoint
+   * @param syncNames synchronous_standby_names, without surrounding double quotes
+   * @param senders the WAL senders that stream, the most advanced first
+   * @param unarchived as in {@link Stopped}
+   */
+  record Primary(
+      Vitals vitals,
+      long checkpointTimeline,
+      String syncNames,
+      List<Sender> senders,
+      int unarchived)
+      implements Running {}
+
+  /**
+   * A row of pg_stat_replication. Positions are in bytes, and 0 if unknown.
+   *
+   * @param name the application_name of the receiver
+   * @param synchronous whether its sync_priority is above 0
+   */
+  record Sender(String name, long flushed, long replayed, boolean synchronous) {}
+}
