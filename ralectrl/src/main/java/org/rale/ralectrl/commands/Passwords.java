@@ -14,7 +14,7 @@ import org.rale.settings.PrivateFile;
 import org.rale.settings.Problem;
 
 /** Reads passwords from private files or from the terminal. */
-final class Passwords {
+public final class Passwords {
   private static final String EXPECTED = "Specify a text file that contains one line.";
 
   /**
@@ -59,7 +59,7 @@ final class Passwords {
    * @throws Failure if other users can read or write the file, or if it does not have exactly one
    *     line
    */
-  static String in(Path file) throws Failure {
+  public static String in(Path file) throws Failure {
     List<Problem> problems = new ArrayList<>();
     String text = EditorText.read(file, problems).orElse("");
     requireNone(file.toString(), problems);

@@ -1,0 +1,160 @@
+package org.rale.pg.config;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Policy;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * All settings of an agent. docs/POSTGRESQL.md explains each. Names and paths are checked to need
+ * no quoting; {@code listenAddresses} and the three commands are arbitrary text.
+ *
+ * @param file rale-pg.conf, as it was named
+ * @param onPromote a shell command; empty if unset, as are the next two
+ */
+public record Settings(
+    Path file,
+    String cluster,
+    Path dataDirectory,
+    Path binDirectory,
+    String listenAddresses,
+    Path socketDirectory,
+    Path stateDirectory,
+    String superuser,
+    String replicationUser,
+    @Nullable Path passfile,
+    @Nullable Path hbaFile,
+    String onPromote,
+    String onDemote,
+    String cloneCommand,
+    Policy policy,
+    StoreSettings store) {
+
+  /** The agent must have time to wait for a second, and for one attempt that fails. */
+  private static final long MIN_RENEWAL_MS = 3000;
+
+  /**
+   * Reads rale-pg.conf on a machine that runs PostgreSQL.
+   *
+   * @throws Failure with exit code 2 if the file can't be read, or a setting is missing or invalid
+   */
+  public static Settings read(Path path) throws Failure {
+    SettingsFile file = SettingsFile.read(path);
+    Settings settings = of(file, /* skipPlaceholders= */ false);
+    if (!Files.isExecutable(settings.binDirectory.resolve("postgres"))) {
+      throw file.invalid("there is no PostgreSQL in bin_directory, " + settings.binDirectory);
+    }
+    return settings;
+  }
+
+  static Settings of(SettingsFile file, boolean skipPlaceholders) throws Failure {
+    String cluster = file.name("cluster");
+    Policy policy = policy(file);
+    Path data = file.path("data_directory");
+    Path state = file.orElse("state_directory", data + ".rale").path("state_directory");
+    if (state.startsWith(data)) {
+      throw file.invalid(
+          "state_directory, "
+              + state
+              + ", lies in data_directory, which is copied and replaced: put it beside it");
+    }
+    return new Settings(
+        file.file(),
+        cluster,
+        data,
+        file.path("bin_directory"),
+        file.text("listen_addresses"),
+        file.path("socket_directory"),
+        state,
+        file.name("superuser"),
+        file.name("replication_user"),
+        file.optionalPath("passfile"),
+        file.optionalPath("hba_file"),
+        file.text("on_promote"),
+        file.text("on_demote"),
+        file.text("clone_command"),
+        policy,
+        StoreSettings.of(file, skipPlaceholders));
+  }
+
+  private static Policy policy(SettingsFile file) throws Failure {
+    String node = node(file);
+    if (!Address.isHost(file.text("host"))) {
+      throw file.wrong("host", "is an IPv4 address or a host name");
+    }
+    long ttl = file.number("ttl", 5, 300);
+    long margin = file.number("fence_margin", 500, 100_000);
+    if (ttl * 950 - margin < MIN_RENEWAL_MS) {
+      throw file.invalid(
+          "ttl, %d s, leaves less than 3 s after 5 %% for clock drift and fence_margin, %d ms: raise ttl"
+              .formatted(ttl, margin));
+    }
+    Policy.Mode mode =
+        switch (file.text("synchronous_mode")) {
+          case "off" -> Policy.Mode.OFF;
+          case "on" -> Policy.Mode.ON;
+          case "strict" -> Policy.Mode.STRICT;
+          default -> throw file.wrong("synchronous_mode", "is off, on or strict");
+        };
+    if (!List.of("on", "off").contains(file.text("may_lead"))) {
+      throw file.wrong("may_lead", "is on or off");
+    }
+    SettingsFile filled = file.orElse("health_timeout", Long.toString(ttl / 2));
+    return new Policy(
+        node,
+        new Address(file.text("host"), (int) file.number("port", 1, 65535)),
+        ttl * 1000,
+        margin,
+        mode,
+        filled.number("health_timeout", 2, 300) * 1000,
+        file.number("primary_start_timeout", 5, 3600) * 1000,
+        file.number("maximum_lag", 0, 99_999_999_999L),
+        file.text("may_lead").equals("on"));
+  }
+
+  private static String node(SettingsFile file) throws Failure {
+    String node = file.name("node");
+    if (!node.equals(node.toLowerCase(Locale.ROOT))) {
+      throw file.invalid(
+          "node needs lower-case letters, since PostgreSQL ignores case in the names of standbys");
+    }
+    if (node.startsWith("-") || node.equals("any") || node.equals(Command.NOBODY)) {
+      throw file.invalid(
+          "node can neither be any nor rale_nobody, nor begin with -: \"" + node + "\"");
+    }
+    return node;
+  }
+
+  public String node() {
+    return policy.node();
+  }
+
+  /** Returns where the other servers reach this one. */
+  public Address address() {
+    return policy.address();
+  }
+
+  /** Returns, in one line, the settings that can't change while PostgreSQL runs. */
+  public String fixed() {
+    return String.join(
+        " ",
+        cluster,
+        node(),
+        dataDirectory.toString(),
+        binDirectory.toString(),
+        address().host(),
+        Integer.toString(address().port()),
+        listenAddresses,
+        socketDirectory.toString(),
+        stateDirectory.toString(),
+        Long.toString(policy.ttlMs() / 1000),
+        Long.toString(policy.fenceMarginMs()),
+        superuser,
+        replicationUser);
+  }
+}
