@@ -32,6 +32,10 @@ public record Wal(Position end, List<Position> forks) {
   public Position forkFrom(Wal other) {
     List<Position> mine = segments();
     List<Position> theirs = other.segments();
+    // Data from a backup may lack the history file of their timeline.
+    while (forks.isEmpty() && theirs.size() > 1 && theirs.get(0).timeline() < end.timeline()) {
+      theirs.remove(0);
+    }
     Position shared = Position.ZERO;
     for (int index = 0; index < Math.min(mine.size(), theirs.size()); index++) {
       Position one = mine.get(index);

@@ -1,0 +1,253 @@
+package org.rale.pg.rules;
+
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Update;
+
+/** What an agent does while the lock is free: it takes it, if it may and no server has more WAL. */
+final class Candidate {
+  /** How long to wait for an agent that may be about to report a position. */
+  private static final long REPORT_WAIT_MS = 3000;
+
+  /** How long to wait for a more advanced server to take the lock. */
+  private static final long PRECEDENCE_MS = 5000;
+
+  private static final long STALL_MS = 10_000;
+
+  private final Context c;
+  private final Recovery recovery;
+  private final Shutdown shutdown;
+
+  /** The revision of {@link Key#LAST} during this vacancy; -1 while the lock is held. */
+  private long vacancy = -1;
+
+  private long vacantSince;
+  private long releasedAt = Context.LONG_AGO;
+  private boolean unstuck;
+
+  /** See {@link Eligibility#mayResume}. */
+  Position unusedShutdown = Position.ZERO;
+
+  Candidate(Context c, Recovery recovery, Shutdown shutdown) {
+    this.c = c;
+    this.recovery = recovery;
+    this.shutdown = shutdown;
+  }
+
+  void observe() {
+    long current = c.cluster.has(Key.PRIMARY) ? -1 : c.cluster.get(Key.LAST).revision();
+    if (current != vacancy) {
+      vacancy = current;
+      vacantSince = c.now;
+      unstuck = false;
+    }
+  }
+
+  /** Returns the value for {@link Member#after}. */
+  long after() {
+    return vacancy > 0 && c.reportedAt >= vacantSince ? vacancy : 0;
+  }
+
+  /** Notes that this server failed as the holder of the lock. */
+  void failed() {
+    releasedAt = c.now;
+  }
+
+  /** Returns whether the server has failed recently, and lets the others go first. */
+  boolean yields() {
+    return c.now - releasedAt < c.policy.ttlMs();
+  }
+
+  void step() {
+    c.hurry();
+    if (c.replacingData()) {
+      return;
+    }
+    c.cancel();
+    Entry handover = c.cluster.get(Key.HANDOVER);
+    if (c.lock.leftBehind()) {
+      reclaim();
+    } else if (c.paused()) {
+      c.tell("there is no primary, and none is promoted during maintenance: run rale-pg resume");
+    } else if (handover.exists() && !handover.value().equals(c.node())) {
+      c.tell("the lock is reserved for " + handover.value());
+    } else if (c.server() instanceof Server.Empty) {
+      found();
+    } else if (c.server() instanceof Server.Foreign foreign) {
+      c.tell(foreign.problem());
+    } else if (Eligibility.isOtherSystem(c)) {
+      c.tell(
+          Eligibility.otherSystem(c)
+              + ". After pg_upgrade of these data, run rale-pg adopt here; otherwise start the last"
+              + " primary, or correct data_directory");
+    } else if (c.data().role() == Data.Role.HALF_REWOUND) {
+      c.tell("pg_rewind was interrupted, so these data need a clone: start another server");
+    } else if (c.server() instanceof Server.Stopped) {
+      startOrResume();
+    } else if (c.server() instanceof Server.Standby standby) {
+      stand(standby);
+    } else {
+      awaitSession();
+    }
+  }
+
+  /** The last primary carries on if it is back in time: no other server has more WAL. */
+  private void reclaim() {
+    if (c.data().role() == Data.Role.PRIMARY && c.policy.mayLead() && !yields()) {
+      c.log("this server takes its lock back");
+      c.write(take(c.asHolder()));
+    } else {
+      c.write(c.asHolder().delete(Key.PRIMARY));
+    }
+  }
+
+  /** Without any database, the first agent to take the lock creates one. */
+  private void found() {
+    if (c.cluster.has(Key.SYSTEM)) {
+      c.tell("there is no primary to clone: start a server that has the data");
+      return;
+    }
+    for (Member member : c.cluster.members()) {
+      if (member.state() != Member.State.EMPTY && member.state() != Member.State.INITDB) {
+        c.tell("waiting for " + member.name() + ", which has data, to become the primary");
+        return;
+      }
+    }
+    if (c.now - vacantSince < REPORT_WAIT_MS) {
+      c.tell("there is no database yet: waiting a moment for a server that has one");
+    } else if (!yields()) {
+      acquire();
+    }
+  }
+
+  private void startOrResume() {
+    if (!c.policy.mayLead()
+        || !Eligibility.mayResume(c, unusedShutdown)
+        || !Eligibility.obstacle(c).isEmpty()) {
+      recovery.start(null);
+    } else if (!defers() && c.health.mayStart()) {
+      acquire();
+    }
+  }
+
+  private void awaitSession() {
+    if (c.health.stalledMs(vacantSince) < STALL_MS) {
+      return;
+    }
+    if (c.isUnavailable(Server.Cause.REFUSING) && !unstuck) {
+      unstuck = true;
+      c.log(
+          "PostgreSQL is restarted to free a connection, because it may be needed as the primary");
+      shutdown.begin();
+    } else if (c.isUnavailable(Server.Cause.STARTING)) {
+      c.tell(
+          "PostgreSQL accepts no sessions, and its recovery makes no progress. It may need WAL from"
+              + " another server: see its log");
+      skipArchive();
+    }
+  }
+
+  /** A restore_command that hangs keeps PostgreSQL even from the WAL in pg_wal. */
+  private void skipArchive() {
+    if (!unstuck && !Eligibility.isForced(c.cluster)) {
+      unstuck = true;
+      recovery.useArchive(false);
+    }
+  }
+
+  private void stand(Server.Standby standby) {
+    boolean handedOver = c.cluster.has(Key.HANDOVER);
+    if (c.reportedAt < vacantSince || (!handedOver && defers())) {
+      return;
+    }
+    String obstacle = Eligibility.obstacle(c);
+    if (obstacle.isEmpty()) {
+      if (handedOver || isFirst()) {
+        acquire();
+      }
+      return;
+    }
+    if (standby.replay() == Server.Replay.BUSY) {
+      c.problem = "there is no primary, and this server is still replaying WAL";
+      return;
+    }
+    c.tell(obstacle);
+    // After a restart, the WAL that it has received counts only once it is replayed.
+    if (standby.replay() == Server.Replay.IDLE) {
+      recovery.useArchive(true);
+    } else if (c.policy.mayLead() && c.cluster.syncAllows(c.node())) {
+      recovery.endReaders();
+      if (c.health.stalledMs(vacantSince) >= STALL_MS) {
+        skipArchive();
+      }
+    }
+  }
+
+  private boolean defers() {
+    for (Member member : c.cluster.members()) {
+      if (yields() && isRival(member) && member.state() == Member.State.REPLICA) {
+        c.tell("this server has failed as the primary, and lets the others go first");
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isRival(Member member) {
+    return !member.name().equals(c.node())
+        && member.mayLead()
+        && !member.yields()
+        && c.cluster.syncAllows(member.name());
+  }
+
+  /** Returns whether no other server has more WAL, or has had its time to take the lock. */
+  private boolean isFirst() {
+    long waited = c.now - vacantSince;
+    Position own = Publisher.comparablePosition(c);
+    for (Member member : c.cluster.members()) {
+      Member.State state = member.state();
+      boolean standby = state == Member.State.REPLICA;
+      if (!isRival(member)
+          || !(standby || state == Member.State.DEAD || state == Member.State.STARTING)) {
+        continue;
+      }
+      if (!standby || member.after() != vacancy) {
+        if (waited < REPORT_WAIT_MS) {
+          return false;
+        }
+        continue;
+      }
+      int order = member.position().compareTo(own);
+      if ((order > 0 || (order == 0 && member.name().compareTo(c.node()) < 0))
+          && waited < PRECEDENCE_MS) {
+        c.tell(member.name() + " has at least as much WAL, and goes first");
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void acquire() {
+    if (!c.policy.mayLead()) {
+      c.tell("there is no primary, and may_lead is off here: start another server, or turn it on");
+      return;
+    }
+    c.log("asking for the lock");
+    c.write(
+        take(
+            Update.NONE
+                .ifUnchanged(c.cluster, Key.PRIMARY, Key.PAUSE, Key.LAST, Key.HANDOVER)
+                .ifUnchanged(c.cluster, Key.SYNC, Key.POSITION, Key.SYSTEM)
+                .ifUnchanged(c.cluster, ClusterState.NODE + c.node())));
+  }
+
+  private Update take(Update conditions) {
+    return conditions
+        .put(Key.PRIMARY.path(), c.lock.value(), c.lock.lease())
+        .put(Key.LAST, c.node())
+        .delete(Key.HANDOVER);
+  }
+}

@@ -1,0 +1,125 @@
+package org.rale.pg.rules;
+
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+
+/** Decides whether the local data may become the primary's, and in which way. */
+final class Eligibility {
+  private Eligibility() {}
+
+  static boolean isOtherSystem(Context c) {
+    Entry system = c.cluster.get(Key.SYSTEM);
+    return system.exists()
+        && !c.data().system().isEmpty()
+        && !system.value().equals(c.data().system());
+  }
+
+  /** Describes {@link #isOtherSystem}. */
+  static String otherSystem(Context c) {
+    return "the data here are of another database system ("
+        + c.data().system()
+        + ", not "
+        + c.cluster.get(Key.SYSTEM).value()
+        + ")";
+  }
+
+  /** Returns whether an administrator has overruled the record of what the last primary had. */
+  static boolean isForced(ClusterState cluster) {
+    return !cluster.has(Key.POSITION)
+        || (cluster.has(Key.ABANDONED)
+            && cluster.get(Key.ABANDONED).number() >= cluster.position().timeline()
+            && cluster.reporter() == null);
+  }
+
+  /** Returns why the server may not be promoted with the WAL that it has; empty if it may. */
+  static String obstacle(Context c) {
+    String lack = lack(c);
+    return lack.isEmpty()
+        ? ""
+        : lack
+            + ". Start a server that has it, or accept the loss with rale-pg failover --to "
+            + c.node();
+  }
+
+  private static String lack(Context c) {
+    ClusterState cluster = c.cluster;
+    if (!cluster.syncAllows(c.node())) {
+      String standby = cluster.synchronousStandby();
+      return "this server may not be promoted: all acknowledged WAL is known to be only on "
+          + cluster.get(Key.SYNC).word(0)
+          + (standby.isEmpty() ? "" : " and " + standby);
+    }
+    Position last = cluster.position();
+    if (last.timeline() == 0) {
+      return "";
+    }
+    Wal wal = c.data().wal();
+    if (wal.endOn(last.timeline()) == 0 || isLookalike(c, last.timeline())) {
+      return "this server is too far behind to be promoted: it is on timeline "
+          + wal.end().timeline()
+          + ", and lacks the WAL of the last primary on timeline "
+          + last.timeline();
+    }
+    KnownServer reporter = cluster.reporter();
+    if (cluster.has(Key.SYNC)) {
+      // The record names a server, but its disk may have been restored from a snapshot since.
+      long missing = reporter == null ? 0 : missing(wal, reporter.acknowledged());
+      return missing <= 0
+          ? ""
+          : "this server may not be promoted: it lacks "
+              + Text.size(missing)
+              + " of acknowledged WAL";
+    }
+    // The reported position may lie in a record that the primary never completed.
+    boolean own = reporter != null && reporter.name().equals(c.node());
+    long missing = missing(wal, reporter != null && own ? reporter.acknowledged() : last);
+    return missing <= c.policy.maximumLag()
+        ? ""
+        : "this server is too far behind to be promoted: it lacks "
+            + Text.size(missing)
+            + " of the last primary's WAL, more than maximum_lag";
+  }
+
+  private static long missing(Wal wal, Position wanted) {
+    return wanted.lsn() - wal.endOn(wanted.timeline());
+  }
+
+  /** Returns whether the data may have given this number to a timeline of their own. */
+  private static boolean isLookalike(Context c, long timeline) {
+    return c.data().role() == Data.Role.UNMANAGED
+        && c.position().timeline() == timeline
+        && !c.cluster.get(Key.LAST).value().equals(c.node())
+        && !c.cluster.get(Key.HANDOVER).value().equals(c.node());
+  }
+
+  /**
+   * Returns whether the stopped server may continue its timeline without recovery, which would
+   * empty its unlogged tables. That is safe only if no WAL was ever written after its shutdown
+   * record.
+   *
+   * @param unused a shutdown that this agent has recorded in {@link Key#RESUMED}, without writing
+   *     anything after it
+   */
+  static boolean mayResume(Context c, Position unused) {
+    if (!(c.server() instanceof Server.Stopped stopped)
+        || stopped.ending() != Server.Ending.CLEAN
+        || stopped.recoveryFailed()) {
+      return false;
+    }
+    ClusterState cluster = c.cluster;
+    Position end = c.position();
+    if (!cluster.has(Key.TIMELINE)) {
+      // A new timeline sets the database apart from all earlier copies, so it is preferred.
+      return stopped.unlogged() && !cluster.has(Key.POSITION);
+    }
+    Position resumed = cluster.position(Key.RESUMED);
+    boolean again = end.equals(unused) && end.equals(resumed);
+    return cluster.get(Key.TIMELINE).number() == end.timeline()
+        && (again || (c.data().role() == Data.Role.PRIMARY && end.isAfter(resumed)))
+        && !cluster.position().isAfter(end);
+  }
+}

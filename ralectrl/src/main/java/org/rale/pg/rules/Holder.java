@@ -1,0 +1,268 @@
+package org.rale.pg.rules;
+
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.cluster.Update;
+
+/** What an agent does with the lock: it makes its server the primary, or releases the lock. */
+final class Holder {
+  /** PostgreSQL gets two restarts here; on another machine it may not crash. */
+  private static final int MAX_FAILURES = 3;
+
+  private static final int MAX_INITDB_FAILURES = 2;
+
+  /** Each skipped timeline costs a file in pg_wal and in the archive. */
+  private static final long MAX_SKIPPED_TIMELINES = 10_000;
+
+  private final Context c;
+  private final Recovery recovery;
+  private final Candidate candidate;
+  private final Succession succession;
+  private final Leading leading;
+  private final Switchover switchover;
+
+  // These belong to one token.
+  private long token;
+  private long heldSince;
+  private int initdbFailures;
+  private String failure = "";
+
+  // These belong to one start of PostgreSQL.
+  private int start;
+  private long reserved;
+  private boolean promoting;
+
+  Holder(
+      Context c,
+      Recovery recovery,
+      Shutdown shutdown,
+      Candidate candidate,
+      Publisher publisher,
+      Succession succession,
+      boolean inherited) {
+    this.c = c;
+    this.recovery = recovery;
+    this.candidate = candidate;
+    this.succession = succession;
+    this.switchover = new Switchover(c, shutdown, publisher);
+    this.leading = new Leading(c, publisher, succession, switchover, inherited);
+  }
+
+  /** Forgets what belonged to an earlier lock or an earlier start. */
+  void observe() {
+    if (token != c.lock.token()) {
+      token = c.lock.token();
+      heldSince = c.now;
+      initdbFailures = 0;
+      failure = "";
+      reserved = 0;
+      switchover.reset();
+      if (c.lock.held()) {
+        c.health.forgive();
+      }
+    }
+    if (start != c.health.starts()) {
+      start = c.health.starts();
+      reserved = 0;
+      promoting = false;
+    }
+  }
+
+  /** Returns whether the server runs as the primary, even if it does not answer at the moment. */
+  boolean serving() {
+    return leading.serving();
+  }
+
+  /** Returns how far this agent saw its server write as the primary. */
+  Position lastFlushed() {
+    return leading.lastFlushed();
+  }
+
+  void step() {
+    Server server = c.server();
+    if (c.replacingData()) {
+      return;
+    }
+    // A release may arrive late, so once it is decided this token is never used again.
+    if (!failure.isEmpty()) {
+      release(failure);
+    } else if (switchover.hasStopped()) {
+      switchover.finish();
+    } else if (server instanceof Server.Empty) {
+      initdb();
+    } else if (server instanceof Server.Foreign foreign) {
+      release(foreign.problem());
+    } else if (Eligibility.isOtherSystem(c)) {
+      release(Eligibility.otherSystem(c));
+    } else if (!c.cluster.has(Key.SYSTEM)) {
+      c.write(c.asHolder().ifUnchanged(c.cluster, Key.SYSTEM).put(Key.SYSTEM, c.data().system()));
+    } else if (c.health.failures() >= MAX_FAILURES
+        && !c.paused()
+        && !(server instanceof Server.Primary && isAlone())) {
+      release("PostgreSQL failed " + c.health.failures() + " times in a row; its log says why");
+    } else if (server instanceof Server.Primary primary) {
+      candidate.unusedShutdown = Position.ZERO;
+      leading.step(primary);
+    } else if (c.paused()) {
+      c.tell(
+          "PostgreSQL accepts no writes, and is left alone during maintenance: run rale-pg resume");
+    } else if (server instanceof Server.Stopped) {
+      restart();
+    } else if (!leading.carriesOnBlind()) {
+      recover();
+    }
+  }
+
+  /** Returns whether no other server could take the lock. */
+  private boolean isAlone() {
+    for (Member member : c.cluster.members()) {
+      if (!member.name().equals(c.node())
+          && member.mayLead()
+          && member.state() == Member.State.REPLICA
+          && c.cluster.syncAllows(member.name())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void initdb() {
+    if (c.cluster.has(Key.SYSTEM)) {
+      release("there are no data here");
+    } else if (c.job() == null) {
+      c.run(new Job.Initdb(), this::initdbEnded);
+    }
+  }
+
+  private void initdbEnded(Job.Result result) {
+    String problem = Repair.problemOf(result);
+    if (!problem.isEmpty() && ++initdbFailures >= MAX_INITDB_FAILURES) {
+      failure = "no database could be created: " + problem;
+    }
+  }
+
+  private void restart() {
+    c.hurry();
+    if (!c.health.startProblem().isEmpty()) {
+      release(c.health.startProblem());
+    } else if (c.data().role() == Data.Role.HALF_REWOUND) {
+      release("pg_rewind was interrupted here");
+    } else if (Eligibility.mayResume(c, candidate.unusedShutdown)
+        && Eligibility.obstacle(c).isEmpty()) {
+      resume();
+    } else if (recovery.start(null)
+        && c.data().role() == Data.Role.PRIMARY
+        && !Eligibility.isForced(c.cluster)) {
+      recovery.useArchive(false);
+    }
+  }
+
+  private void resume() {
+    Position end = c.position();
+    if (!end.equals(candidate.unusedShutdown) || !end.equals(c.cluster.position(Key.RESUMED))) {
+      // A snapshot of these data must not continue the timeline a second time.
+      candidate.unusedShutdown = end;
+      c.write(
+          c.asHolder()
+              .ifUnchanged(c.cluster, Key.TIMELINE, Key.RESUMED)
+              .put(Key.TIMELINE, Long.toString(end.timeline()))
+              .put(Key.RESUMED, end.encode()));
+    } else if (c.health.mayStart()) {
+      c.log("PostgreSQL starts as the primary, from its clean shutdown at " + end);
+      c.lock.arm();
+      c.health.start(new Command.Resume(Recovery.firstSyncNames(c.policy)));
+    }
+  }
+
+  /** Sees a running server through recovery and promotion, however long its progress lasts. */
+  private void recover() {
+    c.hurry();
+    long timeoutMs = c.policy.startTimeoutMs();
+    if (promoting && !c.report.failure().isEmpty()) {
+      c.fence("its promotion failed: " + c.report.failure());
+    } else if (c.health.stalledMs(heldSince) > timeoutMs) {
+      release(
+          "PostgreSQL has made no progress towards accepting writes for "
+              + timeoutMs / 1000
+              + " s");
+    } else if (c.server() instanceof Server.Standby standby) {
+      recovery.endReaders();
+      if (promoting) {
+        c.problem =
+            standby.replayed() < c.position().lsn()
+                ? "the promotion waits for the replay of "
+                    + Text.size(c.position().lsn() - standby.replayed())
+                    + " of WAL"
+                : "";
+      } else if (!c.acted()) {
+        promote(standby);
+      }
+    }
+  }
+
+  private void promote(Server.Standby standby) {
+    String obstacle = Eligibility.obstacle(c);
+    if (!obstacle.isEmpty()) {
+      if (standby.replay() == Server.Replay.IDLE) {
+        release(obstacle);
+      }
+    } else if (reserved == 0) {
+      if (recovery.scanArchive()) {
+        reserve();
+      }
+    } else {
+      c.log("PostgreSQL is promoted, with token " + token + ", to timeline " + reserved);
+      promoting = true;
+      c.lock.arm();
+      // A promotion asks the archive six times. It has nothing that a proven candidate needs.
+      recovery.useArchive(Eligibility.isForced(c.cluster));
+      c.command(new Command.SetSyncNames(Recovery.firstSyncNames(c.policy)));
+      c.command(new Command.Promote(reserved));
+    }
+  }
+
+  /**
+   * Two servers that are promoted from one timeline would choose the same number for theirs, and
+   * pg_rewind could not tell them apart. So the store gives out each number once.
+   */
+  private void reserve() {
+    ClusterState cluster = c.cluster;
+    long own = c.position().timeline();
+    long next =
+        1 + Math.max(cluster.get(Key.TIMELINE).number(), Math.max(own, c.data().highestTimeline()));
+    if (next - own > MAX_SKIPPED_TIMELINES) {
+      release(
+          "timeline " + next + " is too far beyond " + own + ": correct the key timeline in raled");
+      return;
+    }
+    Update update =
+        c.asHolder()
+            .ifUnchanged(cluster, Key.TIMELINE, Key.SYNC, Key.POSITION)
+            .put(Key.TIMELINE, Long.toString(next));
+    boolean unproven = c.policy.mode() != Policy.Mode.OFF && !cluster.has(Key.SYNC);
+    if (cluster.has(Key.TIMELINE) && (unproven || !cluster.has(Key.POSITION))) {
+      update = update.put(Key.ABANDONED, Long.toString(next - 1));
+    }
+    succession.promoting(next);
+    c.write(update, () -> reserved = next);
+  }
+
+  /** Gives the lock up, but only when no process of PostgreSQL is left. */
+  private void release(String reason) {
+    if (failure.isEmpty()) {
+      failure = reason;
+    }
+    c.tell("the lock is given up: " + failure);
+    if (c.running()) {
+      c.fence("the lock is being released");
+      return;
+    }
+    candidate.failed();
+    c.write(
+        Succession.withReason(c, c.asHolder(), c.node() + " failed: " + failure)
+            .delete(Key.PRIMARY));
+  }
+}

@@ -1,0 +1,110 @@
+package org.rale.pg.rules;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Text;
+
+/** The agent's lease, the lock on it, and the deadline that the guard enforces. */
+final class Lock {
+  /** Clocks may differ by 5 %. */
+  private static final long TRUSTED_PERCENT = 95;
+
+  private final Context c;
+  private long lease;
+  private long abandoned = -1;
+  private long validUntil = Context.LONG_AGO;
+  private boolean held;
+  private boolean armed;
+
+  Lock(Context c, Agent.@Nullable Inheritance inheritance) {
+    this.c = c;
+    if (inheritance != null) {
+      lease = inheritance.lease();
+      armed = inheritance.deadline() != Action.Deadline.NONE;
+      held = armed;
+      validUntil = inheritance.deadline();
+    }
+  }
+
+  /** Returns the lease; 0 if there is none. */
+  long lease() {
+    return lease;
+  }
+
+  /** Returns the lease that the agent last gave up. It must not be used again. */
+  long abandoned() {
+    return abandoned;
+  }
+
+  boolean held() {
+    return held;
+  }
+
+  /** Returns whether the server may accept writes: the guard has a deadline. */
+  boolean armed() {
+    return armed;
+  }
+
+  long validUntil() {
+    return validUntil;
+  }
+
+  long token() {
+    return c.cluster.get(Key.PRIMARY).revision();
+  }
+
+  /** Returns the value of the lock when this agent holds it. */
+  String value() {
+    return c.node() + " " + c.instance + " " + lease;
+  }
+
+  /** Returns whether the lock is on another lease of this instance, which nothing relies on. */
+  boolean leftBehind() {
+    Entry primary = c.cluster.get(Key.PRIMARY);
+    return c.cluster.holder().equals(c.node())
+        && primary.word(1).equals(c.instance)
+        && Text.number(primary.word(2)) != lease;
+  }
+
+  /**
+   * @param sentAt when the exchange began. The lease lasts from then, not from the reply
+   */
+  void renewed(Input.Exchanged reply, long sentAt) {
+    lease = reply.lease();
+    validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - c.policy.fenceMarginMs();
+    held =
+        c.cluster.holder().equals(c.node()) && c.cluster.get(Key.PRIMARY).value().equals(value());
+    if (held && armed) {
+      c.emit(new Action.Deadline(validUntil));
+    }
+  }
+
+  void expire() {
+    if (c.now >= validUntil) {
+      held = false;
+      c.fresh = false;
+    }
+  }
+
+  /** Stops renewing the lease. */
+  void abandon() {
+    if (lease != 0) {
+      abandoned = lease;
+    }
+    lease = 0;
+    held = false;
+    c.fresh = false;
+  }
+
+  /** Gives the guard the deadline. That must precede anything that makes the server writable. */
+  void arm() {
+    armed = true;
+    c.emit(new Action.Deadline(validUntil));
+  }
+
+  /** Notes that no process of PostgreSQL is left. */
+  void disarm() {
+    armed = false;
+  }
+}

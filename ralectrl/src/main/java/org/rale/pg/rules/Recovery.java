@@ -1,0 +1,90 @@
+package org.rale.pg.rules;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Key;
+
+/** Starts the server as a standby, and keeps its replay going when a promotion depends on it. */
+final class Recovery {
+  /** How long a promotion waits for the timelines in the archive. */
+  private static final long SCAN_MS = 1000;
+
+  private static final long READERS_AGAIN_MS = 100;
+
+  private final Context c;
+
+  /** Whether restore_command may run; null if an earlier agent has decided that. */
+  private @Nullable Boolean archiveUsed;
+
+  private long scannedFrom;
+  private long scannedAt;
+  private long readersEndedAt = Context.LONG_AGO;
+
+  Recovery(Context c) {
+    this.c = c;
+  }
+
+  /** Returns synchronous_standby_names for a server that is about to accept writes. */
+  static String firstSyncNames(Policy policy) {
+    // It must acknowledge nothing before the store knows which servers have its WAL.
+    return policy.mode() == Policy.Mode.OFF ? "" : Command.NOBODY;
+  }
+
+  /** Starts the stopped server as a standby, unless that was tried a moment ago. */
+  boolean start(@Nullable Address source) {
+    c.hurry();
+    if (!c.health.startProblem().isEmpty()) {
+      c.tell(c.health.startProblem());
+    }
+    if (!c.health.mayStart()) {
+      return false;
+    }
+    if (c.health.startProblem().isEmpty()) {
+      c.log("PostgreSQL starts as a standby" + (source == null ? "" : " of " + source));
+    }
+    c.emit(new Action.Deadline(Action.Deadline.NONE));
+    c.health.start(new Command.Start(source, firstSyncNames(c.policy)));
+    archiveUsed = true;
+    return true;
+  }
+
+  void useArchive(boolean use) {
+    if (archiveUsed == null || archiveUsed != use) {
+      archiveUsed = use;
+      c.command(new Command.UseArchive(use));
+    }
+  }
+
+  /** Ends the queries that block replay, which would otherwise get max_standby_streaming_delay. */
+  void endReaders() {
+    if (c.server() instanceof Server.Standby standby
+        && standby.replay() == Server.Replay.BLOCKED
+        && c.now - readersEndedAt >= READERS_AGAIN_MS) {
+      c.log(
+          "queries block replay, and this server is needed as the primary: their sessions are"
+              + " ended");
+      readersEndedAt = c.now;
+      c.command(new Command.EndReaders());
+    }
+  }
+
+  /**
+   * Looks for timelines that other databases have left in the archive, ahead of a promotion.
+   * Returns whether the promotion need not wait for the result.
+   */
+  boolean scanArchive() {
+    long from = Math.max(c.position().timeline(), c.cluster.get(Key.TIMELINE).number()) + 1;
+    if (from != scannedFrom) {
+      scannedFrom = from;
+      scannedAt = c.now;
+      c.command(new Command.ScanArchive(from));
+      return false;
+    }
+    return !c.report.scanningArchive() || c.now - scannedAt >= SCAN_MS;
+  }
+
+  /** Notes that no promotion is in sight, so that the archive is scanned again before the next. */
+  void forgetScan() {
+    scannedFrom = 0;
+  }
+}
