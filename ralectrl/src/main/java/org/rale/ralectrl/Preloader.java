@@ -15,7 +15,7 @@ import java.util.List;
  * is parsed. Initializing them takes a third of a command's time.
  */
 // No lambdas: linking the first one takes milliseconds.
-enum Preloader implements Runnable {
+public enum Preloader implements Runnable {
   SOCKETS {
     @Override
     void load() throws IOException {
@@ -50,7 +50,8 @@ enum Preloader implements Runnable {
     JSON.start();
   }
 
-  private void start() {
+  /** Returns at once. */
+  public void start() {
     Thread thread = new Thread(this, "preloading");
     thread.setDaemon(true);
     thread.start();

@@ -135,7 +135,7 @@ public final class Ralectrl {
   }
 
   /** Returns the version from the manifest of the jar. */
-  private static String version() {
+  public static String version() {
     String version = Ralectrl.class.getPackage().getImplementationVersion();
     return version == null ? "(not packaged)" : version;
   }

@@ -195,6 +195,15 @@ public final class ServerConnection implements Closeable {
     return new Channels(channel, data);
   }
 
+  /** Returns whether the server has neither closed the connection nor sent anything unasked. */
+  boolean isIdle() {
+    try {
+      return data.read(ByteBuffer.allocate(1)) == 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /**
    * The result of {@link #exchange}.
    *

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Request;
@@ -11,7 +12,7 @@ import org.rale.request.Response;
 
 /**
  * Sends requests to one server, one after the other. It reuses its connection, and opens a new one
- * when that breaks. Use it only for requests that may be sent again without harm.
+ * when that breaks. Use {@link #ask} only for requests that may be sent again without harm.
  */
 public final class SingleServerClient implements Closeable {
   /**
@@ -62,30 +63,47 @@ public final class SingleServerClient implements Closeable {
    *     the connection must be closed
    */
   @Nullable ServerReply attempt(Request request, Deadline deadline, AttemptLog log) throws Failure {
-    ServerConnection open = connection;
     try {
-      if (open == null) {
-        open = ServerConnection.open(server, access, deadline);
-        connection = open;
-      }
+      connect(deadline);
     } catch (IOException e) {
       log.unreached(
           server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
       return null;
     }
-    ServerConnection.Exchange exchange =
-        open.exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
-    IOException error = exchange.error();
     try {
-      if (!exchange.lines().isEmpty()) {
-        return Protocol.read(request, exchange.lines().get(0));
-      }
+      return send(request, deadline);
     } catch (IOException e) {
-      error = e;
+      log.noReply(server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
+      return null;
     }
-    log.noReply(
-        server, error == null ? "no answer" : ClusterClient.reason(error), exchange.timedOut());
-    return null;
+  }
+
+  /**
+   * Opens a connection, unless there is one that the server has not closed.
+   *
+   * @throws Failure if the TLS files or the login are invalid
+   */
+  public void connect(Deadline deadline) throws IOException, Failure {
+    if (connection == null || !connection.isIdle()) {
+      close();
+      connection = ServerConnection.open(server, access, deadline);
+    }
+  }
+
+  /**
+   * Sends the request once, after {@link #connect}, and returns the reply, which may be an error.
+   *
+   * @throws IOException if no valid reply came. The server may have received the request, and the
+   *     connection must be closed
+   */
+  public ServerReply send(Request request, Deadline deadline) throws IOException {
+    ServerConnection.Exchange exchange =
+        Objects.requireNonNull(connection)
+            .exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
+    if (exchange.lines().isEmpty()) {
+      throw Objects.requireNonNull(exchange.error());
+    }
+    return Protocol.read(request, exchange.lines().get(0));
   }
 
   @Override

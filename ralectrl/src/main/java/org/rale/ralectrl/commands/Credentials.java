@@ -18,12 +18,12 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
+import org.rale.ralectrl.tls.RenewableTls;
 import org.rale.ralectrl.tls.TlsContext;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
 import org.rale.settings.EditorText;
-import org.rale.settings.FileStamp;
 import org.rale.settings.PrivateFile;
 import org.rale.settings.SecretLine;
 
@@ -39,8 +39,7 @@ final class Credentials implements ConnectionSecurity {
   private boolean found;
   private boolean refused;
   private @Nullable TlsFiles files;
-  private List<FileStamp> stamps = List.of();
-  private @Nullable TlsContext tls;
+  private @Nullable RenewableTls tls;
   private AccessRequest.@Nullable Login login;
 
   Credentials(GlobalOptions options, Map<String, String> environment, Output output) {
@@ -52,25 +51,7 @@ final class Credentials implements ConnectionSecurity {
   @Override
   public synchronized @Nullable TlsContext tls() throws Failure {
     find();
-    TlsFiles current = files;
-    if (current == null) {
-      return null;
-    }
-    // LOCK and WATCH may outlive a certificate.
-    List<FileStamp> now = FileStamp.of(current.paths());
-    if (tls == null
-        || (!now.equals(stamps) && current.paths().stream().allMatch(Files::isRegularFile))) {
-      try {
-        tls = TlsContext.of(current);
-        stamps = now;
-      } catch (Failure e) {
-        // In the middle of a renewal, the certificate and the key don't match.
-        if (tls == null) {
-          throw e;
-        }
-      }
-    }
-    return tls;
+    return tls == null ? null : tls.current();
   }
 
   /** Reads the secrets for each connection, since they may change while a command runs. */
@@ -122,6 +103,7 @@ final class Credentials implements ConnectionSecurity {
       ClientSettings settings = ClientSettings.find(environment);
       login = login(settings);
       files = tlsFiles(settings);
+      tls = files == null ? null : new RenewableTls(files);
       found = true;
     }
   }

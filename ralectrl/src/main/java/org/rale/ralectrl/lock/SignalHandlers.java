@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * javac warns at every direct use. A signal that was ignored when this program started, such as HUP
  * under nohup, stays ignored, and the command ignores it too.
  */
-final class SignalHandlers implements AutoCloseable {
+public final class SignalHandlers implements AutoCloseable {
   private final Class<?> handlerType;
   private final Class<?> signalType;
   private final Method handle;
@@ -21,7 +21,7 @@ final class SignalHandlers implements AutoCloseable {
 
   private record Replaced(String name, @Nullable Object handler) {}
 
-  SignalHandlers() {
+  public SignalHandlers() {
     try {
       signalType = Class.forName("sun.misc.Signal");
       handlerType = Class.forName("sun.misc.SignalHandler");
@@ -35,7 +35,7 @@ final class SignalHandlers implements AutoCloseable {
    * @param name the signal without "SIG"
    * @param action runs for each signal, in a thread of its own
    */
-  void on(String name, Runnable action) {
+  public void on(String name, Runnable action) {
     Object handler =
         Proxy.newProxyInstance(
             handlerType.getClassLoader(),

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Parses a shell script's {@code --help} output: a line {@code Usage: ...}, then the commands and
+ * Parses the {@code --help} output of rale-pg: a line {@code Usage: ...}, then the commands and
  * options, indented by two spaces and followed by their descriptions, then paragraphs.
  */
 final class HelpText {
@@ -19,7 +19,7 @@ final class HelpText {
 
   static CommandSpec parse(String name, String text) {
     CommandSpec program = CommandSpec.create().name(name);
-    // A shell script takes an option's value only from the next word.
+    // rale-pg takes an option's value only from the next word.
     program.parser().separator(" ");
     List<String> paragraphs = new ArrayList<>();
     List<String> lines = text.lines().toList();

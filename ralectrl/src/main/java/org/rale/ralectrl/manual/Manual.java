@@ -15,7 +15,7 @@ public final class Manual {
   private Manual() {}
 
   /**
-   * Writes the files. The help text of rale-pg, a shell script, comes from standard input.
+   * Writes the files. The help text of rale-pg comes from standard input.
    *
    * @param arguments the directory in which to create {@code share}, and the version
    */

@@ -116,7 +116,8 @@ public final class Output {
     return json.append("}\n").toString();
   }
 
-  private static String quoted(String text) {
+  /** Returns the text as a JSON string. */
+  public static String quoted(String text) {
     return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
   }
 

@@ -1,0 +1,103 @@
+package org.rale.pg.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.cluster.Update;
+import org.rale.ralectrl.output.Failure;
+
+/** The command failover: lets a standby be promoted although it may lack commits. */
+final class Failover {
+  private static final long HANDOVER_MS = 30_000;
+
+  private Failover() {}
+
+  static void run(Session session, Arguments arguments) throws Failure, InterruptedException {
+    ClusterState state = session.store.read();
+    Member target = target(state, arguments.to());
+    for (String line : consequences(state, target)) {
+      session.terminal.out().println(line);
+    }
+    if (!arguments.yes()) {
+      session.terminal.confirm("Promote " + target.name() + "?");
+      // The answer may have taken long. The conditions of the update cover the other keys.
+      target(session.store.read(), target.name());
+    }
+    session.write(update(state, target));
+    Switchover.announce(session, Switchover.awaitPrimary(session, session.next()), target.name());
+  }
+
+  private static Member target(ClusterState state, String name) throws Failure {
+    if (state.has(Key.PRIMARY)) {
+      throw Session.failure(
+          state.holder() + " holds the lock: use rale-pg switchover, which loses nothing");
+    }
+    Switchover.requireNoMaintenance(state);
+    Member target = state.member(name);
+    if (target == null
+        || target.state() != Member.State.REPLICA
+        || target.timeline() <= 0
+        || target.replayed() <= 0) {
+      throw Session.failure(name + " is not a running standby; see rale-pg status");
+    }
+    if (!target.mayLead()) {
+      throw Session.failure(
+          name + " has may_lead = off: change that, and run rale-pg reload there");
+    }
+    return target;
+  }
+
+  /** Returns, in sentences, what the cluster loses if the target is promoted. */
+  static List<String> consequences(ClusterState state, Member target) {
+    List<String> lines = new ArrayList<>();
+    Position has = target.position();
+    lines.add(target.name() + " has WAL up to " + has + ".");
+    lines.add(
+        state.position().timeline() == 0
+            ? "No position of the last primary is on record."
+            : compare(has, state.position(), "The last primary reported"));
+    KnownServer reporter = state.reporter();
+    if (reporter != null && reporter.acknowledged().isAfter(has)) {
+      lines.add(compare(has, reporter.acknowledged(), "It acknowledged commits up to"));
+    }
+    lines.add("Writes after its last report are unknown, and may be lost too.");
+    for (Member other : state.members()) {
+      if (other.position().isAfter(has)) {
+        lines.add(other.name() + " has more WAL, up to " + other.position() + ".");
+      }
+    }
+    for (KnownServer missing : Health.missing(state)) {
+      lines.add(missing.name() + " is missing, and may have more WAL.");
+    }
+    return lines;
+  }
+
+  private static String compare(Position has, Position known, String subject) {
+    String verdict;
+    if (!known.isAfter(has)) {
+      verdict = "none of that is missing";
+    } else if (known.timeline() != has.timeline()) {
+      verdict = "all that was written on that timeline would be lost";
+    } else {
+      verdict = "at least " + Text.size(known.lsn() - has.lsn()) + " of WAL would be lost";
+    }
+    return subject + " " + known + ": " + verdict + ".";
+  }
+
+  /** Removes every record that keeps the target from being promoted, and lets it go first. */
+  static Update update(ClusterState state, Member target) {
+    long abandoned = Math.max(state.get(Key.TIMELINE).number(), state.position().timeline());
+    Update update =
+        Update.NONE
+            .ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYNC, Key.POSITION, Key.PAUSE)
+            .put(Key.POSITION, new Position(target.timeline(), target.replayed()).encode())
+            .put(Key.ABANDONED, Long.toString(abandoned))
+            .putFor(Key.HANDOVER, target.name(), HANDOVER_MS);
+    return state.has(Key.SYNC) ? update.put(Key.SYNC, target.name() + " -") : update;
+  }
+}

@@ -1,0 +1,65 @@
+package org.rale.pg.cli;
+
+import java.time.Duration;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.ShutdownAction;
+
+/**
+ * The lease of a request to an agent. It ends with the command, even after Ctrl-C, so that an agent
+ * never acts on a request for which nobody waits.
+ */
+final class RequestLease implements AutoCloseable {
+  private static final long TTL_MS = 30_000;
+  private static final Duration RENEWAL = Duration.ofSeconds(3);
+
+  private final ClusterStore store;
+  private final long id;
+  private final ShutdownAction onSignal;
+  private Deadline due = Deadline.in(RENEWAL);
+
+  RequestLease(Session session) throws Failure {
+    store = session.store;
+    long lease = store.grant(TTL_MS);
+    id = lease;
+    onSignal =
+        new ShutdownAction(
+            () -> {
+              // The main thread is still using the session's connection.
+              try (Session own = new Session(session.settings, session.terminal)) {
+                revoke(own.store, lease);
+              }
+            });
+  }
+
+  long id() {
+    return id;
+  }
+
+  /** Renews the lease if that is due. The caller notices a lost lease by its missing request. */
+  void keepAlive() {
+    try {
+      if (due.isOver()) {
+        store.renew(id);
+        due = Deadline.in(RENEWAL);
+      }
+    } catch (Failure ignored) {
+      // The next call tries again.
+    }
+  }
+
+  private static void revoke(ClusterStore store, long lease) {
+    try {
+      store.revoke(lease);
+    } catch (Failure ignored) {
+      // The lease expires by itself.
+    }
+  }
+
+  @Override
+  public void close() {
+    revoke(store, id);
+    onSignal.cancel();
+  }
+}

@@ -1,0 +1,78 @@
+package org.rale.pg.cli;
+
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.cluster.Update;
+import org.rale.ralectrl.output.Failure;
+
+/** The commands restart and reload, which ask one agent at a time through {@link Key#REQUEST}. */
+final class Requests {
+  private Requests() {}
+
+  static void run(Session session, Arguments arguments) throws Failure, InterruptedException {
+    String only = arguments.node().isEmpty() ? session.settings.node() : arguments.node();
+    if (!arguments.all()) {
+      if (only.isEmpty()) {
+        throw Failure.usage(
+            session.settings.file() + " names no node", "Use --node NODE or --all.");
+      }
+      ask(session, arguments.verb(), only);
+      return;
+    }
+    ClusterState state = session.store.read();
+    for (KnownServer server : Health.missing(state)) {
+      session.terminal.note(server.name() + " is skipped, because its agent is not running");
+    }
+    for (Member member : state.members()) {
+      if (!member.name().equals(state.holder())) {
+        ask(session, arguments.verb(), member.name());
+      }
+    }
+    if (!state.holder().isEmpty()) {
+      ask(session, arguments.verb(), state.holder());
+    }
+  }
+
+  private static void ask(Session session, String verb, String node)
+      throws Failure, InterruptedException {
+    ClusterState state = session.store.read();
+    if (state.member(node) == null) {
+      throw Session.failure("there is no rale-pg that runs for " + node + "; see rale-pg status");
+    }
+    Entry other = state.get(Key.REQUEST);
+    // An answer that its command did not wait for may be replaced.
+    if (!other.value().isEmpty() && !other.word(0).equals("done")) {
+      throw Session.failure(
+          "another request is under way (%s %s): try again when it has ended"
+              .formatted(other.word(0), other.word(1)));
+    }
+    try (RequestLease lease = new RequestLease(session)) {
+      String ours = " " + node + " " + lease.id();
+      session.write(
+          Update.NONE
+              .ifUnchanged(state, Key.REQUEST)
+              .put(Key.REQUEST.path(), verb + ours, lease.id()));
+      do {
+        lease.keepAlive();
+        state = session.next();
+        session.progress(state.member(node));
+      } while (state.get(Key.REQUEST).value().endsWith(ours) && state.member(node) != null);
+    }
+    String done = "done " + node + " ";
+    String value = state.get(Key.REQUEST).value();
+    if (!value.startsWith(done)) {
+      throw Session.failure(
+          "%s has not reported that the %s is done; see rale-pg status and its log"
+              .formatted(node, verb));
+    }
+    String answer = Text.fromWord(value.substring(done.length()));
+    session.terminal.out().println(node + ": " + answer);
+    if (answer.contains("nothing was done")) {
+      throw Session.failure(node + " refused the " + verb);
+    }
+  }
+}

@@ -1,0 +1,204 @@
+package org.rale.pg.cli;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+
+/**
+ * The output of status. Scripts read the first line, the table and the members of the JSON, so
+ * anything new goes below the table or into a new member.
+ *
+ * @param settings the PostgreSQL settings that each server reports, by server and setting
+ */
+record Status(String cluster, ClusterState state, Map<String, Map<String, String>> settings) {
+  /** The width of each column; a negative one is aligned to the left. */
+  private static final List<Integer> WIDTHS = List.of(-16, -22, -10, 8, 20, 0);
+
+  String text() {
+    List<String> lines = new ArrayList<>();
+    lines.add(headline());
+    lines.add(row("node", "address", "state", "timeline", "position", "streaming"));
+    StringJoiner positions = new StringJoiner(", ", "LSN: ", "").setEmptyValue("");
+    for (Member member : state.members()) {
+      lines.add(
+          row(
+              member.name(),
+              Objects.toString(member.address(), ""),
+              member.state().word(),
+              member.timeline() < 0 ? "" : Long.toString(member.timeline()),
+              member.lsn() < 0 ? "" : Long.toString(member.lsn()),
+              member.streaming() ? "1" : "0"));
+      if (member.lsn() > 0) {
+        positions.add(member.name() + " at " + lsn(member));
+      }
+    }
+    lines.add(positions.toString());
+    if (livePosition() < 0 && state.position().timeline() > 0) {
+      lines.add("last reported position: " + state.position() + "; later writes are unknown");
+    }
+    for (Member member : state.members()) {
+      if (member.state() == Member.State.REPLICA) {
+        lines.add(member.name() + ": " + syncState(member) + " standby, " + lag(member));
+      }
+      if (!member.pendingRestart().isEmpty()) {
+        lines.add(
+            member.name()
+                + ": a restart is pending for "
+                + String.join(",", member.pendingRestart())
+                + ": rale-pg restart --node "
+                + member.name());
+      }
+    }
+    lines.addAll(Health.of(state).problems());
+    for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
+      StringJoiner values = new StringJoiner(", ", setting.getKey() + " differs: ", "");
+      for (Map.Entry<String, String> each : setting.getValue().entrySet()) {
+        values.add(each.getKey() + " " + each.getValue());
+      }
+      lines.add(values.toString());
+    }
+    lines.remove("");
+    return String.join("\n", lines) + "\n";
+  }
+
+  private String headline() {
+    Entry sync = state.get(Key.SYNC);
+    return "cluster "
+        + cluster
+        + ": primary "
+        + state.holder()
+        + ", token "
+        + state.get(Key.PRIMARY).revision()
+        + (sync.exists() ? ", synchronous " + sync.word(1) : "")
+        + (state.has(Key.PAUSE) ? ", maintenance" : "")
+        + (state.has(Key.SWITCHOVER) ? ", switchover " + state.get(Key.SWITCHOVER).value() : "");
+  }
+
+  /** Avoids {@link String#format}, whose first call would take a tenth of this command's time. */
+  private static String row(String... cells) {
+    StringJoiner row = new StringJoiner(" ");
+    for (int column = 0; column < cells.length; column++) {
+      int width = WIDTHS.get(column);
+      String padding = " ".repeat(Math.max(0, Math.abs(width) - cells[column].length()));
+      row.add(width < 0 ? cells[column] + padding : padding + cells[column]);
+    }
+    return row.toString();
+  }
+
+  private String lag(Member standby) {
+    long bytes = lagBytes(standby);
+    if (bytes < 0) {
+      return "behind by an unknown amount";
+    }
+    return (livePosition() < 0 ? "at least " : "")
+        + bytes
+        + " bytes and "
+        + (standby.lagSeconds() < 0 ? "?" : Long.toString(standby.lagSeconds()))
+        + " s behind";
+  }
+
+  String json() {
+    List<Json> nodes = new ArrayList<>();
+    for (Member member : state.members()) {
+      nodes.add(json(member));
+    }
+    Json differs = new Json();
+    for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
+      differs.texts(setting.getKey(), setting.getValue());
+    }
+    List<String> missing = new ArrayList<>();
+    for (KnownServer server : Health.missing(state)) {
+      missing.add(server.name());
+    }
+    Json json =
+        new Json()
+            .text("cluster", cluster)
+            .bool("healthy", Health.hasPrimary(state))
+            .text("primary", state.holder())
+            .number("token", state.get(Key.PRIMARY).revision())
+            .text("synchronous", state.synchronousStandby())
+            .bool("maintenance", state.has(Key.PAUSE))
+            .text("switchover", state.switchoverTarget())
+            .objects("nodes", nodes)
+            .object("differs", differs)
+            .texts("missing", missing);
+    return Health.of(state).addTo(json) + "\n";
+  }
+
+  private Json json(Member member) {
+    boolean standby = member.state() == Member.State.REPLICA;
+    long lagBytes = standby ? lagBytes(member) : Text.UNKNOWN;
+    return new Json()
+        .text("node", member.name())
+        .text("address", Objects.toString(member.address(), ""))
+        .text("state", member.state() == Member.State.UNKNOWN ? "" : member.state().word())
+        .number("timeline", member.timeline())
+        .number("position", member.lsn())
+        .bool("streaming", member.streaming())
+        .number("lag_bytes", lagBytes)
+        .number("lag_seconds", lagBytes < 0 ? Text.UNKNOWN : member.lagSeconds())
+        .text("sync_state", standby ? syncState(member) : "")
+        .bool("replay_paused", member.pause() != Member.Pause.NONE)
+        .texts("pending_restart", member.pendingRestart())
+        .text("says", member.problem())
+        .text("lsn", lsn(member));
+  }
+
+  private static String lsn(Member member) {
+    return member.lsn() > 0 ? Position.format(member.lsn()) : "";
+  }
+
+  private String syncState(Member standby) {
+    return state.synchronousStandby().equals(standby.name()) ? "sync" : "async";
+  }
+
+  /** Returns the LSN that a running primary reports; {@link Text#UNKNOWN} if there is none. */
+  private long livePosition() {
+    Member leader = state.leader();
+    return leader != null && leader.acceptsWrites() ? leader.lsn() : Text.UNKNOWN;
+  }
+
+  /**
+   * Returns the WAL that a standby has not replayed. Without a primary only a lower bound is known,
+   * and a bound of 0 is returned as {@link Text#UNKNOWN}.
+   */
+  private long lagBytes(Member standby) {
+    long replayed = Math.max(0, standby.replayed());
+    if (livePosition() >= 0) {
+      return Math.max(0, livePosition() - replayed);
+    }
+    long atLeast = state.position().lsn() - replayed;
+    return atLeast > 0 ? atLeast : Text.UNKNOWN;
+  }
+
+  /** Returns the settings that are not the same on all servers, by setting and server. */
+  private Map<String, Map<String, String>> differences() {
+    Set<String> names = new HashSet<>();
+    for (Map<String, String> ofServer : settings.values()) {
+      names.addAll(ofServer.keySet());
+    }
+    Map<String, Map<String, String>> differences = new TreeMap<>();
+    for (String name : names) {
+      Map<String, String> values = new TreeMap<>();
+      for (Map.Entry<String, Map<String, String>> server : settings.entrySet()) {
+        values.put(server.getKey(), server.getValue().getOrDefault(name, "default"));
+      }
+      if (new HashSet<>(values.values()).size() > 1) {
+        differences.put(name, values);
+      }
+    }
+    return differences;
+  }
+}

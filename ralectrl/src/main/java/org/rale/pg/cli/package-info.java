@@ -1,0 +1,8 @@
+/**
+ * The command line of rale-pg, and every command but {@code run}. Commands talk only to the store:
+ * they write a request there, and wait for an agent to act on it.
+ */
+@NullMarked
+package org.rale.pg.cli;
+
+import org.jspecify.annotations.NullMarked;

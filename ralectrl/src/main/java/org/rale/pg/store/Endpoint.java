@@ -1,0 +1,213 @@
+package org.rale.pg.store;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.MalformedException;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.config.StoreSettings;
+import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.client.ServerConnection;
+import org.rale.ralectrl.client.SingleServerClient;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.tls.RenewableTls;
+import org.rale.ralectrl.tls.TlsContext;
+import org.rale.request.AccessRequest;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** One word of the setting rale, with a lasting connection. It is not thread-safe. */
+final class Endpoint implements ConnectionSecurity, Closeable {
+  /** The time for a name lookup, for connecting, and for an ordinary request. */
+  static final Duration TIMEOUT = Duration.ofMillis(1500);
+
+  private final String name;
+  private final @Nullable RenewableTls tls;
+  private final AccessRequest.@Nullable Login login;
+  private final ServerAddress address;
+  private final SingleServerClient client;
+  private @Nullable FutureTask<InetAddress[]> lookup;
+  private boolean connected;
+  private String loginRefusal = "";
+
+  /** Thrown if this endpoint can't serve a request, but another one might. */
+  static final class Unusable extends Exception {
+    /** Whether a change may have been made, or may still be made. */
+    final boolean uncertain;
+
+    /** Whether a setting is at fault. The message then says what to do. */
+    final boolean misconfigured;
+
+    private Unusable(String message, boolean uncertain, boolean misconfigured) {
+      super(message, null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
+      this.uncertain = uncertain;
+      this.misconfigured = misconfigured;
+    }
+  }
+
+  Endpoint(String name, @Nullable RenewableTls tls, AccessRequest.@Nullable Login login) {
+    this.name = name;
+    this.tls = tls;
+    this.login = login;
+    int colon = name.lastIndexOf(':');
+    long port = Text.number(name.substring(colon + 1));
+    address =
+        name.startsWith(StoreSettings.UNIX + "/")
+            ? new ServerAddress.Unix(Path.of(name.substring(StoreSettings.UNIX.length())))
+            : new ServerAddress.Tcp(name.substring(0, colon), port > 65535 ? 0 : (int) port);
+    client = new SingleServerClient(address, this, TIMEOUT);
+  }
+
+  /** Returns the same endpoint with a connection of its own. Any thread may call this. */
+  Endpoint copy() {
+    return new Endpoint(name, tls, login);
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Sends the request once. The reply is an error only if every raled would give that error. */
+  Response ask(Request request, Duration timeout) throws Unusable {
+    try {
+      connect();
+      Response response = client.send(request, Deadline.in(timeout)).response();
+      if (response instanceof Response.Failed failed) {
+        requireFinal(failed);
+      }
+      return response;
+    } catch (IOException e) {
+      throw unusable(e, /* uncertain= */ true);
+    }
+  }
+
+  private void connect() throws Unusable {
+    try {
+      if (!connected && address instanceof ServerAddress.Tcp tcp) {
+        if (tcp.port() <= 0) {
+          throw misconfigured("the port is not a number from 1 to 65535; correct the setting rale");
+        }
+        resolve(tcp.host());
+        // Loading TLS takes long on a busy machine, and must not count against the server.
+        var unused = tls();
+      }
+      client.connect(Deadline.in(TIMEOUT));
+      connected = true;
+    } catch (IOException e) {
+      throw unusable(e, /* uncertain= */ false);
+    } catch (Failure e) {
+      throw misconfigured(
+          StoreChannel.sentence(e) + " (see rale_ca_file, rale_cert_file and rale_key_file)");
+    }
+  }
+
+  /** A lookup has no time limit, so it runs in a thread. Java then has its result in a cache. */
+  private void resolve(String host) throws IOException {
+    FutureTask<InetAddress[]> task = lookup;
+    if (task == null || task.isDone()) {
+      task = new FutureTask<>(() -> InetAddress.getAllByName(host));
+      lookup = task;
+      Thread thread = new Thread(task, "lookup");
+      thread.setDaemon(true);
+      thread.start();
+    }
+    try {
+      task.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw new UnknownHostException(host);
+    } catch (TimeoutException | InterruptedException e) {
+      throw new IOException("the host name was not resolved in time", e);
+    }
+  }
+
+  private void requireFinal(Response.Failed failed) throws Unusable {
+    switch (failed.code()) {
+      case NO_LEADER, TIMEOUT, SHUTTING_DOWN, NOT_MEMBER, OVERLOADED, NODE_UNREACHABLE ->
+          throw new Unusable(name + ": " + failed.message(), false, false);
+      case UNKNOWN_OUTCOME -> throw new Unusable(name + ": " + failed.message(), true, false);
+      case FORBIDDEN -> throw misconfigured(forbidden(failed));
+      default -> {}
+    }
+  }
+
+  /** The hints of raled name the options of ralectrl. */
+  private String forbidden(Response.Failed failed) {
+    String refusal = "raled refuses: " + failed.message();
+    if (!loginRefusal.isEmpty()) {
+      return "raled refuses the login: " + loginRefusal + "; correct rale_login_file";
+    }
+    if (tls == null && failed.text().contains("TLS")) {
+      return refusal + "; set rale_ca_file";
+    }
+    if (String.valueOf(failed.hint()).startsWith("log in first")) {
+      return refusal + ". Set rale_login_file, or rale_cert_file";
+    }
+    return "raled refuses: " + failed.text();
+  }
+
+  private Unusable unusable(IOException e, boolean uncertain) {
+    String reason = ServerConnection.reason(e);
+    String advice = "";
+    if (e.getCause() instanceof MalformedException) {
+      reason = "it does not answer as raled's dstore_port or socket does";
+      advice = "correct the setting rale";
+    } else if (reason.contains("does not use TLS") || reason.contains("has TLS disabled")) {
+      reason = "it does not speak TLS";
+      advice = "set enable_tls to true there, or leave out rale_ca_file";
+    } else if (reason.contains("client certificate")) {
+      advice = "check rale_cert_file";
+    } else if (reason.contains("certificate")) {
+      reason = "its certificate is refused: " + reason;
+      advice = "check rale and rale_ca_file";
+    } else if (address instanceof ServerAddress.Unix unix && isClosedToUs(unix.path())) {
+      reason = "the socket does not admit the user " + System.getProperty("user.name");
+      advice = "join the socket's group, or name that raled's address and dstore_port in rale";
+    }
+    close();
+    return advice.isEmpty()
+        ? new Unusable(name + ": " + reason, uncertain, false)
+        : new Unusable(name + ": " + reason + "; " + advice, uncertain, true);
+  }
+
+  private static boolean isClosedToUs(Path socket) {
+    return !Files.notExists(socket) && !Files.isWritable(socket);
+  }
+
+  private Unusable misconfigured(String problem) {
+    close();
+    return new Unusable(name + ": " + problem, false, true);
+  }
+
+  @Override
+  public @Nullable TlsContext tls() throws Failure {
+    return tls == null ? null : tls.current();
+  }
+
+  @Override
+  public AccessRequest.@Nullable Login login() {
+    return login;
+  }
+
+  @Override
+  public void refused(ServerAddress server, String reason) {
+    loginRefusal = reason;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    connected = false;
+    loginRefusal = "";
+  }
+}

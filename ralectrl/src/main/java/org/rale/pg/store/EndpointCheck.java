@@ -1,0 +1,62 @@
+package org.rale.pg.store;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.rale.bytes.Bytes;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Key;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** Finds the endpoints of the setting rale that would not help if the one in use failed. */
+public final class EndpointCheck {
+  private EndpointCheck() {}
+
+  /**
+   * Reads a key through each endpoint, on a new connection. Any thread may call this.
+   *
+   * @return a warning for each endpoint that failed, by endpoint
+   */
+  public static Map<String, String> unusable(StoreChannel channel, String cluster) {
+    Request read =
+        new Request.Get(Bytes.utf8(ClusterStore.prefix(cluster) + Key.PRIMARY.path()), false);
+    Map<String, String> warnings = new LinkedHashMap<>();
+    for (Endpoint each : channel.endpoints()) {
+      String problem = "";
+      try (Endpoint endpoint = each.copy()) {
+        if (endpoint.ask(read, Endpoint.TIMEOUT) instanceof Response.Failed failed
+            && failed.code() != ErrorCode.KEY_NOT_FOUND) {
+          problem = each.name() + ": raled refuses: " + failed.text();
+        }
+      } catch (Endpoint.Unusable e) {
+        problem = e.getMessage() + (e.misconfigured ? "" : "; start that raled, or correct rale");
+      }
+      if (!problem.isEmpty()) {
+        warnings.put(each.name(), "an address in rale is unusable: " + problem);
+      }
+    }
+    return warnings;
+  }
+
+  /** Returns a warning if there is only one endpoint, although raled has more members. */
+  public static Optional<String> withoutSpare(StoreChannel channel) {
+    if (channel.endpoints().size() > 1) {
+      return Optional.empty();
+    }
+    try (Endpoint endpoint = channel.inUse().copy()) {
+      return endpoint.ask(new Request.ListNodes(), Endpoint.TIMEOUT) instanceof Response.Nodes list
+              && list.nodes().size() > 1
+          ? Optional.of(
+              "the setting rale names one of "
+                  + list.nodes().size()
+                  + " members of raled, so this server can't accept writes while that member is"
+                  + " down; add the addresses of the others")
+          : Optional.empty();
+    } catch (Endpoint.Unusable e) {
+      // This user may not list the members, or the endpoint is reported as unusable.
+      return Optional.empty();
+    }
+  }
+}

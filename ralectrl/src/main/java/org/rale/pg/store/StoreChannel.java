@@ -1,0 +1,107 @@
+package org.rale.pg.store;
+
+import java.io.Closeable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.config.StoreSettings;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.tls.RenewableTls;
+import org.rale.ralectrl.tls.TlsFiles;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/**
+ * Sends requests to one endpoint until that fails, and then to the next. Only one thread may send.
+ */
+public final class StoreChannel implements ClusterStore.Channel, Closeable {
+  private final List<Endpoint> endpoints = new ArrayList<>();
+  private final Consumer<String> warnings;
+  private volatile int current;
+
+  /**
+   * @param warnings is told of each misconfigured endpoint that was passed over for a working one
+   */
+  public StoreChannel(StoreSettings settings, Consumer<String> warnings) {
+    TlsFiles files = settings.tls();
+    RenewableTls tls = files == null ? null : new RenewableTls(files);
+    for (String name : settings.endpoints()) {
+      endpoints.add(new Endpoint(name, tls, settings.login()));
+    }
+    this.warnings = warnings;
+  }
+
+  @Override
+  public Response ask(Request request) throws Failure {
+    List<String> silent = new ArrayList<>();
+    List<String> misconfigured = new ArrayList<>();
+    for (int left = endpoints.size(); left > 0; left--) {
+      Endpoint endpoint = inUse();
+      Response response;
+      try {
+        response = endpoint.ask(request, Endpoint.TIMEOUT);
+      } catch (Endpoint.Unusable e) {
+        endpoint.close();
+        current = (current + 1) % endpoints.size();
+        if (e.uncertain && !request.isRead()) {
+          throw failure(
+              ErrorCode.UNKNOWN_OUTCOME,
+              "the change was not acknowledged (" + e.getMessage() + ")");
+        }
+        (e.misconfigured ? misconfigured : silent).add(e.getMessage());
+        continue;
+      }
+      for (String problem : misconfigured) {
+        warnings.accept(problem + "; meanwhile " + endpoint.name() + " is used");
+      }
+      if (response instanceof Response.Failed failed) {
+        throw failure(failed.code(), "raled refuses: " + failed.text());
+      }
+      return response;
+    }
+    // The first endpoint is the nearest, so it is preferred when the cluster comes back.
+    current = 0;
+    throw failure(
+        ErrorCode.NO_LEADER,
+        misconfigured.isEmpty()
+            ? "no raled answers with a majority behind it; check that raled runs, and the setting"
+                + " rale ("
+                + String.join("; ", silent)
+                + ")"
+            : misconfigured.get(0));
+  }
+
+  /** Returns a failure's message, details and hint in one line. */
+  public static String sentence(Failure failure) {
+    StringBuilder text = new StringBuilder(failure.text());
+    for (String detail : failure.details()) {
+      text.append(": ").append(detail);
+    }
+    String hint = failure.hint();
+    return hint == null
+        ? text.toString()
+        : text + (text.toString().endsWith(".") ? " " : ". ") + hint;
+  }
+
+  private static Failure failure(ErrorCode code, String message) {
+    return Failure.of(ExitCode.FAILED, code, message, List.of(), null);
+  }
+
+  Endpoint inUse() {
+    return endpoints.get(current);
+  }
+
+  List<Endpoint> endpoints() {
+    return endpoints;
+  }
+
+  @Override
+  public void close() {
+    for (Endpoint endpoint : endpoints) {
+      endpoint.close();
+    }
+  }
+}
