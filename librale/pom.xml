@@ -90,7 +90,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The judge of histories, for the tests of real daemons. -->
+      <!-- What ralectrl's tests use: the judge of histories, canaries and the simulator's tools. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -105,6 +105,12 @@
               <skip>false</skip>
               <includes>
                 <include>org/rale/history/**</include>
+                <include>org/rale/canary/**</include>
+                <include>org/rale/sim/Coverage*</include>
+                <include>org/rale/sim/Dice*</include>
+                <include>org/rale/sim/Schedule*</include>
+                <include>org/rale/sim/SeedRunner*</include>
+                <include>org/rale/sim/SimFailure*</include>
                 <!-- SampleFiles and what it is made with. -->
                 <include>org/rale/clusterdb/FileScript*</include>
                 <include>org/rale/clusterdb/Sample*</include>

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * seeds of each are run, and the table is written to target/canaries.md.
  */
 @EnabledIfSystemProperty(named = "rale.canary.seeds", matches = "\\d+")
-final class CanarySurveyTest {
+public class CanarySurveyTest {
   private static final Path TABLE = Path.of("target", "canaries.md");
 
   @Test

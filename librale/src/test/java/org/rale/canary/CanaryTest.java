@@ -17,10 +17,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Every canary is caught, by those who should, and nothing is where there is none. {@code
- * -Drale.canary=vote} tries those alone whose names match.
+ * -Drale.canary=vote} tries those alone whose names match. The patches are those of the module that
+ * runs the test, so another module only needs a subclass.
  */
 @Execution(ExecutionMode.CONCURRENT)
-final class CanaryTest {
+public class CanaryTest {
   private static final Path ROOT = Path.of("..");
   private static final Path PATCHES = Path.of("src", "test", "resources", "canary");
 

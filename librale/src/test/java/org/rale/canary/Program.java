@@ -27,7 +27,7 @@ import javax.tools.ToolProvider;
  */
 final class Program extends ClassLoader {
   private static final String OURS = "org.rale.";
-  private static final String SOURCES = "librale/src/main/java/";
+  private static final String SOURCES = "/src/main/java/";
 
   /** Opening the jars of the class path takes longer than compiling a patch. Not thread-safe. */
   private static final JavaFileManager CLASS_PATH =
@@ -59,7 +59,8 @@ final class Program extends ClassLoader {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      sources.add(new Source(file.substring(SOURCES.length()), patch.applyTo(file, source)));
+      String path = file.substring(file.indexOf(SOURCES) + SOURCES.length());
+      sources.add(new Source(path, patch.applyTo(file, source)));
     }
     return new Program(compile(sources));
   }

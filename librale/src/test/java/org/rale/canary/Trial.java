@@ -9,12 +9,7 @@ import java.util.Optional;
 /** What is run, seed by seed, to find a bug. */
 enum Trial {
   /** Whole nodes in a virtual world. */
-  SIMULATION("org.rale.sim.Simulation") {
-    @Override
-    Object[] arguments(long seed) {
-      return new Object[] {seed};
-    }
-  },
+  SIMULATION("org.rale.sim.Simulation"),
 
   /** The bare rules, in clusters of three and five. */
   RULES("org.rale.raft.RandomClusterTest") {
@@ -25,12 +20,10 @@ enum Trial {
   },
 
   /** One node's rules, and messages that no sound node sends. */
-  GARBAGE("org.rale.raft.GarbageTest") {
-    @Override
-    Object[] arguments(long seed) {
-      return new Object[] {seed};
-    }
-  };
+  GARBAGE("org.rale.raft.GarbageTest"),
+
+  /** The agents of rale-pg and a model of PostgreSQL. Only ralectrl can run it. */
+  AGENT("org.rale.pg.sim.Simulation");
 
   private final String className;
 
@@ -42,7 +35,9 @@ enum Trial {
     return valueOf(name.toUpperCase(Locale.ROOT));
   }
 
-  abstract Object[] arguments(long seed);
+  Object[] arguments(long seed) {
+    return new Object[] {seed};
+  }
 
   /** Runs the seed with the loader's classes; what it fails with, if it does. */
   Optional<Finding> run(ClassLoader program, long seed) {

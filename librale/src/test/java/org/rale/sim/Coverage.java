@@ -4,20 +4,36 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** How often a run, or many of them, went through what. */
-final class Coverage {
+public final class Coverage {
   /** Fewer seeds than this say nothing of what is seldom. */
   static final long ENOUGH_SEEDS = 1_000;
 
-  private final long[] counts = new long[Seen.values().length];
+  /** A constant of an enum of what a run can go through. */
+  public interface Situation {
+    int ordinal();
 
-  void saw(Seen what) {
+    /** Returns its name in the table, in the plural. */
+    String words();
+
+    /** Returns how often a thousand seeds must reach it. */
+    double perThousandSeeds();
+  }
+
+  private final List<Situation> situations;
+  private final long[] counts;
+
+  public Coverage(Situation[] situations) {
+    this.situations = List.of(situations);
+    this.counts = new long[situations.length];
+  }
+
+  public void saw(Situation what) {
     counts[what.ordinal()]++;
   }
 
-  long of(Seen what) {
+  public long of(Situation what) {
     return counts[what.ordinal()];
   }
 
@@ -30,23 +46,23 @@ final class Coverage {
     if (seeds < ENOUGH_SEEDS) {
       return List.of();
     }
-    return Stream.of(Seen.values())
-        .filter(what -> of(what) < what.perThousandSeeds * seeds / 1_000)
+    return situations.stream()
+        .filter(what -> of(what) < what.perThousandSeeds() * seeds / 1_000)
         .map(
             what ->
                 String.format(
                     Locale.ROOT,
                     "too few %s: %d in %d seeds, at least %.0f were to be expected",
-                    what.words,
+                    what.words(),
                     of(what),
                     seeds,
-                    Math.ceil(what.perThousandSeeds * seeds / 1_000)))
+                    Math.ceil(what.perThousandSeeds() * seeds / 1_000)))
         .toList();
   }
 
-  String table() {
-    return Stream.of(Seen.values())
-        .map(what -> String.format(Locale.ROOT, "%,14d  %s", of(what), what.words))
+  public String table() {
+    return situations.stream()
+        .map(what -> String.format(Locale.ROOT, "%,14d  %s", of(what), what.words()))
         .collect(Collectors.joining("\n"));
   }
 

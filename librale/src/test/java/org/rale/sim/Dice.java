@@ -5,10 +5,10 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /** Chance, all of it from one seed. */
-final class Dice {
+public final class Dice {
   private final SplittableRandom random;
 
-  Dice(long seed) {
+  public Dice(long seed) {
     this(new SplittableRandom(seed));
   }
 
@@ -17,7 +17,7 @@ final class Dice {
   }
 
   /** Dice of their own, so that one room's throws do not shift another's. */
-  Dice split() {
+  public Dice split() {
     return new Dice(random.split());
   }
 
@@ -25,11 +25,11 @@ final class Dice {
     return random.split();
   }
 
-  boolean chance(double probability) {
+  public boolean chance(double probability) {
     return random.nextDouble() < probability;
   }
 
-  int below(int bound) {
+  public int below(int bound) {
     return random.nextInt(bound);
   }
 
@@ -38,16 +38,16 @@ final class Dice {
   }
 
   /** Both ends included. */
-  long between(long low, long high) {
+  public long between(long low, long high) {
     return random.nextLong(low, high + 1);
   }
 
   /** Mostly near {@code usual}, seldom ten times as much. */
-  long latency(long usual) {
+  public long latency(long usual) {
     return chance(0.02) ? between(usual, 10 * usual) : between(usual / 4, usual + usual / 4);
   }
 
-  <T> T pick(List<T> from) {
+  public <T> T pick(List<T> from) {
     return from.get(random.nextInt(from.size()));
   }
 }

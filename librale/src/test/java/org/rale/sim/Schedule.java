@@ -2,8 +2,8 @@ package org.rale.sim;
 
 import java.util.PriorityQueue;
 
-/** Virtual time, in microseconds, and what is to happen when. What falls together keeps order. */
-final class Schedule {
+/** Virtual time, in a unit that the caller chooses. Simultaneous events keep their order. */
+public final class Schedule {
   private record Event(long at, long number, Runnable action) implements Comparable<Event> {
     @Override
     public int compareTo(Event other) {
@@ -17,16 +17,16 @@ final class Schedule {
   private long now;
   private long numbers;
 
-  long now() {
+  public long now() {
     return now;
   }
 
-  void after(long micros, Runnable action) {
-    events.add(new Event(now + Math.max(0, micros), numbers++, action));
+  public void after(long delay, Runnable action) {
+    events.add(new Event(now + Math.max(0, delay), numbers++, action));
   }
 
   /** Lets everything happen that is due until then. */
-  void runUntil(long time) {
+  public void runUntil(long time) {
     while (!events.isEmpty() && events.peek().at() <= time) {
       Event next = events.remove();
       now = next.at();

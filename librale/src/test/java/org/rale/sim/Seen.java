@@ -7,7 +7,7 @@ package org.rale.sim;
  * {@code scripts/sim} fails then. Each figure is at most a quarter of what was counted; 0 is for
  * what is seen only in runs from {@link Steps#RANGES_FROM} on.
  */
-enum Seen {
+enum Seen implements Coverage.Situation {
   KILL("processes killed", 200),
   POWER_LOSS("power losses", 1_000),
   POWER_LOSS_IN_TASK("power losses within a disk task", 9),
@@ -96,11 +96,21 @@ enum Seen {
   AWAITED("keys that came while somebody waited", 300),
   AWAITED_IN_VAIN("keys that did not come in time", 350);
 
-  final String words;
-  final double perThousandSeeds;
+  private final String words;
+  private final double perThousandSeeds;
 
   Seen(String words, double perThousandSeeds) {
     this.words = words;
     this.perThousandSeeds = perThousandSeeds;
+  }
+
+  @Override
+  public String words() {
+    return words;
+  }
+
+  @Override
+  public double perThousandSeeds() {
+    return perThousandSeeds;
   }
 }

@@ -9,7 +9,7 @@ import org.rale.raft.Role;
 /** What everything in a run shares. */
 final class World {
   final Schedule schedule = new Schedule();
-  final Coverage coverage = new Coverage();
+  final Coverage coverage = new Coverage(Seen.values());
   final Trace trace;
   final Dice dice;
   final Plan plan;

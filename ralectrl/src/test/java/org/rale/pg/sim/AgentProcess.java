@@ -1,0 +1,156 @@
+package org.rale.pg.sim;
+
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCommand;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.Input;
+
+/** One life of an agent: gives it its inputs, and carries out its actions. */
+final class AgentProcess {
+  final Machine machine;
+  final Contracts contracts;
+
+  /** Until when the process is stopped by SIGSTOP. */
+  long stoppedUntil;
+
+  boolean stopRequested;
+
+  /** How long the next agent takes to start once this one has exited. */
+  long downMs = 1000;
+
+  private final World world;
+  private final Agent agent;
+  private final Visits visits;
+  private final Jobs jobs;
+  private boolean ended;
+  private boolean announcing;
+
+  /** When the next tick is scheduled, by the machine's clock. */
+  private long alarm = Long.MAX_VALUE;
+
+  AgentProcess(Machine machine, Agent agent) {
+    this.machine = machine;
+    this.agent = agent;
+    world = machine.world;
+    contracts = new Contracts(machine);
+    visits = new Visits(this);
+    jobs = new Jobs(this);
+  }
+
+  boolean isStopped() {
+    return world.now() < stoppedUntil;
+  }
+
+  /** Runs something in this process: later if it is stopped, and never if it has ended. */
+  void after(long delayMs, Runnable action) {
+    world.schedule.after(
+        delayMs,
+        () -> {
+          if (ended) {
+            return;
+          } else if (isStopped()) {
+            after(stoppedUntil - world.now(), action);
+          } else {
+            action.run();
+          }
+        });
+  }
+
+  void post(Input input) {
+    after(world.dice.between(1, 10), () -> deliver(input));
+  }
+
+  /** Like the watch, this announces changes that follow each other closely only once. */
+  void announceChange() {
+    if (!announcing) {
+      announcing = true;
+      after(
+          world.dice.between(2, 25),
+          () -> {
+            announcing = false;
+            deliver(new Input.StoreChanged());
+          });
+    }
+  }
+
+  void exchanged(Input result) {
+    if (!(result instanceof Input.Exchanged)) {
+      world.trace(machine, "gets", result);
+    }
+    deliver(result);
+  }
+
+  void deliver(Input input) {
+    contracts.received(input);
+    for (Action action : agent.step(input, machine.clock(), 1_700_000_000_000L + world.now())) {
+      contracts.began(action);
+      perform(action);
+    }
+    setAlarm();
+  }
+
+  private void setAlarm() {
+    long due = agent.wakeAt();
+    if (due < alarm) {
+      alarm = due;
+      after(machine.delayUntil(due), () -> ring(due));
+    }
+  }
+
+  private void ring(long due) {
+    if (due == alarm) {
+      alarm = Long.MAX_VALUE;
+      if (agent.wakeAt() <= machine.clock()) {
+        deliver(new Input.Tick());
+      } else {
+        setAlarm();
+      }
+    }
+  }
+
+  private void perform(Action action) {
+    if (action instanceof Action.Exchange exchange) {
+      new Exchange(this, exchange);
+    } else if (action instanceof Action.Visit visit) {
+      visits.begin(visit.commands());
+    } else if (action instanceof Action.Deadline deadline) {
+      machine.deadline = deadline.at();
+    } else {
+      world.trace(machine, "does", action);
+      if (action instanceof Action.Fence) {
+        fence();
+      } else if (action instanceof Action.Run run) {
+        jobs.begin(run.job());
+      } else if (action instanceof Action.Cancel) {
+        jobs.cancel();
+      } else if (action instanceof Action.Exit exit) {
+        exit(exit.revoke());
+      }
+    }
+  }
+
+  private void fence() {
+    if (machine.postgres == null) {
+      post(new Input.ServerChanged());
+    } else {
+      contracts.interrupts(machine.postgres);
+      world.saw(machine.isWritable() ? Seen.PRIMARY_FENCED : Seen.STANDBY_FENCED);
+      machine.postgres.kill();
+    }
+  }
+
+  private void exit(long lease) {
+    if (lease != 0 && !world.store.isDown() && !machine.has(Trouble.STORE_CUT)) {
+      world.store.apply(new StoreCommand.LeaseRevoke(Origin.NONE, lease));
+    }
+    world.saw(Seen.AGENT_EXITED);
+    machine.endAgent(downMs);
+  }
+
+  void end() {
+    world.trace(machine, "agent has ended", "");
+    ended = true;
+    jobs.interrupt();
+  }
+}

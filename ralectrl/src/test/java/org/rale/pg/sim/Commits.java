@@ -1,0 +1,143 @@
+package org.rale.pg.sim;
+
+import java.util.EnumSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.rules.Policy;
+import org.rale.sim.SimFailure;
+
+/** Demands that a new primary has the commits that the synchronous mode promises. */
+final class Commits {
+  private final World world;
+
+  /** The modes that any server was ever given. */
+  private final Set<Policy.Mode> modes = EnumSet.noneOf(Policy.Mode.class);
+
+  /** The furthest position that the store has had since the last promotion. */
+  private @Nullable Log known;
+
+  /** The last position that the store had when the lock was taken. */
+  private Position reported = Position.ZERO;
+
+  /** The last stint of an agent's primary. */
+  private @Nullable Stint latest;
+
+  private String forcedTo = "";
+  private String switchedTo = "";
+
+  Commits(World world) {
+    this.world = world;
+  }
+
+  void configured(Policy.Mode mode) {
+    modes.add(mode);
+  }
+
+  @Nullable Log known() {
+    return known;
+  }
+
+  void acknowledged(Machine primary, Stint stint, boolean waited) {
+    if (!stint.managed) {
+      return;
+    }
+    if (!waited && modes.size() == 1 && modes.contains(Policy.Mode.STRICT)) {
+      throw new SimFailure(primary + " acknowledges a commit alone in mode strict");
+    }
+    // After a change from mode off, the promise begins when the store names the primary.
+    if (!modes.contains(Policy.Mode.OFF)
+        || (primary.policy.mode() != Policy.Mode.OFF
+            && world.store.state().get(Key.SYNC).word(0).equals(primary.name))) {
+      stint.promised = stint.acknowledged;
+      if (stint != latest && !stint.abandoned && forcedTo.isEmpty()) {
+        requirePromised(stint, latest.upTo(latest.end));
+      }
+    }
+  }
+
+  void storeChanged(ClusterState before, ClusterState after) {
+    if (before.has(Key.SYNC) && !after.has(Key.SYNC) && modes.contains(Policy.Mode.OFF)) {
+      world.stints.forEach(stint -> stint.promised = 0);
+    }
+    if (!before.position().equals(after.position())) {
+      Log log = world.logAt(after.position());
+      known = log == null || (known != null && known.contains(log)) ? known : log;
+    }
+    if (after.get(Key.HANDOVER).revision() > before.get(Key.HANDOVER).revision()) {
+      switchedTo = before.has(Key.SWITCHOVER) ? after.get(Key.HANDOVER).word(0) : "";
+    }
+    if (after.get(Key.PRIMARY).revision() > before.get(Key.PRIMARY).revision()) {
+      reported = before.position();
+      switchedTo = after.holder().equals(switchedTo) ? switchedTo : "";
+    }
+  }
+
+  /** The operator has given up what this server lacks. */
+  void forced(Machine target, Log kept) {
+    forcedTo = target.name;
+    switchedTo = "";
+    known = kept;
+    for (Stint stint : world.stints) {
+      long shared = kept.shared(stint.upTo(stint.end));
+      stint.abandoned |= stint.managed && stint.promised > shared;
+      stint.promised = Math.min(stint.promised, stint.lastCommit(shared));
+    }
+  }
+
+  /** A disk was replaced. The commits that went with it are excused, unless the store knew them. */
+  void destroyed(Log before, @Nullable Log after) {
+    switchedTo = "";
+    for (Stint stint : world.stints) {
+      Log promised = stint.upTo(stint.promised);
+      long left = after == null ? 0 : after.shared(promised);
+      if (stint.promised != 0 && before.shared(promised) > left) {
+        stint.promised =
+            stint.lastCommit(Math.max(left, known == null ? 0 : known.shared(promised)));
+      }
+    }
+  }
+
+  void opened(Machine primary, Stint opened) {
+    Log base = opened.base;
+    for (Stint stint : world.stints) {
+      requirePromised(stint, base);
+    }
+    Log wanted = world.logAt(reported);
+    long lag = wanted == null ? 0 : wanted.end() - base.shared(wanted);
+    if (lag > world.plan.maximumLag() + Log.PAGE) {
+      throw new SimFailure(primary + " lacks " + lag + " bytes of the last reported position");
+    }
+    if (primary.name.equals(switchedTo) && latest != null) {
+      judgeSwitchover(base);
+    }
+    if (latest != null && !latest.writer.equals(primary.name) && switchedTo.isEmpty()) {
+      boolean loses = latest.acknowledged > base.shared(latest.upTo(latest.end));
+      world.saw(loses ? Seen.FAILOVER_WITH_LOSS : Seen.FAILOVER);
+    }
+    latest = opened;
+    forcedTo = "";
+    switchedTo = "";
+  }
+
+  private static void requirePromised(Stint stint, Log primary) {
+    Log promised = stint.upTo(stint.promised);
+    if (stint.promised != 0 && !primary.contains(promised)) {
+      throw new SimFailure(
+          "the commit at " + promised + " was acknowledged, but the primary has " + primary);
+    }
+  }
+
+  private void judgeSwitchover(Log base) {
+    world.saw(Seen.SWITCHOVER);
+    if (latest.acknowledged != 0 && !base.contains(latest.upTo(latest.acknowledged))) {
+      throw new SimFailure(
+          "the switchover loses the commit at " + latest.upTo(latest.acknowledged));
+    }
+    if (world.plan.archive() && latest.archived < Log.segmentStart(base.end())) {
+      throw new SimFailure("the switchover leaves a gap in the archive from " + latest.archived);
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package org.rale.pg.sim;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.dstore.StoreCommand;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Server;
+import org.rale.sim.SimFailure;
+
+/** Demands that an agent keeps the rules of its actions, does not spin, and lets promotions end. */
+final class Contracts {
+  private static final int MOST_STEPS_PER_SECOND = 400;
+
+  private final Machine machine;
+  private boolean exchanging;
+  private boolean visiting;
+  private boolean exited;
+  private @Nullable Job job;
+  private long second;
+  private int steps;
+
+  Contracts(Machine machine) {
+    this.machine = machine;
+  }
+
+  static StoreCommand.Txn checked(StoreCommand.Txn txn) {
+    if (txn.fault() != null) {
+      throw new SimFailure("raled would refuse an update: " + txn.fault());
+    }
+    return txn;
+  }
+
+  void received(Input input) {
+    steps = second == machine.world.now() / 1000 ? steps + 1 : 1;
+    second = machine.world.now() / 1000;
+    require(steps <= MOST_STEPS_PER_SECOND, "spins");
+    if (input instanceof Input.Visited) {
+      visiting = false;
+    } else if (input instanceof Input.JobEnded) {
+      job = null;
+    } else if (input instanceof Input.Exchanged
+        || input instanceof Input.LeaseEnded
+        || input instanceof Input.StoreFailed) {
+      exchanging = false;
+    }
+  }
+
+  void began(Action action) {
+    require(!exited, "acts after its exit");
+    if (action instanceof Action.Exchange) {
+      require(!exchanging, "begins a second exchange");
+      exchanging = true;
+    } else if (action instanceof Action.Visit) {
+      require(!visiting, "begins a second visit");
+      visiting = true;
+    } else if (action instanceof Action.Run run) {
+      require(job == null, "begins a second job");
+      job = run.job();
+      require(!(job instanceof Job.Initdb) || machine.disk == null, "runs initdb on a database");
+    } else if (action instanceof Action.Exit) {
+      require(machine.postgres == null || machine.postgres.isDying(), "leaves PostgreSQL running");
+      exited = true;
+    }
+  }
+
+  void starts(boolean resume) {
+    Disk disk = machine.disk;
+    require(disk != null && disk.role != Data.Role.HALF_REWOUND, "starts without a database");
+    require(!(job instanceof Job.Rewind || job instanceof Job.Clone), "starts during a copy");
+    require(!resume || disk.ending == Server.Ending.CLEAN, "resumes without a clean shutdown");
+  }
+
+  /** Judges a stop or a fence. */
+  void interrupts(Postgres postgres) {
+    boolean hasReason = machine.world.now() < machine.disturbedUntil || machine.agent.stopRequested;
+    require(
+        hasReason || !postgres.recovery.isPromotionAdvancing(),
+        "ends a promotion that makes progress");
+  }
+
+  private void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new SimFailure("the agent of " + machine + " " + otherwise);
+    }
+  }
+}

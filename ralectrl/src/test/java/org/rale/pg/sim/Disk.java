@@ -1,0 +1,69 @@
+package org.rale.pg.sim;
+
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Server;
+
+/** A data directory that contains a database. */
+final class Disk {
+  final String system;
+  Log log;
+  Data.Role role;
+  Server.Ending ending;
+
+  /** Where the next recovery begins. */
+  long redo;
+
+  /** How far the next recovery must replay before it accepts sessions. */
+  long consistentAt;
+
+  /** The start of the oldest segment in pg_wal. */
+  long oldest;
+
+  long checkpointTimeline;
+  long highestTimeline;
+
+  /** Whether recovery fails on these data. */
+  boolean damaged;
+
+  /** Whether the unlogged table has rows. */
+  boolean unloggedRows;
+
+  Disk(String system, Log log, Data.Role role, Server.Ending ending) {
+    this.system = system;
+    this.log = log;
+    this.role = role;
+    this.ending = ending;
+    redo = log.recordEnd();
+    consistentAt = redo;
+    oldest = Log.segmentStart(redo);
+    checkpointTimeline = log.timeline();
+    highestTimeline = log.timeline();
+  }
+
+  Disk snapshot() {
+    Disk copy = new Disk(system, log, role, ending);
+    copy.redo = redo;
+    copy.consistentAt = consistentAt;
+    copy.oldest = oldest;
+    copy.checkpointTimeline = checkpointTimeline;
+    copy.highestTimeline = highestTimeline;
+    copy.damaged = damaged;
+    copy.unloggedRows = unloggedRows;
+    return copy;
+  }
+
+  boolean isUsable() {
+    return !damaged && role != Data.Role.HALF_REWOUND;
+  }
+
+  /** Returns how many complete segments of the server's own WAL are not in the archive. */
+  int unarchived() {
+    long waiting = Log.segmentStart(log.end()) - log.stint().archived;
+    return ending == Server.Ending.IN_RECOVERY ? 0 : (int) Math.max(0, waiting / Log.SEGMENT);
+  }
+
+  @Override
+  public String toString() {
+    return log + " " + role + " " + ending + (damaged ? " damaged" : "");
+  }
+}

@@ -1,0 +1,113 @@
+package org.rale.pg.sim;
+
+import org.rale.dstore.Outcome;
+import org.rale.dstore.StoreCommand;
+import org.rale.pg.cluster.Update;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Input;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** One {@link Action.Exchange} on its way through the network. */
+final class Exchange {
+  private final AgentProcess agent;
+  private final Machine machine;
+  private final World world;
+  private final Store store;
+  private long lease;
+  private long ttlMs;
+  private boolean written;
+  private String writeError = "";
+
+  Exchange(AgentProcess agent, Action.Exchange action) {
+    this.agent = agent;
+    machine = agent.machine;
+    world = machine.world;
+    store = world.store;
+    lease = action.lease();
+    Update update = action.update();
+    agent.after(latency(), update == null ? this::renew : () -> write(update));
+  }
+
+  private long latency() {
+    return machine.has(Trouble.STORE_SLOW) ? world.dice.between(50, 1500) : world.dice.latency(4);
+  }
+
+  private boolean isLost() {
+    return store.isDown()
+        || machine.has(Trouble.STORE_CUT)
+        || (machine.has(Trouble.STORE_FLAKY) && world.dice.chance(0.3));
+  }
+
+  private long timeout() {
+    return world.dice.chance(0.3) ? world.dice.between(1, 50) : world.dice.between(1000, 3000);
+  }
+
+  private void write(Update update) {
+    long delay = latency();
+    try {
+      if (isLost()) {
+        writeError = "raled did not answer";
+        delay = timeout();
+        if (!store.isDown() && world.dice.chance(0.7)) {
+          StoreCommand.Txn txn = Contracts.checked(store.client.prepare(update));
+          store.lateWritesUntil = world.now() + world.plan.ttlMs();
+          world.after(0, world.dice.chance(0.3) ? 0 : world.plan.ttlMs(), () -> applyLate(txn));
+        }
+      } else {
+        StoreCommand.Txn txn = Contracts.checked(store.client.prepare(update));
+        written = ((Response.Txn) store.ask(new Request.Change(txn))).succeeded();
+      }
+    } catch (Failure e) {
+      writeError = e.text();
+    }
+    agent.after(delay, this::renew);
+  }
+
+  private void applyLate(StoreCommand.Txn txn) {
+    if (!store.isDown() && store.apply(txn) instanceof Outcome.Txn outcome) {
+      world.trace(machine, "a late write is", outcome.succeeded() ? "applied" : "rejected");
+      world.saw(outcome.succeeded() ? Seen.LATE_WRITE_APPLIED : Seen.LATE_WRITE_REJECTED);
+    }
+  }
+
+  private void renew() {
+    if (isLost()) {
+      fail();
+      return;
+    }
+    try {
+      lease = lease == 0 ? store.client.grant(machine.policy.ttlMs()) : lease;
+      ttlMs = store.client.renew(lease);
+    } catch (Failure e) {
+      throw new IllegalStateException(e);
+    }
+    if (ttlMs == 0) {
+      world.saw(Seen.LEASE_ENDED);
+      agent.after(latency(), () -> agent.exchanged(new Input.LeaseEnded()));
+    } else if (machine.has(Trouble.STORE_SLOW) || machine.has(Trouble.STORE_FLAKY)) {
+      agent.after(latency(), this::read);
+    } else {
+      read();
+    }
+  }
+
+  private void read() {
+    if (isLost()) {
+      fail();
+      return;
+    }
+    Input reply = new Input.Exchanged(lease, ttlMs, store.state(), written, writeError);
+    agent.after(
+        latency(),
+        () -> {
+          machine.lease = lease;
+          agent.exchanged(reply);
+        });
+  }
+
+  private void fail() {
+    agent.after(timeout(), () -> agent.exchanged(new Input.StoreFailed("raled did not answer")));
+  }
+}

@@ -1,0 +1,81 @@
+package org.rale.pg.sim;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/** The kinds of faults and of an operator's commands. {@link Faults} carries them out. */
+enum Fault {
+  STORE_OUTAGE,
+  STORE_CUT(Trouble.STORE_CUT),
+  STORE_SLOW(Trouble.STORE_SLOW),
+  STORE_FLAKY(Trouble.STORE_FLAKY),
+  WATCH_LOST(Trouble.WATCH_LOST),
+  NETWORK_CUT(Trouble.NETWORK_CUT),
+  ISOLATION(Trouble.NETWORK_CUT, Trouble.STORE_CUT),
+  SLOW_LINK(Trouble.SLOW_LINK),
+  SLOW_REPLAY(Trouble.SLOW_REPLAY),
+  SLOW_CHECKPOINT(Trouble.SLOW_CHECKPOINT),
+  RESTORE_HANGS(Trouble.RESTORE_HANGS),
+  ARCHIVE_SLOW(Trouble.ARCHIVE_SLOW),
+  ARCHIVE_FAILS(Trouble.ARCHIVE_FAILS),
+  WRONG_PASSWORD(Trouble.WRONG_PASSWORD),
+  VISITS_HANG(Trouble.VISITS_HANG),
+  BACKENDS_CRASH(Trouble.BACKENDS_CRASH),
+  POSTMASTER_CRASHES(Trouble.POSTMASTER_CRASHES),
+  JOBS_FAIL(Trouble.JOBS_FAIL),
+  POSTGRES_KILLED,
+  POSTGRES_HANGS,
+  SESSIONS_REFUSED,
+  REPLAY_BLOCKED,
+  REPLAY_PAUSED,
+  SETTING_TOO_LOW,
+  LOGICAL_SENDER,
+  BULK_LOAD,
+  WAL_REMOVED,
+  PROMOTED_BY_HAND,
+  GUARD_STOPPED,
+  GUARD_KILLED,
+  AGENT_KILLED,
+  AGENT_STOPPED,
+  AGENT_RESTARTED,
+  SERVICE_STOPPED,
+  POWER_LOST,
+  SNAPSHOT_RESTORED,
+  DISK_WIPED,
+  DATA_DAMAGED,
+  FOREIGN_HISTORY,
+  SWITCHOVER,
+  RESTART,
+  MODE_CHANGED,
+  MAY_LEAD_CHANGED,
+  PAUSE,
+  REINIT,
+  FORCED_FAILOVER;
+
+  /** The faults that are no reason to stop a promotion. */
+  static final Set<Fault> HARMLESS =
+      EnumSet.of(
+          WATCH_LOST,
+          NETWORK_CUT,
+          SLOW_LINK,
+          SLOW_REPLAY,
+          SLOW_CHECKPOINT,
+          ARCHIVE_SLOW,
+          ARCHIVE_FAILS,
+          WRONG_PASSWORD,
+          JOBS_FAIL,
+          LOGICAL_SENDER,
+          BULK_LOAD,
+          WAL_REMOVED);
+
+  /** The faults after which an agent may take good data for bad. */
+  static final Set<Fault> SUSPICIOUS =
+      EnumSet.of(BACKENDS_CRASH, POSTMASTER_CRASHES, POSTGRES_KILLED);
+
+  final List<Trouble> troubles;
+
+  Fault(Trouble... troubles) {
+    this.troubles = List.of(troubles);
+  }
+}

@@ -1,0 +1,258 @@
+package org.rale.pg.sim;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Policy;
+import org.rale.sim.Dice;
+
+/** Strikes with the faults of the plan, at random times and at delicate moments. */
+final class Faults {
+  enum Moment {
+    LOCK_CHANGED,
+    SYNC_CHANGED,
+    SYNC_NAMES_SET,
+    SWITCHING,
+    SHUT_DOWN,
+    PROMOTING,
+    PROMOTED,
+    RESUMED,
+    COPYING
+  }
+
+  /** Each fault causes new delicate moments, so their number needs a bound. */
+  private static final int MOST_AIMED = 12;
+
+  private final World world;
+  private final Dice dice;
+  private final Set<Fault> omitted;
+  private final Map<Machine, Disk> snapshots = new HashMap<>();
+  private boolean active;
+  private int aimed;
+
+  /**
+   * @param omitted the kinds that are drawn but not carried out, to shrink a failing run
+   */
+  Faults(World world, Set<Fault> omitted) {
+    this.world = world;
+    this.omitted = omitted;
+    dice = world.dice.split();
+  }
+
+  void begin() {
+    active = !world.plan.faults().isEmpty();
+    strikeAtRandom();
+  }
+
+  void end() {
+    active = false;
+  }
+
+  private void strikeAtRandom() {
+    if (active) {
+      world.machines.stream().filter(machine -> dice.chance(0.3)).forEach(this::takeSnapshot);
+      Machine primary = world.primary();
+      strike(primary != null && dice.chance(0.4) ? primary : dice.pick(world.machines));
+      world.schedule.after(dice.between(0, 2 * world.plan.faultGapMs()), this::strikeAtRandom);
+    }
+  }
+
+  void storeChanged(ClusterState before, ClusterState after) {
+    if (changed(before, after, Key.PRIMARY)) {
+      aim(Moment.LOCK_CHANGED, world.machine(after.holder()));
+    }
+    if (changed(before, after, Key.SYNC)) {
+      world.saw(Seen.SYNC_CHANGED);
+      aim(Moment.SYNC_CHANGED, world.machine(after.get(Key.SYNC).word(dice.below(2))));
+    }
+    if (changed(before, after, Key.SWITCHOVER) || changed(before, after, Key.HANDOVER)) {
+      aim(Moment.SWITCHING, world.machine(after.holder()));
+    }
+    if (changed(before, after, Key.SWITCHOVER_REFUSAL)) {
+      world.saw(Seen.SWITCHOVER_REFUSED);
+    }
+  }
+
+  private static boolean changed(ClusterState before, ClusterState after, Key key) {
+    return before.get(key).revision() != after.get(key).revision();
+  }
+
+  void aim(Moment moment, @Nullable Machine machine) {
+    if (moment == Moment.SHUT_DOWN) {
+      takeSnapshot(machine);
+    }
+    if (active && aimed < MOST_AIMED && dice.chance(world.plan.aim())) {
+      aimed++;
+      Machine victim = machine != null && dice.chance(0.75) ? machine : dice.pick(world.machines);
+      world.schedule.after(
+          dice.between(0, dice.pick(List.of(10, 300, 1500))),
+          () -> {
+            if (active) {
+              world.saw(Seen.AIMED);
+              strike(victim);
+            }
+          });
+    }
+  }
+
+  private void takeSnapshot(Machine machine) {
+    if (machine.hasUsableData()) {
+      snapshots.put(machine, machine.disk.snapshot());
+    }
+  }
+
+  private void strike(Machine machine) {
+    Fault fault = dice.pick(world.plan.faults());
+    long ttl = world.plan.ttlMs();
+    long forMs = dice.between(100, dice.pick(List.of(1500L, ttl, 2 * ttl, 40_000L)));
+    if (!omitted.contains(fault)) {
+      strike(fault, machine, forMs);
+    }
+  }
+
+  /** Carries out a fault, if the machine is in a state for it. */
+  void strike(Fault fault, Machine machine, long forMs) {
+    world.trace(machine, "FAULT " + fault, forMs);
+    long until = world.now() + forMs;
+    fault.troubles.forEach(trouble -> machine.suffer(trouble, forMs));
+    machine.suspect |= Fault.SUSPICIOUS.contains(fault);
+    for (Machine each : world.machines) {
+      if (!Fault.HARMLESS.contains(fault) && (each == machine || fault == Fault.STORE_OUTAGE)) {
+        each.disturbedUntil = Math.max(each.disturbedUntil, until + world.plan.ttlMs());
+      }
+    }
+    switch (fault) {
+      case STORE_OUTAGE -> world.store.fail(forMs);
+      case RESTORE_HANGS -> world.timelines.excuseForeign();
+      case POWER_LOST -> machine.losePower(forMs);
+      case SNAPSHOT_RESTORED -> restoreSnapshot(machine, forMs);
+      case DISK_WIPED, DATA_DAMAGED -> destroyData(machine, fault == Fault.DISK_WIPED, forMs);
+      case FOREIGN_HISTORY -> addForeignHistory();
+      case SWITCHOVER -> world.operator.switchover(dice.chance(0.3) ? "any" : machine.name);
+      case RESTART -> world.operator.request("restart", machine);
+      case MODE_CHANGED -> world.operator.changeMode(dice.pick(List.of(Policy.Mode.values())));
+      case MAY_LEAD_CHANGED ->
+          world.operator.configure(
+              machine, machine.configured.mode(), !machine.configured.mayLead());
+      case PAUSE -> world.operator.pause(forMs);
+      case REINIT ->
+          machine.reinit |=
+              machine.disk != null && world.primary() != null && world.primary() != machine;
+      case FORCED_FAILOVER -> world.operator.forceIfStuck(machine);
+      default -> {
+        if (machine.agent != null) {
+          strikeAgent(fault, machine.agent, forMs);
+        }
+        if (machine.postgres != null) {
+          strikePostgres(fault, machine.postgres, until);
+        }
+      }
+    }
+  }
+
+  private void strikeAgent(Fault fault, AgentProcess agent, long forMs) {
+    switch (fault) {
+      case AGENT_KILLED -> agent.machine.endAgent(forMs);
+      case AGENT_RESTARTED -> agent.machine.endAgent(dice.between(300, 1200));
+      case AGENT_STOPPED -> agent.stoppedUntil = world.now() + forMs;
+      case SERVICE_STOPPED -> {
+        agent.stopRequested = true;
+        agent.downMs = forMs;
+        agent.post(new Input.StopRequested());
+      }
+      default -> {}
+    }
+  }
+
+  private void strikePostgres(Fault fault, Postgres postgres, long until) {
+    Machine machine = postgres.machine;
+    Startup recovery = postgres.recovery;
+    boolean standby = postgres.isInRecovery() && postgres.acceptsConnections();
+    boolean primary = !postgres.isInRecovery() && postgres.acceptsConnections();
+    switch (fault) {
+      case POSTGRES_KILLED -> postgres.crash(dice.chance(0.6));
+      case POSTGRES_HANGS -> {
+        postgres.hung = true;
+        if (dice.chance(0.5)) {
+          world.schedule.after(until - world.now(), () -> postgres.hung = false);
+        }
+      }
+      case SESSIONS_REFUSED -> postgres.refusingUntil = until;
+      case REPLAY_BLOCKED ->
+          recovery.blockedUntil = standby ? world.now() + Startup.READER_DELAY_MS : 0;
+      case REPLAY_PAUSED -> recovery.pausedUntil = standby && !recovery.isPromoting() ? until : 0;
+      case SETTING_TOO_LOW -> recovery.needsRestart |= standby && recovery.isStreaming();
+      case LOGICAL_SENDER -> postgres.logicalSender |= primary;
+      case BULK_LOAD -> {
+        if (primary) {
+          postgres.write(dice.between(1, 12) * Log.SEGMENT / Log.RECORD);
+        }
+      }
+      case WAL_REMOVED -> {
+        if (primary) {
+          postgres.checkpoint();
+          postgres.disk.oldest = Log.segmentStart(postgres.disk.redo);
+        }
+      }
+      case PROMOTED_BY_HAND -> {
+        if (standby) {
+          recovery.promote(postgres.disk.highestTimeline + 1, true);
+        }
+      }
+      case GUARD_STOPPED -> {
+        if (machine.guard != null) {
+          machine.guard.stoppedUntil = until;
+        }
+      }
+      case GUARD_KILLED -> {
+        machine.guard = null;
+        postgres.kill();
+      }
+      default -> {}
+    }
+  }
+
+  private void restoreSnapshot(Machine machine, long downMs) {
+    Disk snapshot = snapshots.get(machine);
+    if (snapshot != null) {
+      world.saw(Seen.SNAPSHOT_RESTORED);
+      machine.replaceDisk(snapshot.snapshot(), downMs);
+    }
+  }
+
+  /** Leaves at least one usable copy of the database. */
+  private void destroyData(Machine machine, boolean wipe, long downMs) {
+    if (machine.disk == null
+        || world.machines.stream().noneMatch(other -> other != machine && other.isSafeCopy())) {
+      return;
+    }
+    Disk disk = machine.disk;
+    world.saw(Seen.DATA_DESTROYED);
+    machine.replaceDisk(null, downMs);
+    if (!wipe) {
+      disk.damaged = true;
+      machine.disk = disk;
+    }
+  }
+
+  /** Another cluster that shares the archive takes the next numbers, while ours has a primary. */
+  private void addForeignHistory() {
+    Machine primary = world.primary();
+    if (primary == null
+        || !world.plan.archive()
+        || world.store.state().get(Key.TIMELINE).number() != primary.disk.log.timeline()
+        || !world.store.state().holder().equals(primary.name)
+        || world.machines.stream().anyMatch(machine -> machine.has(Trouble.RESTORE_HANGS))) {
+      return;
+    }
+    world.saw(Seen.FOREIGN_HISTORY);
+    for (int count = 1 + dice.below(3); count > 0; count--) {
+      world.timelines.addForeign(primary.disk.log.timeline() + count);
+    }
+  }
+}

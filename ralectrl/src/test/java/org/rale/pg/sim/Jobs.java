@@ -1,0 +1,207 @@
+package org.rale.pg.sim;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Server;
+import org.rale.pg.rules.Wal;
+
+/** Runs the jobs of an agent. They end with it. */
+final class Jobs {
+  private final AgentProcess agent;
+  private final Machine machine;
+  private final World world;
+
+  /** Counts the jobs that have ended, so that the steps of a cancelled job do nothing. */
+  private int ended;
+
+  private @Nullable Job running;
+
+  Jobs(AgentProcess agent) {
+    this.agent = agent;
+    machine = agent.machine;
+    world = machine.world;
+  }
+
+  void begin(Job job) {
+    running = job;
+    if (job instanceof Job.Initdb) {
+      then(300, 1500, this::initdb);
+    } else if (job instanceof Job.Checkpoint checkpoint) {
+      then(1, 20, () -> checkpoint(machine.postgres, checkpoint.count()));
+    } else if (job instanceof Job.Inspect inspect) {
+      connect(inspect.source(), this::inspect);
+    } else if (job instanceof Job.Rewind rewind) {
+      connect(rewind.source(), source -> rewind(source, rewind));
+    } else if (job instanceof Job.Clone clone) {
+      connect(clone.source(), source -> copy(source, clone));
+    }
+  }
+
+  void cancel() {
+    if (running != null) {
+      interrupt();
+      then(1, 200, () -> finish(new Job.Result.Refused("the job was cancelled")));
+    }
+  }
+
+  void interrupt() {
+    if (running instanceof Job.Rewind || running instanceof Job.Clone) {
+      world.saw(Seen.JOB_INTERRUPTED);
+    }
+    ended++;
+  }
+
+  private void then(long leastMs, long mostMs, Runnable step) {
+    int job = ended;
+    agent.after(
+        world.dice.between(leastMs, mostMs),
+        () -> {
+          if (job == ended) {
+            step.run();
+          }
+        });
+  }
+
+  private void finish(Job.Result result) {
+    ended++;
+    running = null;
+    world.trace(machine, "job ends:", result);
+    agent.deliver(new Input.JobEnded(result));
+  }
+
+  private void initdb() {
+    Stint first = new Stint(machine.name, 1, null, true);
+    first.end += Log.RECORD;
+    world.stints.add(first);
+    String system = String.valueOf(7_000_000 + world.now());
+    machine.disk =
+        new Disk(system, first.upTo(first.end), Data.Role.UNMANAGED, Server.Ending.CLEAN);
+    finish(new Job.Result.Done());
+  }
+
+  private void checkpoint(@Nullable Postgres postgres, int count) {
+    if (postgres == null || postgres != machine.postgres || !postgres.answersAgent()) {
+      finish(new Job.Result.Failed("PostgreSQL does not answer"));
+    } else if (count == 0) {
+      finish(new Job.Result.Checkpointed(postgres.disk.log.end()));
+    } else {
+      long duration = world.dice.between(10, machine.has(Trouble.SLOW_CHECKPOINT) ? 6000 : 150);
+      postgres.syncCommit.beginCheckpoint(duration);
+      then(
+          duration,
+          duration,
+          () -> {
+            if (postgres == machine.postgres && postgres.acceptsConnections()) {
+              postgres.checkpoint();
+            }
+            checkpoint(postgres, count - 1);
+          });
+    }
+  }
+
+  private void connect(Address address, Consumer<Postgres> work) {
+    Machine other = world.machine(address.host());
+    then(
+        10,
+        machine.reaches(other) ? 100 : 3000,
+        () -> {
+          Postgres source = other.postgres;
+          if (!isAvailable(source) || source.isInRecovery()) {
+            finish(new Job.Result.Refused("the primary does not answer"));
+          } else if (machine.has(Trouble.WRONG_PASSWORD)) {
+            world.saw(Seen.LOGIN_REJECTED);
+            finish(new Job.Result.Refused("password authentication failed"));
+          } else {
+            work.accept(source);
+          }
+        });
+  }
+
+  private boolean isAvailable(@Nullable Postgres source) {
+    return source != null
+        && source.machine.postgres == source
+        && source.acceptsConnections()
+        && machine.reaches(source.machine);
+  }
+
+  private void inspect(Postgres source) {
+    Wal theirs = source.disk.log.wal();
+    boolean commits = false;
+    if (machine.disk != null) {
+      Log own = machine.disk.log;
+      boolean sameNumber =
+          machine.disk.role == Data.Role.UNMANAGED && theirs.endOn(own.timeline()) != 0;
+      commits =
+          own.hasCommitAfter(sameNumber ? own.stint().start() : own.wal().forkFrom(theirs).lsn());
+    }
+    finish(new Job.Result.Inspected(theirs, source.disk.oldest, commits));
+  }
+
+  /** Like pg_rewind, this trusts the history files and the source's last checkpoint. */
+  private void rewind(Postgres source, Job.Rewind job) {
+    Disk disk = machine.disk;
+    long fork = disk.log.wal().forkFrom(source.disk.log.wal()).lsn();
+    if (machine.postgres != null) {
+      finish(new Job.Result.Refused("PostgreSQL is running"));
+    } else if (!disk.isUsable() || machine.has(Trouble.JOBS_FAIL) || fork < disk.oldest) {
+      machine.suspect = true;
+      finish(new Job.Result.Failed("pg_rewind failed"));
+    } else if (source.disk.checkpointTimeline == disk.log.timeline()
+        || fork >= disk.log.recordEnd()) {
+      finish(new Job.Result.Done());
+    } else {
+      KeptData.rewinds(machine, source.disk.log, job, fork);
+      disk.role = Data.Role.HALF_REWOUND;
+      world.faults.aim(Faults.Moment.COPYING, machine);
+      then(
+          200,
+          3000,
+          () -> {
+            if (!isAvailable(source)) {
+              finish(new Job.Result.Failed("the connection was lost"));
+              return;
+            }
+            install(source, fork);
+            world.saw(Seen.REWOUND);
+            finish(new Job.Result.Done());
+          });
+    }
+  }
+
+  private void copy(Postgres source, Job.Clone job) {
+    if (machine.postgres != null) {
+      finish(new Job.Result.Refused("PostgreSQL is running"));
+      return;
+    }
+    KeptData.clones(machine, source.disk, job);
+    long start = source.disk.log.end();
+    world.faults.aim(Faults.Moment.COPYING, machine);
+    then(
+        300,
+        4000,
+        () -> {
+          if (!isAvailable(source) || machine.has(Trouble.JOBS_FAIL)) {
+            finish(new Job.Result.Failed("pg_basebackup failed"));
+            return;
+          }
+          world.saw(machine.disk == null ? Seen.CLONED : job.keep() ? Seen.KEPT : Seen.RECLONED);
+          install(source, start);
+          machine.reinit = false;
+          finish(new Job.Result.Done());
+        });
+  }
+
+  private void install(Postgres source, long redo) {
+    Disk disk =
+        new Disk(source.disk.system, source.disk.log, Data.Role.STANDBY, Server.Ending.IN_RECOVERY);
+    disk.redo = redo;
+    disk.oldest = Log.segmentStart(redo);
+    disk.highestTimeline = source.disk.highestTimeline;
+    machine.disk = disk;
+    machine.recoveryFailed = false;
+  }
+}

@@ -1,0 +1,67 @@
+package org.rale.pg.sim;
+
+/** A WAL sender and its receiver. If the network is cut, neither notices the other's end. */
+final class Link {
+
+  final Postgres source;
+  final Machine standby;
+
+  /** What the sender knows of the standby. */
+  long flushed;
+
+  long replayed;
+
+  private long heardAt;
+  private boolean closed;
+
+  Link(Postgres source, Machine standby) {
+    this.source = source;
+    this.standby = standby;
+    heardAt = standby.world.now();
+  }
+
+  void close() {
+    closed = true;
+  }
+
+  long silentMs() {
+    return standby.world.now() - heardAt;
+  }
+
+  boolean hasEndedAtSource() {
+    return hasEnded(source.machine, standby);
+  }
+
+  boolean hasEndedAtStandby() {
+    return hasEnded(standby, source.machine);
+  }
+
+  private boolean hasEnded(Machine here, Machine there) {
+    // The agent sets wal_sender_timeout and wal_receiver_timeout to ttl.
+    boolean timedOut = silentMs() >= here.world.plan.ttlMs();
+    closed |= timedOut;
+    return timedOut || (closed && here.reaches(there));
+  }
+
+  /** Reports the standby's positions, and then sends it more WAL. */
+  void transfer(long replayedNow) {
+    if (closed || source.hung || !standby.reaches(source.machine)) {
+      return;
+    }
+    Disk disk = standby.disk;
+    Log offered = source.disk.log;
+    heardAt = standby.world.now();
+    flushed = disk.log.end();
+    replayed = replayedNow;
+    if (flushed < source.disk.oldest || !offered.contains(disk.log.complete())) {
+      close();
+    } else if (offered.end() > flushed) {
+      // A message that does not reach the end of the WAL ends on a page boundary.
+      long limit = flushed + (standby.has(Trouble.SLOW_LINK) ? 1 : 64) * Log.PAGE;
+      if (!standby.has(Trouble.SLOW_LINK) || standby.world.dice.chance(0.2)) {
+        disk.log = offered.cut(limit - limit % Log.PAGE);
+        disk.highestTimeline = Math.max(disk.highestTimeline, offered.timeline());
+      }
+    }
+  }
+}

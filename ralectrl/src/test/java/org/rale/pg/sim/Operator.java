@@ -1,0 +1,121 @@
+package org.rale.pg.sim;
+
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Update;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Policy;
+
+/** Does what the commands of rale-pg do to the store and to the configuration. */
+final class Operator {
+  private static final long REQUEST_MS = 30_000;
+
+  private final World world;
+
+  Operator(World world) {
+    this.world = world;
+  }
+
+  void switchover(String target) {
+    ClusterState state = world.store.state();
+    if (state.has(Key.PRIMARY)
+        && !state.has(Key.SWITCHOVER)
+        && !state.has(Key.PAUSE)
+        && !state.holder().equals(target)) {
+      world.store.write(Update.NONE.putFor(Key.SWITCHOVER, "to=" + target, REQUEST_MS));
+    }
+  }
+
+  void request(String verb, Machine machine) {
+    Entry request = world.store.state().get(Key.REQUEST);
+    if (!request.exists() || request.word(0).equals("done")) {
+      long lease = world.store.grant(REQUEST_MS);
+      String value = verb + " " + machine.name + " " + lease;
+      world.store.write(Update.NONE.put(Key.REQUEST.path(), value, lease));
+    }
+  }
+
+  /** Changes the mode on one server after the other. */
+  void changeMode(Policy.Mode mode) {
+    for (Machine machine : world.machines) {
+      world.after(0, 1000, () -> configure(machine, mode, machine.configured.mayLead()));
+    }
+  }
+
+  void configure(Machine machine, Policy.Mode mode, boolean mayLead) {
+    machine.configured = world.plan.policy(machine.name, mode, mayLead);
+    world.commits.configured(mode);
+    world.trace(machine, "is configured with mode " + mode + ", may lead:", mayLead);
+    if (world.dice.chance(0.3)) {
+      request("reload", machine);
+    }
+    if (machine.agent != null) {
+      machine.agent.post(new Input.ReloadRequested());
+    }
+  }
+
+  void pause(long forMs) {
+    world.saw(Seen.PAUSED);
+    world.store.write(Update.NONE.put(Key.PAUSE, "a"));
+    world.schedule.after(forMs, this::resume);
+  }
+
+  void resume() {
+    world.store.write(Update.NONE.delete(Key.PAUSE));
+  }
+
+  /** Returns whether a running server has data with which the rules allow a promotion. */
+  boolean hasCandidate() {
+    ClusterState state = world.store.state();
+    Log known = world.commits.known();
+    for (Machine machine : world.machines) {
+      if (machine.up && machine.hasUsableData() && state.syncAllows(machine.name)) {
+        Log own = machine.disk.log;
+        boolean lossless = state.has(Key.SYNC) || machine.policy.mode() != Policy.Mode.OFF;
+        long allowed = lossless ? 0 : world.plan.maximumLag();
+        boolean current =
+            known == null
+                || (own.timeline() >= known.timeline()
+                    && known.end() - own.shared(known) <= allowed);
+        if (current && own.stint().managed) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Runs {@code rale-pg failover} if no server can be promoted, and the target is a standby. */
+  void forceIfStuck(Machine target) {
+    ClusterState state = world.store.state();
+    Member member = state.member(target.name);
+    if (state.has(Key.PRIMARY)
+        || state.has(Key.HANDOVER)
+        || state.has(Key.PAUSE)
+        || world.store.isDown()
+        || member == null
+        || member.state() != Member.State.REPLICA
+        || !target.hasUsableData()
+        || hasCandidate()) {
+      return;
+    }
+    Position position = new Position(member.timeline(), member.replayed());
+    Update update =
+        Update.NONE
+            .put(Key.POSITION, position.encode())
+            .put(Key.ABANDONED, state.get(Key.TIMELINE).value())
+            .putFor(Key.HANDOVER, target.name, REQUEST_MS);
+    world.saw(Seen.FORCED);
+    world.trace(target, "FAILOVER IS FORCED at", position.encode());
+    Log kept = world.logAt(position);
+    world.commits.forced(
+        target,
+        kept != null && target.disk.log.contains(kept)
+            ? kept
+            : target.disk.log.cut(position.lsn()));
+    world.store.write(state.has(Key.SYNC) ? update.put(Key.SYNC, target.name + " -") : update);
+  }
+}

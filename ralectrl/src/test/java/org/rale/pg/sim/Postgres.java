@@ -1,0 +1,304 @@
+package org.rale.pg.sim;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Server;
+
+/** A postmaster and its children, from one start to their end. */
+final class Postgres {
+  private static final long NEVER = Long.MAX_VALUE;
+
+  final Machine machine;
+  final Disk disk;
+  final Startup recovery;
+  final SyncCommit syncCommit;
+
+  /** The WAL senders to other servers. */
+  final List<Link> senders = new ArrayList<>();
+
+  /** Whether no process gets anything done. Only a kill helps. */
+  boolean hung;
+
+  /** Until when the agent gets no session, although clients keep theirs. */
+  long refusingUntil;
+
+  /** Whether a client of logical decoding is connected that confirms nothing. */
+  boolean logicalSender;
+
+  /** Whether faults have left nobody who could fence this server in time. */
+  boolean unguarded;
+
+  long activity;
+  long lastAcknowledgedAt = -1;
+
+  private final World world;
+  private @Nullable Stint stint;
+  private long readyAt;
+  private long crashAt = NEVER;
+  private long stopAt = NEVER;
+  private long deadAt = NEVER;
+  private long checkpointAt = NEVER;
+  private int crashes;
+
+  Postgres(Machine machine, @Nullable Address source, String syncNames) {
+    this.machine = machine;
+    world = machine.world;
+    disk = machine.disk;
+    recovery = new Startup(this, source);
+    syncCommit = new SyncCommit(this, syncNames);
+    readyAt = world.in(50, 400);
+    disk.log = disk.log.complete();
+  }
+
+  /** Returns whether a client could write now, or as soon as a hang or a crash recovery ends. */
+  boolean isWritable() {
+    return stint != null && (stopAt == NEVER || hung);
+  }
+
+  boolean isInRecovery() {
+    return stint == null;
+  }
+
+  boolean isPromotedByHand() {
+    return stint != null && !stint.managed;
+  }
+
+  boolean isDying() {
+    return deadAt != NEVER;
+  }
+
+  boolean isStopping() {
+    return stopAt != NEVER;
+  }
+
+  boolean isReady() {
+    return world.now() >= readyAt && (stint != null || recovery.isConsistent());
+  }
+
+  boolean acceptsConnections() {
+    return isReady() && !hung && !isStopping() && !isDying();
+  }
+
+  boolean answersAgent() {
+    return acceptsConnections() && world.now() >= refusingUntil;
+  }
+
+  void tick() {
+    long now = world.now();
+    if (now >= deadAt) {
+      end();
+      return;
+    }
+    if (hung || now < readyAt) {
+      return;
+    }
+    if (machine.has(Trouble.POSTMASTER_CRASHES) || machine.has(Trouble.BACKENDS_CRASH)) {
+      crashAt = crashAt == NEVER ? world.in(0, 1500) : crashAt;
+      if (now >= crashAt) {
+        crash(machine.has(Trouble.POSTMASTER_CRASHES));
+        return;
+      }
+    }
+    syncCommit.tick();
+    if (!senders.isEmpty()) {
+      senders.removeIf(Link::hasEndedAtSource);
+    }
+    if (stint != null) {
+      archive();
+    }
+    if (isStopping()) {
+      shutDown();
+    } else if (stint == null) {
+      recovery.tick();
+    } else {
+      serve();
+    }
+  }
+
+  private void serve() {
+    if (world.clientsAreBusy || world.dice.chance(world.plan.writeChance())) {
+      write(world.dice.between(1, 200));
+      if (world.dice.chance(0.9)) {
+        stint.commit();
+        disk.unloggedRows = true;
+      }
+    }
+    long safe = stint.lastCommit(syncCommit.released());
+    if (safe > stint.acknowledged) {
+      stint.acknowledged = safe;
+      lastAcknowledgedAt = world.now();
+      world.commits.acknowledged(machine, stint, syncCommit.waits());
+    }
+    if (world.now() >= checkpointAt) {
+      checkpoint();
+    }
+  }
+
+  /** Appends records. */
+  void write(long records) {
+    stint.end += records * Log.RECORD;
+    disk.log = stint.upTo(stint.end);
+  }
+
+  void checkpoint() {
+    if (stint != null) {
+      write(1);
+      disk.redo = stint.end;
+      disk.checkpointTimeline = stint.timeline;
+      checkpointAt = world.in(20_000, 60_000);
+    }
+  }
+
+  private void archive() {
+    if (!world.plan.archive() || machine.has(Trouble.ARCHIVE_FAILS)) {
+      return;
+    }
+    if (disk.unarchived() > 0
+        && world.dice.chance(machine.has(Trouble.ARCHIVE_SLOW) ? 0.01 : 0.7)) {
+      stint.archived += Log.SEGMENT;
+      activity++;
+    }
+  }
+
+  /** Makes the server writable, on the timeline of its data or on a new one. */
+  void open(long timeline, boolean managed) {
+    Log base = disk.log.complete();
+    stint = new Stint(machine.name, timeline, base, managed);
+    boolean resumed = timeline == base.timeline();
+    if (resumed) {
+      stint.archived = base.stint().archived;
+    }
+    world.trace(machine, resumed ? "RESUMES" : "IS PROMOTED to " + stint + " from", base);
+    OneWriter.check(world, machine);
+    if (managed) {
+      world.timelines.opened(stint);
+      world.commits.opened(machine, stint);
+      if (world.plan.archive() && !resumed) {
+        world.archivedHistories.add(timeline);
+      }
+    }
+    world.stints.add(stint);
+    write(1);
+    disk.ending = Server.Ending.CRASHED;
+    disk.highestTimeline = Math.max(disk.highestTimeline, timeline);
+    // The checkpoint that follows a promotion is spread.
+    checkpointAt = world.dice.chance(0.5) ? world.in(100, 2000) : world.in(30_000, 200_000);
+    if (managed) {
+      world.saw(resumed ? Seen.RESUMED : Seen.PROMOTED);
+      world.faults.aim(resumed ? Faults.Moment.RESUMED : Faults.Moment.PROMOTED, machine);
+    }
+  }
+
+  /** Begins a fast shutdown. */
+  void stop() {
+    if (!isStopping()) {
+      stopAt = machine.has(Trouble.SLOW_CHECKPOINT) ? world.in(1000, 6000) : world.in(50, 400);
+      recovery.disconnect();
+    }
+  }
+
+  private void shutDown() {
+    if (world.now() < stopAt) {
+      activity++;
+    } else if (stint == null) {
+      disk.redo = recovery.replayed;
+      end();
+    } else if (logicalSender) {
+      world.saw(Seen.SHUTDOWN_HELD);
+    } else if (disk.ending != Server.Ending.CLEAN) {
+      if (world.plan.archive()) {
+        write((Log.SEGMENT - stint.end % Log.SEGMENT) / Log.RECORD + 1);
+      }
+      checkpoint();
+      disk.ending = Server.Ending.CLEAN;
+      activity++;
+    } else if (senders.stream().allMatch(link -> link.flushed >= stint.end)
+        && (unarchived() == 0 || machine.has(Trouble.ARCHIVE_FAILS))) {
+      end();
+    }
+  }
+
+  int unarchived() {
+    return world.plan.archive() ? disk.unarchived() : 0;
+  }
+
+  /** Lets the postmaster exit, or reinitialize after the crash of a backend. */
+  void crash(boolean postmaster) {
+    crashAt = NEVER;
+    world.trace(machine, "crash of", postmaster ? "the postmaster" : "a backend");
+    if (postmaster || isStopping() || !isReady()) {
+      end();
+      return;
+    }
+    crashes++;
+    activity++;
+    readyAt = world.in(200, 2000);
+    senders.forEach(Link::close);
+    senders.clear();
+    disk.unloggedRows = false;
+    if (stint == null) {
+      recovery.restart();
+    } else {
+      syncCommit.abortWaiting(stint.end);
+    }
+  }
+
+  /** Kills all processes. They go on working until they are gone. */
+  void kill() {
+    kill(world.plan.marginMs() - 300);
+  }
+
+  void kill(long withinMs) {
+    long most = world.dice.chance(0.6) ? 100 : withinMs - World.TICK_MS;
+    deadAt = Math.min(deadAt, world.in(most / 2, most));
+  }
+
+  void end() {
+    world.trace(machine, "PostgreSQL has ended:", disk);
+    recovery.disconnect();
+    senders.forEach(Link::close);
+    machine.postgres = null;
+    machine.guard = null;
+    if (machine.agent != null && world.dice.chance(0.95)) {
+      machine.agent.post(new Input.ServerChanged());
+    }
+    if (stint != null && disk.ending == Server.Ending.CLEAN) {
+      world.faults.aim(Faults.Moment.SHUT_DOWN, machine);
+    }
+  }
+
+  /** Returns what the agent sees. */
+  Server look() {
+    long silentMs = machine.guard == null ? 0 : machine.guard.silentMs();
+    Server.Vitals vitals = new Server.Vitals(activity, crashes, silentMs, recovery.source);
+    if (!answersAgent()) {
+      Server.Cause cause = Server.Cause.REFUSING;
+      if (hung) {
+        cause = Server.Cause.SILENT;
+      } else if (isStopping() || isDying()) {
+        cause = Server.Cause.STOPPING;
+      } else if (!isReady()) {
+        cause = Server.Cause.STARTING;
+      }
+      return new Server.Unavailable(vitals, cause, stint != null, "");
+    }
+    if (stint == null) {
+      return recovery.look(vitals);
+    }
+    List<Server.Sender> rows = new ArrayList<>();
+    for (Link link : senders) {
+      String name = link.standby.name;
+      rows.add(new Server.Sender(name, link.flushed, link.replayed, syncCommit.counts(name)));
+    }
+    if (logicalSender) {
+      rows.add(new Server.Sender("decoder", 0, 0, false));
+    }
+    rows.sort(Comparator.comparingLong(Server.Sender::flushed).reversed());
+    return new Server.Primary(
+        vitals, disk.checkpointTimeline, syncCommit.sessionNames(), rows, unarchived());
+  }
+}

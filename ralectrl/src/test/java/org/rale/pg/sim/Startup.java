@@ -1,0 +1,237 @@
+package org.rale.pg.sim;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Server;
+
+/** The startup process and the WAL receiver of a standby. */
+final class Startup {
+  /** wal_retrieve_retry_interval. */
+  private static final long RETRY_MS = 5_000;
+
+  /** max_standby_streaming_delay. */
+  static final long READER_DELAY_MS = 30_000;
+
+  /** How many records a slow replay applies in a tick. */
+  static final long SLOW_RECORDS = 8;
+
+  /** primary_conninfo. */
+  @Nullable Address source;
+
+  long replayed;
+  long pausedUntil;
+  long blockedUntil;
+  boolean needsRestart;
+  boolean useArchive = true;
+
+  private final Postgres postgres;
+  private final Machine machine;
+  private final World world;
+  private final Disk disk;
+  private @Nullable Link link;
+  private boolean sourceChanged;
+  private boolean hasReceived;
+  private boolean restoring;
+  private long retryAt;
+  private long progressAt = Long.MIN_VALUE / 2;
+
+  /** The timeline that a requested promotion leads to; 0 if none is requested. */
+  private long promoteTo;
+
+  private boolean byHand;
+
+  Startup(Postgres postgres, @Nullable Address source) {
+    this.postgres = postgres;
+    this.source = source;
+    machine = postgres.machine;
+    world = machine.world;
+    disk = postgres.disk;
+    if (disk.ending != Server.Ending.IN_RECOVERY) {
+      disk.consistentAt = disk.log.recordEnd();
+    }
+    replayed = disk.redo;
+  }
+
+  boolean isConsistent() {
+    return replayed >= disk.consistentAt && !disk.damaged;
+  }
+
+  boolean isPromoting() {
+    return promoteTo != 0;
+  }
+
+  boolean isStreaming() {
+    return link != null;
+  }
+
+  boolean streamsFrom(Machine other) {
+    return link != null && link.source == other.postgres && link.silentMs() < 1000;
+  }
+
+  /** Returns whether an agent's promotion is under way, and replay has just advanced. */
+  boolean isPromotionAdvancing() {
+    return promoteTo != 0 && !byHand && world.now() - progressAt <= 200;
+  }
+
+  /** Returns the WAL that a session sees. The received position is unknown after a start. */
+  Log visible() {
+    return hasReceived ? disk.log : disk.log.cut(replayed);
+  }
+
+  void follow(Address address) {
+    sourceChanged |= !address.equals(source);
+    source = address;
+    retryAt = 0;
+  }
+
+  void promote(long timeline, boolean manually) {
+    if (promoteTo == 0 || !manually) {
+      promoteTo = timeline;
+      byHand = manually;
+    }
+    pausedUntil = 0;
+  }
+
+  void disconnect() {
+    if (link != null) {
+      link.close();
+      link = null;
+      retryAt = 0;
+    }
+  }
+
+  /** Begins again at the last restart point, as after the crash of a backend. */
+  void restart() {
+    disconnect();
+    disk.log = disk.log.complete();
+    replayed = disk.redo;
+    hasReceived = false;
+    promoteTo = 0;
+  }
+
+  void tick() {
+    if (disk.damaged || (needsRestart && promoteTo != 0)) {
+      machine.recoveryFailed = disk.damaged;
+      postgres.end();
+      return;
+    }
+    if (disk.ending != Server.Ending.IN_RECOVERY) {
+      disk.ending = Server.Ending.IN_RECOVERY;
+      disk.unloggedRows = false;
+    }
+    if (link != null && link.hasEndedAtStandby()) {
+      disconnect();
+    } else if (link != null) {
+      link.transfer(replayed);
+    }
+    restoring = false;
+    if (replayed < disk.log.recordEnd()) {
+      replay();
+    }
+    if (replayed >= disk.log.recordEnd() && !needsRestart && world.now() >= pausedUntil) {
+      findMoreWal();
+    }
+  }
+
+  private void replay() {
+    if (needsRestart || world.now() < Math.max(pausedUntil, blockedUntil)) {
+      return;
+    }
+    long records = machine.has(Trouble.SLOW_REPLAY) ? SLOW_RECORDS : 8192;
+    replayed = Math.min(disk.log.recordEnd(), replayed + records * Log.RECORD);
+    disk.consistentAt = Math.max(disk.consistentAt, replayed - 4 * Log.SEGMENT);
+    disk.redo = Math.max(disk.redo, replayed - 8 * Log.SEGMENT);
+    postgres.activity++;
+    progressAt = world.now();
+    if (promoteTo != 0 && replayed < disk.log.recordEnd()) {
+      world.saw(Seen.PROMOTION_REPLAYS);
+    }
+  }
+
+  /** Only here does the startup process act on a new source, or on a request to promote. */
+  private void findMoreWal() {
+    if (sourceChanged || promoteTo != 0) {
+      sourceChanged = false;
+      disconnect();
+    }
+    if (link != null || (promoteTo == 0 && world.now() < retryAt)) {
+      return;
+    }
+    if (useArchive && world.plan.archive()) {
+      restoring = machine.has(Trouble.RESTORE_HANGS);
+      if (restoring || restore()) {
+        return;
+      }
+    }
+    if (promoteTo != 0) {
+      postgres.open(promoteTo, !byHand);
+      promoteTo = 0;
+    } else {
+      retryAt = world.now() + RETRY_MS;
+      connect();
+    }
+  }
+
+  /** Fetches a segment of the newest timeline in the archive that continues the local WAL. */
+  private boolean restore() {
+    Log local = disk.log.complete();
+    for (int index = world.stints.size() - 1; index >= 0; index--) {
+      Stint stint = world.stints.get(index);
+      if (stint.managed && stint.upTo(stint.end).contains(local)) {
+        Log next =
+            stint.upTo(stint.end).cut(Log.segmentStart(local.end() + Log.RECORD) + Log.SEGMENT);
+        if (next.end() % Log.SEGMENT != 0
+            || next.end() > next.stint().archived
+            || next.end() <= disk.log.end()) {
+          return false;
+        }
+        disk.log = next;
+        disk.highestTimeline = Math.max(disk.highestTimeline, next.timeline());
+        hasReceived = false;
+        world.saw(Seen.RESTORED);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void connect() {
+    Machine other = source == null ? null : world.machine(source.host());
+    Postgres server = other == null ? null : other.postgres;
+    if (server == null
+        || other == machine
+        || !server.acceptsConnections()
+        || !machine.reaches(other)
+        || machine.has(Trouble.WRONG_PASSWORD)
+        || !canStream(disk, server.disk)) {
+      return;
+    }
+    world.trace(machine, "streams from", other);
+    if (server.isInRecovery()) {
+      world.saw(Seen.CASCADED);
+    }
+    disk.log = disk.log.complete();
+    link = new Link(server, machine);
+    server.senders.add(link);
+    hasReceived = true;
+  }
+
+  static boolean canStream(Disk standby, Disk source) {
+    return source.log.contains(standby.log.complete()) && standby.log.recordEnd() >= source.oldest;
+  }
+
+  Server.Standby look(Server.Vitals vitals) {
+    Server.Replay replay = Server.Replay.IDLE;
+    if (needsRestart) {
+      replay = Server.Replay.NEEDS_RESTART;
+    } else if (world.now() < pausedUntil) {
+      replay = Server.Replay.PAUSED;
+    } else if (replayed < disk.log.recordEnd()) {
+      replay = world.now() < blockedUntil ? Server.Replay.BLOCKED : Server.Replay.BUSY;
+    } else if (restoring) {
+      replay = Server.Replay.RESTORING;
+    }
+    return new Server.Standby(
+        vitals, replayed, link != null, link == null ? 0 : link.silentMs(), replay);
+  }
+}

@@ -1,0 +1,162 @@
+package org.rale.pg.sim;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.rale.bytes.MalformedException;
+import org.rale.dstore.DStore;
+import org.rale.dstore.Origin;
+import org.rale.dstore.Outcome;
+import org.rale.dstore.StoreCodec;
+import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnOp;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Update;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** The real {@link DStore} behind the real {@link ClusterStore}, with leases that expire. */
+final class Store implements ClusterStore.Channel {
+  private static final List<Key> KEYS = List.of(Key.values());
+
+  /** Until when a write that has timed out may still be applied. */
+  long lateWritesUntil;
+
+  final ClusterStore client = new ClusterStore(this, "sim");
+
+  private final World world;
+  private final DStore table = new DStore();
+  private final Map<Long, Long> expiries = new LinkedHashMap<>();
+  private long nextExpiry = Long.MAX_VALUE;
+  private ClusterState state = ClusterState.EMPTY;
+  private long downUntil;
+
+  Store(World world) {
+    this.world = world;
+  }
+
+  ClusterState state() {
+    return state;
+  }
+
+  boolean isDown() {
+    return world.now() < downUntil;
+  }
+
+  /** Takes the majority away. Leases wait meanwhile. */
+  void fail(long forMs) {
+    long added = Math.max(0, world.now() + forMs - Math.max(downUntil, world.now()));
+    downUntil = Math.max(downUntil, world.now()) + added;
+    expiries.replaceAll((lease, at) -> at + added);
+  }
+
+  void heal() {
+    downUntil = 0;
+  }
+
+  void expireLeases() {
+    if (world.now() < nextExpiry || isDown()) {
+      return;
+    }
+    nextExpiry = Long.MAX_VALUE;
+    for (long lease : List.copyOf(expiries.keySet())) {
+      if (expiries.get(lease) <= world.now()) {
+        world.trace("store", "lease expires:", lease);
+        apply(new StoreCommand.LeaseExpire(lease));
+      } else {
+        nextExpiry = Math.min(nextExpiry, expiries.get(lease));
+      }
+    }
+  }
+
+  /** Applies an operator's update. */
+  boolean write(Update update) {
+    try {
+      return client.write(update);
+    } catch (Failure e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  long grant(long ttlMs) {
+    return ((Outcome.LeaseGranted) apply(new StoreCommand.LeaseGrant(Origin.NONE, ttlMs))).lease();
+  }
+
+  @Override
+  public Response ask(Request request) throws Failure {
+    if (request instanceof Request.Keys keys) {
+      return new Response.KeyList(table.keys(keys.prefix(), keys.limit()), false, 0);
+    }
+    if (request instanceof Request.LeaseKeepAlive renewal) {
+      var lease = table.lease(renewal.lease());
+      if (lease == null) {
+        throw leaseMissing();
+      }
+      expiries.put(lease.id(), world.now() + lease.ttlMs());
+      return new Response.LeaseKept(lease.id(), lease.ttlMs());
+    }
+    StoreCommand command = ((Request.Change) request).command();
+    Outcome outcome =
+        command instanceof StoreCommand.Txn txn && isRead(txn) ? table.read(txn) : apply(command);
+    if (outcome instanceof Outcome.Txn txn) {
+      return new Response.Txn(txn.succeeded(), txn.revision(), txn.results());
+    } else if (outcome instanceof Outcome.LeaseGranted granted) {
+      return new Response.LeaseGranted(granted.lease(), granted.ttlMs());
+    } else if (outcome instanceof Outcome.LeaseEnded ended) {
+      return new Response.LeaseRevoked(ended.lease(), ended.deleted(), ended.revision());
+    }
+    throw leaseMissing();
+  }
+
+  private static boolean isRead(StoreCommand.Txn txn) {
+    return txn.then().isEmpty() || txn.then().get(0) instanceof TxnOp.Get;
+  }
+
+  private static Failure leaseMissing() {
+    return Failure.replied(ErrorCode.LEASE_NOT_FOUND, "the lease has ended", List.of(), null, null);
+  }
+
+  /** Applies a change, and returns its outcome. */
+  Outcome apply(StoreCommand command) {
+    Outcome outcome;
+    ClusterState before = state;
+    try {
+      outcome = table.apply(table.appliedIndex() + 1, StoreCodec.encode(command));
+      if (outcome instanceof Outcome.LeaseGranted granted) {
+        expiries.put(granted.lease(), world.now() + granted.ttlMs());
+        nextExpiry = Math.min(nextExpiry, world.now() + granted.ttlMs());
+      } else if (outcome instanceof Outcome.LeaseEnded ended) {
+        expiries.remove(ended.lease());
+        state = ended.deleted() > 0 ? client.read() : state;
+      } else if (outcome instanceof Outcome.Txn txn && txn.succeeded()) {
+        state = client.read();
+      }
+    } catch (Failure | MalformedException e) {
+      throw new IllegalStateException(e);
+    }
+    if (state != before) {
+      announce(before);
+    }
+    return outcome;
+  }
+
+  private void announce(ClusterState before) {
+    for (Key key : world.isTraced() ? KEYS : List.<Key>of()) {
+      if (before.get(key).revision() != state.get(key).revision()) {
+        world.trace("store", key, state.get(key));
+      }
+    }
+    world.commits.storeChanged(before, state);
+    world.faults.storeChanged(before, state);
+    for (Machine machine : world.machines) {
+      boolean hears = !machine.has(Trouble.WATCH_LOST) && !machine.has(Trouble.STORE_CUT);
+      if (machine.agent != null && hears) {
+        machine.agent.announceChange();
+      }
+    }
+  }
+}

@@ -1,0 +1,217 @@
+package org.rale.pg.sim;
+
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Policy;
+import org.rale.sim.Dice;
+import org.rale.sim.SimFailure;
+
+/** Demands that a cluster without faults becomes whole, and survives the loss of its primary. */
+final class Trials {
+  /** Covers a stall, a rewind and a clone, one after the other. */
+  private static final long SETTLE_MS = 120_000;
+
+  private static final long FAILOVER_SLACK_MS = 3_000;
+
+  private final World world;
+  private final Dice dice;
+
+  Trials(World world) {
+    this.world = world;
+    dice = world.dice;
+  }
+
+  /** Waits until the cluster is whole, and forces a failover if no server may be promoted. */
+  Machine settle() {
+    long end = world.now() + SETTLE_MS;
+    while (!world.await(3_000, this::isWhole)) {
+      require(world.now() < end, "the cluster does not become whole");
+      world.operator.forceIfStuck(dice.pick(world.machines));
+    }
+    return world.primary();
+  }
+
+  private boolean isWhole() {
+    Machine primary = world.primary();
+    ClusterState state = world.store.state();
+    if (primary == null
+        || !state.holder().equals(primary.name)
+        || state.has(Key.SWITCHOVER)
+        || (state.has(Key.REQUEST) && !state.get(Key.REQUEST).word(0).equals("done"))
+        || world.now() - primary.postgres.lastAcknowledgedAt > 500
+        || primary.postgres.lastAcknowledgedAt < 0) {
+      return false;
+    }
+    for (Machine machine : world.machines) {
+      Postgres postgres = machine.postgres;
+      Member member = state.member(machine.name);
+      if (postgres == null
+          || member == null
+          || machine.agent == null
+          || machine.agent.stopRequested
+          || machine.reinit
+          || !machine.policy.equals(machine.configured)
+          || !postgres.answersAgent()
+          || (machine == primary
+              ? member.state() != Member.State.PRIMARY
+              : !isCaughtUp(machine, primary) || !member.streaming())) {
+        return false;
+      }
+    }
+    return primary.policy.mode() == Policy.Mode.OFF
+        ? !state.has(Key.SYNC)
+        : state.get(Key.SYNC).word(0).equals(primary.name)
+            && primary.postgres.syncCommit.counts(state.get(Key.SYNC).word(1));
+  }
+
+  private static boolean isCaughtUp(Machine standby, Machine primary) {
+    Startup recovery = standby.postgres.recovery;
+    return recovery.streamsFrom(primary)
+        && !recovery.needsRestart
+        && standby.world.now() >= recovery.blockedUntil
+        && standby.disk.role == Data.Role.STANDBY
+        && primary.disk.log.end() - recovery.replayed < 8 * Log.PAGE;
+  }
+
+  /** Waits until the cluster has been whole for long enough that no earlier fault has an effect. */
+  Machine calmDown() {
+    for (int attempt = 0; attempt < 10; attempt++) {
+      Machine primary = settle();
+      Postgres postgres = primary.postgres;
+      long until = Math.max(world.now() + 3_000, world.store.lateWritesUntil);
+      if (!world.await(until - world.now(), () -> primary.postgres != postgres)
+          && settle() == primary) {
+        return primary;
+      }
+    }
+    throw new SimFailure("the primary keeps changing without faults");
+  }
+
+  /** Tries one piece of daily work. */
+  void maintain() {
+    int choice = dice.below(8);
+    if (choice > 3) {
+      return;
+    }
+    Machine primary = calmDown();
+    world.trace("trial", "of daily work", choice);
+    Postgres before = primary.postgres;
+    if (choice == 0) {
+      world.operator.request("restart", primary);
+      require(
+          world.await(30_000, () -> primary.postgres != before), "the primary is not restarted");
+      require(world.await(30_000, () -> world.primary() != null), "the primary does not return");
+      require(
+          primary.isWritable() && primary.disk.unloggedRows, "a restart empties unlogged tables");
+      world.saw(Seen.TRIAL_RESTART);
+    } else if (choice == 1) {
+      primary.endAgent(dice.between(300, 900));
+      boolean ended = world.await(world.plan.ttlMs(), () -> primary.postgres != before);
+      require(!ended, "a restart of the agent stops PostgreSQL");
+    } else if (choice == 2) {
+      switchOver(primary);
+    } else {
+      Machine standby = standbyOf(primary);
+      standby.suspect = false;
+      world.faults.strike(
+          dice.chance(0.5) ? Fault.WRONG_PASSWORD : Fault.NETWORK_CUT, standby, 35_000);
+      standby.postgres.recovery.disconnect();
+      Postgres serving = standby.postgres;
+      primary.disk.oldest = Math.min(primary.disk.oldest, standby.disk.oldest);
+      require(
+          !world.await(35_000, () -> standby.postgres != serving),
+          "a standby with good data is stopped");
+    }
+  }
+
+  private void switchOver(Machine primary) {
+    String synchronous = world.store.state().synchronousStandby();
+    Machine target = synchronous.isEmpty() ? standbyOf(primary) : world.machine(synchronous);
+    world.faults.strike(dice.pick(List.of(Fault.LOGICAL_SENDER, Fault.BULK_LOAD)), primary, 0);
+    world.operator.switchover(target.name);
+    world.await(
+        25_000,
+        () ->
+            target.isWritable()
+                || (world.primary() == primary && !world.store.state().has(Key.SWITCHOVER)));
+    boolean refused = primary.isWritable() && world.store.state().has(Key.SWITCHOVER_REFUSAL);
+    require(target.isWritable() || refused, "the switchover is neither done nor refused");
+  }
+
+  private Machine standbyOf(Machine primary) {
+    return dice.pick(world.machines.stream().filter(machine -> machine != primary).toList());
+  }
+
+  /** Takes the primary away, in half of the runs with an obstacle on the standbys. */
+  void loseThePrimary() {
+    Machine primary = calmDown();
+    long limit = world.plan.ttlMs() + FAILOVER_SLACK_MS;
+    List<Machine> standbys = world.machines.stream().filter(machine -> machine != primary).toList();
+    Fault fault =
+        dice.chance(0.5)
+            ? Fault.POWER_LOST
+            : dice.pick(
+                List.of(
+                    Fault.REPLAY_BLOCKED,
+                    Fault.RESTORE_HANGS,
+                    Fault.SLOW_CHECKPOINT,
+                    Fault.SLOW_REPLAY,
+                    Fault.SESSIONS_REFUSED,
+                    Fault.BACKENDS_CRASH,
+                    Fault.POSTGRES_HANGS));
+    world.trace("trial", "of a failover with", fault);
+    if (fault == Fault.BACKENDS_CRASH || fault == Fault.POSTGRES_HANGS) {
+      primary.suffer(Trouble.BACKENDS_CRASH, 1_000_000);
+      world.faults.strike(fault, primary, 1_000_000);
+      limit += 4 * (Plan.HEALTH_TIMEOUT_MS + Plan.START_TIMEOUT_MS);
+    } else {
+      if (fault != Fault.POWER_LOST) {
+        standbys.forEach(standby -> world.faults.strike(fault, standby, 1_000_000));
+        limit += obstruct(fault, primary);
+      }
+      primary.lost = true;
+      world.faults.strike(Fault.POWER_LOST, primary, 0);
+    }
+    // In mode strict, the last server accepts writes but acknowledges none.
+    boolean alone = standbys.size() == 1 && primary.policy.mode() == Policy.Mode.STRICT;
+    BooleanSupplier replaced =
+        () -> {
+          Machine next = world.primary();
+          return next != null
+              && next != primary
+              && (alone || next.postgres.lastAcknowledgedAt >= 0);
+        };
+    world.clientsAreBusy = true;
+    require(
+        world.await(limit, replaced), "no server takes over within " + limit + " ms of " + fault);
+    world.saw(Seen.TRIAL_FAILOVER);
+  }
+
+  /** Lets an obstacle take effect, and returns by how much it may delay the failover. */
+  private long obstruct(Fault fault, Machine primary) {
+    if (fault == Fault.SLOW_REPLAY) {
+      // This takes longer to replay than the lock lasts and a start may take, together.
+      primary.postgres.write(
+          (world.plan.ttlMs() + 2 * Plan.START_TIMEOUT_MS) / World.TICK_MS * Startup.SLOW_RECORDS);
+      world.machines.forEach(machine -> machine.disturbedUntil = 0);
+    }
+    world.clientsAreBusy = fault != Fault.SLOW_REPLAY;
+    world.await(500, () -> false);
+    return switch (fault) {
+      case SLOW_REPLAY -> 6 * Plan.START_TIMEOUT_MS;
+      case SESSIONS_REFUSED -> Plan.HEALTH_TIMEOUT_MS + Plan.START_TIMEOUT_MS;
+      case SLOW_CHECKPOINT -> primary.policy.mode() == Policy.Mode.OFF ? 0 : 5_000;
+      default -> 2_000;
+    };
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new SimFailure(otherwise);
+    }
+  }
+}

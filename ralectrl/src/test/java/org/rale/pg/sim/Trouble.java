@@ -1,0 +1,30 @@
+package org.rale.pg.sim;
+
+/** A condition of one machine that lasts for some time. */
+enum Trouble {
+  /** Requests to the store, or their replies, are lost. */
+  STORE_CUT,
+  STORE_SLOW,
+  /** Replies are lost, and writes are applied late. */
+  STORE_FLAKY,
+  /** Changes of keys are not announced. */
+  WATCH_LOST,
+  /** No other PostgreSQL reaches this one. */
+  NETWORK_CUT,
+  SLOW_LINK,
+  SLOW_REPLAY,
+  /** The checkpointer is late, and checkpoints take seconds. */
+  SLOW_CHECKPOINT,
+  RESTORE_HANGS,
+  ARCHIVE_SLOW,
+  ARCHIVE_FAILS,
+  WRONG_PASSWORD,
+  VISITS_HANG,
+  /** A backend crashes soon after each recovery. */
+  BACKENDS_CRASH,
+  /** The postmaster exits soon after each start. */
+  POSTMASTER_CRASHES,
+  JOBS_FAIL;
+
+  static final int COUNT = values().length;
+}

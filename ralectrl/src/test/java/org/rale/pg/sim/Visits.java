@@ -1,0 +1,206 @@
+package org.rale.pg.sim;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.rules.Wal;
+
+/** Carries out the commands of an agent, and reports on its server. */
+final class Visits {
+  private final AgentProcess agent;
+  private final Machine machine;
+  private final World world;
+  private long foundInArchive;
+  private long scanFrom;
+  private long scanEndsAt;
+  private String lastTraced = "";
+
+  Visits(AgentProcess agent) {
+    this.agent = agent;
+    machine = agent.machine;
+    world = machine.world;
+  }
+
+  void begin(List<Command> commands) {
+    agent.after(latency(), () -> proceed(commands, 0));
+  }
+
+  private long latency() {
+    if (machine.has(Trouble.VISITS_HANG) && world.dice.chance(0.5)) {
+      world.saw(Seen.VISIT_HUNG);
+      return machine.endOf(Trouble.VISITS_HANG) - world.now();
+    }
+    return machine.postgres != null && machine.postgres.hung ? 1000 : world.dice.latency(6);
+  }
+
+  private void proceed(List<Command> commands, int index) {
+    String failure = "";
+    if (index < commands.size()) {
+      failure = execute(commands.get(index));
+      world.trace(machine, commands.get(index), failure);
+      if (failure.isEmpty()) {
+        agent.after(latency(), () -> proceed(commands, index + 1));
+        return;
+      }
+    }
+    Input report = new Input.Visited(look(failure));
+    agent.after(latency(), () -> agent.deliver(report));
+  }
+
+  /** Returns why the command failed; empty if it did not. */
+  private String execute(Command command) {
+    Postgres postgres = machine.postgres;
+    if (command instanceof Command.Start start) {
+      return start(start.source(), start.syncNames(), false);
+    } else if (command instanceof Command.Resume resume) {
+      return start(null, resume.syncNames(), true);
+    } else if (command instanceof Command.Reload) {
+      machine.policy = machine.configured;
+      world.saw(Seen.RELOADED);
+      agent.deliver(new Input.Reloaded(machine.policy, "reloaded"));
+    } else if (command instanceof Command.ScanArchive scan) {
+      scanFrom = scan.from();
+      scanEndsAt = world.in(0, 100);
+    } else if (command instanceof Command.Confirm confirm) {
+      if (!confirm.standby()) {
+        machine.reinit = false;
+      } else if (machine.disk != null) {
+        machine.disk.role = Data.Role.STANDBY;
+      }
+    } else if (postgres == null) {
+      return command instanceof Command.Stop ? "" : "PostgreSQL is not running";
+    } else {
+      return execute(command, postgres);
+    }
+    return "";
+  }
+
+  private String execute(Command command, Postgres postgres) {
+    Startup recovery = postgres.recovery;
+    if (command instanceof Command.Stop) {
+      agent.contracts.interrupts(postgres);
+      postgres.stop();
+    } else if (command instanceof Command.EndSenders end) {
+      postgres.logicalSender = false;
+      for (Link link : List.copyOf(postgres.senders)) {
+        if (!end.except().contains(link.standby.name)) {
+          link.close();
+          postgres.senders.remove(link);
+        }
+      }
+    } else if (command instanceof Command.Follow follow) {
+      recovery.follow(follow.source());
+    } else if (command instanceof Command.SetSyncNames set) {
+      postgres.syncCommit.set(set.name());
+      world.faults.aim(Faults.Moment.SYNC_NAMES_SET, machine);
+    } else if (command instanceof Command.UseArchive use) {
+      recovery.useArchive = use.use();
+    } else if (!postgres.answersAgent()) {
+      return "PostgreSQL does not answer";
+    } else if (command instanceof Command.EndReaders) {
+      if (world.now() < recovery.blockedUntil) {
+        world.saw(Seen.READERS_ENDED);
+      }
+      recovery.blockedUntil = 0;
+    } else if (command instanceof Command.Promote promote) {
+      if (!hasDeadline() || machine.guard == null || machine.guard.isStopped()) {
+        return "the guard did not confirm the deadline";
+      }
+      postgres.disk.role = Data.Role.PRIMARY;
+      if (!postgres.isInRecovery()) {
+        return "recovery is not in progress";
+      }
+      recovery.promote(promote.timeline(), false);
+      world.faults.aim(Faults.Moment.PROMOTING, machine);
+    }
+    return "";
+  }
+
+  private boolean hasDeadline() {
+    return machine.deadline != Action.Deadline.NONE && machine.clock() < machine.deadline;
+  }
+
+  private String start(@Nullable Address source, String syncNames, boolean resume) {
+    if (machine.postgres != null) {
+      return "PostgreSQL is already running";
+    }
+    agent.contracts.starts(resume);
+    if (resume) {
+      machine.disk.role = Data.Role.PRIMARY;
+      if (!hasDeadline()) {
+        return "the deadline has passed";
+      }
+    }
+    machine.recoveryFailed = false;
+    machine.guard = new Guard(machine);
+    machine.postgres = new Postgres(machine, source, syncNames);
+    if (resume && machine.disk.damaged) {
+      machine.recoveryFailed = true;
+      machine.postgres.end();
+    } else if (resume) {
+      machine.postgres.open(machine.disk.log.timeline(), true);
+    }
+    return "";
+  }
+
+  private Report look(String failure) {
+    Disk disk = machine.disk;
+    Postgres postgres = machine.postgres;
+    boolean scanning = scan();
+    Server server = new Server.Empty();
+    Data data = Data.NONE;
+    if (disk != null) {
+      server =
+          postgres != null
+              ? postgres.look()
+              : new Server.Stopped(
+                  disk.ending,
+                  machine.recoveryFailed,
+                  disk.unloggedRows && disk.role == Data.Role.UNMANAGED,
+                  world.plan.archive() ? disk.unarchived() : 0);
+      long highest = Math.max(disk.highestTimeline, foundInArchive);
+      data = new Data(disk.system, wal(server, disk), highest, disk.role);
+    }
+    if (world.isTraced()) {
+      String summary = (server + " " + data.role()).replaceAll("vitals=Vitals[^]]*], |=\\d+", "");
+      if (!summary.equals(lastTraced)) {
+        world.trace(machine, "sees " + summary, data.wal().end().encode());
+      }
+      lastTraced = summary;
+    }
+    return new Report(server, data, machine.reinit, scanning, failure, Report.Notes.NONE);
+  }
+
+  private Wal wal(Server server, Disk disk) {
+    if (server instanceof Server.Standby) {
+      return machine.postgres.recovery.visible().wal();
+    } else if (server instanceof Server.Primary) {
+      return disk.log.wal();
+    }
+    long end = disk.log.end();
+    long lsn = disk.ending == Server.Ending.CLEAN ? end - Log.RECORD : end - end % Log.PAGE;
+    return new Wal(new Position(disk.log.timeline(), lsn), disk.log.stint().forks);
+  }
+
+  /** Advances the scan of the archive, and returns whether it is still under way. */
+  private boolean scan() {
+    if (scanFrom == 0 || !world.plan.archive()) {
+      return false;
+    }
+    if (world.now() < scanEndsAt || machine.has(Trouble.RESTORE_HANGS)) {
+      return true;
+    }
+    for (long timeline = scanFrom; world.archivedHistories.contains(timeline); timeline++) {
+      foundInArchive = Math.max(foundInArchive, timeline);
+    }
+    scanFrom = 0;
+    return false;
+  }
+}

@@ -1,0 +1,135 @@
+package org.rale.pg.sim;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Position;
+import org.rale.sim.Coverage;
+import org.rale.sim.Dice;
+import org.rale.sim.Schedule;
+
+/** What the parts of one run share. */
+final class World {
+  /** PostgreSQL and the guards advance in steps of this length. */
+  static final long TICK_MS = 50;
+
+  final Schedule schedule = new Schedule();
+  final Coverage coverage = new Coverage(Seen.values());
+  final List<Machine> machines = new ArrayList<>();
+
+  /** All stints, the oldest first. */
+  final List<Stint> stints = new ArrayList<>();
+
+  /** The timelines whose history files are in the archive. */
+  final Set<Long> archivedHistories = new HashSet<>();
+
+  final Dice dice;
+  final Plan plan;
+  final Store store;
+  final Commits commits = new Commits(this);
+  final Timelines timelines = new Timelines(this);
+  final Operator operator = new Operator(this);
+  final Faults faults;
+
+  /** The events so far; null if the run is not traced. */
+  final @Nullable List<String> events;
+
+  /** Whether clients commit in every tick, so that the first acknowledgment shows at once. */
+  boolean clientsAreBusy;
+
+  World(long seed, Set<Fault> omitted, boolean traced) {
+    dice = new Dice(seed);
+    plan = Plan.draw(dice.split());
+    events = traced ? new ArrayList<>() : null;
+    store = new Store(this);
+    faults = new Faults(this, omitted);
+    for (int index = 0; index < plan.servers(); index++) {
+      machines.add(new Machine(this, String.valueOf((char) ('a' + index))));
+    }
+  }
+
+  long now() {
+    return schedule.now();
+  }
+
+  /** Returns the time at a random distance from now. */
+  long in(long leastMs, long mostMs) {
+    return now() + dice.between(leastMs, mostMs);
+  }
+
+  void after(long leastMs, long mostMs, Runnable action) {
+    schedule.after(dice.between(leastMs, mostMs), action);
+  }
+
+  /** Advances by one tick. */
+  void tick() {
+    schedule.runUntil(now() + TICK_MS);
+    for (Machine machine : machines) {
+      machine.tick();
+    }
+    store.expireLeases();
+  }
+
+  /** Advances until the condition holds, and returns false if the time runs out first. */
+  boolean await(long limitMs, BooleanSupplier condition) {
+    long end = now() + limitMs;
+    while (!condition.getAsBoolean()) {
+      if (now() >= end) {
+        return false;
+      }
+      tick();
+    }
+    return true;
+  }
+
+  void saw(Seen situation) {
+    coverage.saw(situation);
+  }
+
+  boolean isTraced() {
+    return events != null;
+  }
+
+  void trace(Object subject, Object event, Object detail) {
+    if (events != null) {
+      events.add(
+          String.format(Locale.ROOT, "%8.3f %s: %s %s", now() / 1e3, subject, event, detail));
+    }
+  }
+
+  @Nullable Machine machine(String name) {
+    for (Machine machine : machines) {
+      if (machine.name.equals(name)) {
+        return machine;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the server that an agent has made writable, if there is one. */
+  @Nullable Machine primary() {
+    for (Machine machine : machines) {
+      if (machine.isWritable() && machine.disk.log.stint().managed) {
+        return machine;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the WAL that an agent's primary wrote up to a position; null if none did. */
+  @Nullable Log logAt(Position position) {
+    for (int index = stints.size() - 1; index >= 0; index--) {
+      Stint stint = stints.get(index);
+      if (stint.managed
+          && stint.timeline == position.timeline()
+          && stint.start() <= position.lsn()) {
+        return stint.upTo(Math.min(stint.end, position.lsn()));
+      }
+    }
+    return null;
+  }
+}
