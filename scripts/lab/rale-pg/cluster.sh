@@ -26,28 +26,18 @@ ${lab_hooks-}
 CONF
 }
 
-# lab_holding: from now on the agents' nc keeps requests that put a name into the key sync, as long as there is
-# $lab_work/hold.
-lab_holding() {
-  lab_path=$lab_work/bin
-  mkdir "$lab_path"
-  cat >"$lab_path/nc" <<NC
-#!/bin/sh
-[ -e $lab_work/hold ] || exec $(command -v nc) "\$@"
-ask=\$(cat)
-case \$ask in
-  *'/sync","value":"'pg-[123]' pg-'*)
-    printf '%s\\n' "\$ask" >$lab_work/held.new && mv $lab_work/held.new $lab_work/held
-    exit 1
-    ;;
-esac
-printf '%s\\n' "\$ask" | $(command -v nc) "\$@"
-NC
-  chmod 755 "$lab_path/nc"
+# The rale-pg of each node.
+declare -a lab_program=([1]="$lab_root/scripts/postgresql/rale-pg" "$lab_root/scripts/postgresql/rale-pg" "$lab_root/scripts/postgresql/rale-pg")
+
+# lab_older NODE COMMIT: the node runs the shell agent of that commit.
+lab_older() {
+  mkdir -p "$lab_work/older" && git -C "$lab_root" archive "$2" scripts/postgresql | tar -x -C "$lab_work/older" || return 1
+  chmod -R go+rX "$lab_work/older"
+  lab_program[$1]=$lab_work/older/scripts/postgresql/rale-pg
 }
 
 lab_agent() {
-  (lab_as "$1" setsid "$lab_root/scripts/postgresql/rale-pg" --config "$lab_work/n$1/rale-pg.conf" run) \
+  (lab_as "$1" setsid "${lab_program[$1]}" --config "$lab_work/n$1/rale-pg.conf" run) \
     >>"$lab_work/n$1/agent.log" 2>&1 3>&- </dev/null &
   agent_pid[$1]=$!
   disown
@@ -57,5 +47,5 @@ lab_agent() {
 lab_pg() {
   local node=$1
   shift
-  (lab_as "$node" "$lab_root/scripts/postgresql/rale-pg" --config "$lab_work/n$node/rale-pg.conf" "$@")
+  (lab_as "$node" "${lab_program[node]}" --config "$lab_work/n$node/rale-pg.conf" "$@")
 }

@@ -70,7 +70,7 @@ cloning() {
 # The synchronous standby, if there is another one, is the other one.
 fault_clone_cut() {
   local n=$1 to=$(($1 % servers + 1)) pattern
-  pattern="pg_basebackup -D $lab_work/n$to/pg/data.new"
+  pattern="^[^ ]*pg_basebackup -D $lab_work/n$to/pg/data.new"
   cloning "$to" "$pattern" || return 1
   if ! within_s 30 other_synchronous "$n" "$to"; then
     pkill -CONT -f "$pattern"

@@ -39,7 +39,10 @@ fault_restart() {
   local n=$1 m failed=0 last
   local -a was
   for m in $lab_servers; do was[m]=$(lab_sql "$m" 'select pg_postmaster_start_time()'); done
+  lab_sql "$n" 'create unlogged table unlogged as select 42 as answer' 20 || return 1
   lab_pg "$((n % servers + 1))" restart --all || return 1
+  [[ $(lab_sql "$n" 'select answer from unlogged') == 42 ]] || { echo "n$n has lost its unlogged table"; failed=1; }
+  lab_sql "$n" 'set synchronous_commit = local; drop table unlogged' || return 1
   last=$(lab_sql "$n" 'select pg_postmaster_start_time()')
   takes_writes "$n" || { echo "n$n is not primary any more"; return 1; }
   for m in $lab_servers; do

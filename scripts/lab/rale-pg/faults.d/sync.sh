@@ -50,7 +50,7 @@ lagging() {
   return "$failed"
 }
 
-tried_synchronous() { grep -q "^pg-$2 " "$lab_work/n$1/pg/data.rale/synchronous"; } 2>/dev/null
+waits_for() { [[ $(lab_sql "$1" 'show synchronous_standby_names' | tr -d '"') == "pg-$2" ]]; }
 
 position_beyond() {
   raled_says "$1" 'GET pg/lab/position' && [ "${said##* }" -ge "$2" ]
@@ -71,7 +71,7 @@ fault_lag() {
     far=$(lab_sql "$n" "select pg_logical_emit_message(false, 'far', repeat('x', 4000000)) - '0/0'::pg_lsn")
     within_s 10 position_beyond "$n" "$far" || { echo "the position of n$n does not rise"; return 1; }
   else
-    within_s 20 tried_synchronous "$n" "$s" || { echo "n$n did not try to wait for n$s"; return 1; }
+    within_s 20 waits_for "$n" "$s" || { echo "n$n did not try to wait for n$s"; return 1; }
     # Two rounds of the agent, in which it may do what it should not.
     if within_s 3 on_record "$n" "$s"; then
       echo "n$s is on record without what was acknowledged"
@@ -85,8 +85,6 @@ fault_lag() {
   began=$(($(now) + 2 * lab_ttl * 1000))
 }
 
-named_again() { grep -q "^synchronous_standby_names = 'pg-$2'\|^synchronous_standby_names = '\"pg-$2\"'" "$lab_work/n$1/pg/data/postgresql.auto.conf"; }
-
 # What was waiting for the synchronous standby, which stands still, is acknowledged without it.
 fault_reset() {
   local n=$1 s=$sync failed=0
@@ -95,7 +93,7 @@ fault_reset() {
   signal STOP "$receiver"
   # Beside the agent's own writing of that file one of the two may be lost.
   lab_sql "$n" 'alter system reset all' >/dev/null && lab_sql "$n" 'select pg_reload_conf()' >/dev/null || return 1
-  if ! within_s 8 named_again "$n" "$s"; then
+  if ! within_s 8 waits_for "$n" "$s"; then
     echo "n$n did not go back to waiting for n$s"
     failed=1
   elif on_record "$n" "$s"; then
@@ -108,14 +106,33 @@ fault_reset() {
   return "$failed"
 }
 
+# holding NODE: its agent reaches raled through a relay, as $relay, that keeps a request which names a synchronous
+# standby in $lab_work/held, and closes the connection.
+holding() {
+  local dir=$lab_work/n$1
+  cat >"$dir/relay" <<RELAY
+#!/bin/sh
+while read -r line; do
+  case \$line in
+    *'/sync","value":"'pg-[123]' pg-'*) printf '%s\\n' "\$line" >$lab_work/held.new && mv $lab_work/held.new $lab_work/held; exit ;;
+  esac
+  printf '%s\\n' "\$line"
+done | nc -NU $dir/rale.sock
+RELAY
+  socat "UNIX-LISTEN:$dir/relay.sock,fork,mode=666" "EXEC:sh $dir/relay" 3>&- &
+  relay=$!
+  watchers+=("$relay")
+  within_s 5 test -S "$dir/relay.sock" && echo "rale = unix:$dir/relay.sock" >>"$dir/rale-pg.conf" && lab_pg "$1" reload
+}
+
 # The primary's request to put its standby on record is not answered; the standby is gone; it goes on without;
 # and now the request arrives.
 fault_late() {
-  local n=$1 s=$sync m=$(($1 % 3 + 1)) failed=0 said since
+  local n=$1 s=$sync m=$(($1 % 3 + 1)) failed=0 said since relay
   rm -f "$lab_work/held"
   standbys_down "$n"
   within_s 40 nobody_synchronous "$n" || { echo "n$n waits for somebody"; return 1; }
-  : >"$lab_work/hold"
+  holding "$n" || return 1
   lab_agent "$s"
   if ! within_s 40 test -e "$lab_work/held"; then
     echo "n$n did not try to put n$s on record"
@@ -134,8 +151,33 @@ fault_late() {
         ;;
     esac
   fi
-  rm -f "$lab_work/hold"
+  sed -i '/relay.sock$/d' "$lab_work/n$n/rale-pg.conf"
+  lab_pg "$n" reload || failed=1
+  kill "$relay"
   standbys_up "$n"
   began=$(now)
   return "$failed"
+}
+
+lacks_said() { lab_pg "$1" status | grep -q "^pg-$1: .*lacks .* of acknowledged WAL"; }
+
+# The synchronous standby is on record, but its disk is from before the last commits.
+fault_snapshot() {
+  local n=$1 s=$sync data=$lab_work/n$sync/pg/data pids far
+  standbys_down "$n" "$s"
+  pids=$(lab_postgres "$s")
+  signal STOP "$pids"
+  cp -a "$data" "$data.snapshot"
+  signal CONT "$pids"
+  within_s 40 on_record "$n" "$s" && far=$(lab_sql "$n" "insert into load values (gen_random_uuid(), 'far') returning pg_current_wal_insert_lsn() - '0/0'" 20) || return 1
+  within_s 10 position_beyond "$n" $((far + 10000)) || { echo "the position of n$n does not rise"; return 1; }
+  signal KILL "${agent_pid[n]}" "${agent_pid[s]}" "$(lab_postgres "$n")" "$(lab_postgres "$s")"
+  within_s 10 no_postgres "$s" && rm -rf "$data" && mv "$data.snapshot" "$data" || return 1
+  lab_agent "$s"
+  within_s $((lab_ttl + 20)) lacks_said "$s" || { echo "n$s does not say what it lacks"; return 1; }
+  ! takes_writes "$s" || { echo "n$s was promoted"; return 1; }
+  lab_agent "$n"
+  standbys_up "$n" "$s"
+  within_s 60 settled || { echo 'not all stream again'; return 1; }
+  began=$(now)
 }

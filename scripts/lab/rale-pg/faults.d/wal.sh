@@ -65,6 +65,7 @@ restored() { [[ $("$lab_bin/psql" -XqAt -h "$lab_work/restore" -p 5432 -U postgr
 # failover, and a promotion that was cut off. The archive's command overwrites nothing.
 fault_archive() {
   local n=$1 m archive=$lab_work/archive base=$lab_work/base segment pid failed=0
+  local -a promotions
   # PostgreSQL asks a second time for a segment that was archived just before a crash.
   local again="expr %f : [0-9A-F]*\$ >/dev/null"
   if [[ ! -d $archive ]]; then
@@ -82,6 +83,7 @@ fault_archive() {
   raled_says "$n" 'GET pg/lab/timeline' || return 1
   [[ $said =~ ^OK:\ ([1-9][0-9]*)$ ]] || { echo "the timeline in the store is no number: $said"; return 1; }
   raled_says "$n" "PUT pg/lab/timeline $((BASH_REMATCH[1] + 2))" || return 1
+  for m in $lab_servers; do promotions[m]=$(grep -c 'is promoted, with token' "$lab_work/n$m/agent.log"); done
   signal KILL "${agent_pid[n]}" "$(lab_postgres "$n")"
   within_s 40 other_promoted "$n" || { echo 'no other one is promoted'; return 1; }
   signal KILL "$(lab_postgres "$hurt")"
@@ -111,7 +113,7 @@ fault_archive() {
 other_promoted() {
   local m
   for m in $lab_servers; do
-    [[ $m != "$1" && $(tail -n 1 "$lab_work/n$m/agent.log") == *'is promoted, with token'* ]] || continue
+    [[ $m != "$1" ]] && said_more "$m" 'is promoted, with token' "${promotions[m]}" || continue
     hurt=$m
     return
   done
