@@ -69,8 +69,6 @@ crashes_unless_replaced() {
   for m in $lab_servers; do
     if ((m != $1)) && takes_writes "$m"; then return 0; fi
   done
-  # A primary that has a standby on record: without one, nobody could take over.
-  ! lab_pg "$1" status | grep -q "primary pg-$1,.* synchronous -" || return 1
   pid=$(lab_sql "$1" "select pid from pg_stat_activity where backend_type = 'walwriter'")
   [[ ! $pid =~ ^[0-9]+$ ]] || kill -KILL "$pid"
   return 1

@@ -113,7 +113,7 @@ fault_archive() {
 other_promoted() {
   local m
   for m in $lab_servers; do
-    [[ $m != "$1" ]] && said_more "$m" 'is promoted, with token' "${promotions[m]}" || continue
+    if ((m == $1)) || ! said_more "$m" 'is promoted, with token' "${promotions[m]}"; then continue; fi
     hurt=$m
     return
   done

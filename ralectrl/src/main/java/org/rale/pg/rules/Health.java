@@ -16,6 +16,7 @@ final class Health {
   private long answeredAt;
   private long advancedAt;
   private long failedAt;
+  private long notPrimaryAt;
   private long activity;
   private long replayed;
   private int crashes;
@@ -74,6 +75,9 @@ final class Health {
         || server instanceof Server.Primary) {
       advancedAt = c.now;
     }
+    if (!(server instanceof Server.Primary)) {
+      notPrimaryAt = c.now;
+    }
     activity = vitals.activity();
     replayed = nowReplayed;
     if (answered && c.now - Math.max(startedAt, failedAt) >= STABLE_MS) {
@@ -84,10 +88,12 @@ final class Health {
   private void failed() {
     failures++;
     failedAt = c.now;
+    notPrimaryAt = c.now;
   }
 
   private void reset() {
     starts++;
+    notPrimaryAt = c.now;
     answeredAt = c.now;
     advancedAt = c.now;
     hasAnswered = false;
@@ -144,6 +150,11 @@ final class Health {
   boolean hung() {
     long limit = hasAnswered ? c.policy.healthTimeoutMs() : c.policy.startTimeoutMs();
     return c.isUnavailable(Server.Cause.SILENT) && c.now - answeredAt >= limit;
+  }
+
+  /** Returns for how long the primary has accepted sessions without interruption. */
+  long primaryMs() {
+    return c.now - notPrimaryAt;
   }
 
   long silentSeconds() {

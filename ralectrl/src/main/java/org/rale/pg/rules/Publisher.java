@@ -53,12 +53,13 @@ final class Publisher {
     Member member = member(serving, after, yields);
     Member stored = cluster.member(c.node());
     long current = c.lock.lease();
+    boolean reports = serving && mayHaveAcknowledged();
     if (stored == null
         || lease != current
         || isDue(member, stored)
-        || (serving && isPositionDue())) {
+        || (reports && isPositionDue())) {
       Update update = Update.NONE.ifUnchanged(cluster, path).put(path, member.encode(), current);
-      if (serving) {
+      if (reports) {
         update = withPosition(update.ifUnchanged(cluster, Key.PRIMARY, Key.SYNC), acknowledged());
       }
       publishedAt = c.now;
@@ -70,6 +71,14 @@ final class Publisher {
     } else {
       register();
     }
+  }
+
+  /** Until a new timeline has an acknowledged commit, a standby can do without it. */
+  private boolean mayHaveAcknowledged() {
+    return !c.cluster.has(Key.SYNC)
+        || c.cluster.position().timeline() == c.position().timeline()
+        || (c.server() instanceof Server.Primary primary
+            && !primary.syncNames().equals(Command.NOBODY));
   }
 
   private void published(long current) {

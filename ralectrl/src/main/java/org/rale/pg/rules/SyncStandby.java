@@ -17,6 +17,9 @@ import org.rale.pg.cluster.Update;
 final class SyncStandby {
   private static final long BARRIER_AGAIN_MS = 1000;
 
+  /** How long commits wait for the synchronous standby after a restart of the primary. */
+  private static final long RECONNECT_MS = 2000;
+
   private final Context c;
   private final Publisher publisher;
 
@@ -85,18 +88,22 @@ final class SyncStandby {
       return waitFor(primary, "");
     }
     Entry sync = c.cluster.get(Key.SYNC);
-    boolean current =
-        sync.word(0).equals(c.node()) && c.cluster.position().timeline() == c.position().timeline();
-    String recorded = current ? c.cluster.synchronousStandby() : "";
+    boolean own = sync.word(0).equals(c.node());
+    String recorded = own ? c.cluster.synchronousStandby() : "";
     String names = primary.syncNames();
     String picked = pick(primary, recorded);
-    if (!picked.isEmpty()
-        && picked.equals(recorded)
-        && (names.equals(picked) || names.equals(Command.NOBODY))) {
+    if (!recorded.isEmpty() && (names.equals(recorded) || names.equals(Command.NOBODY))) {
       barrier = null;
-      return waitFor(primary, picked);
+      if (picked.equals(recorded)) {
+        return waitFor(primary, picked);
+      }
+      if (isReconnecting(recorded)) {
+        c.hurry();
+        return false;
+      }
     }
-    if (!current || !recorded.isEmpty() || sync.revision() != aloneAt) {
+    boolean reported = c.cluster.position().timeline() == c.position().timeline();
+    if (!own || !reported || !recorded.isEmpty() || sync.revision() != aloneAt) {
       standAlone(recorded);
       return false;
     }
@@ -111,6 +118,14 @@ final class SyncStandby {
       return waitFor(primary, Command.NOBODY);
     }
     return waitFor(primary, "");
+  }
+
+  /** A primary that went on alone after each crash could never be replaced. */
+  private boolean isReconnecting(String standby) {
+    Member member = c.cluster.member(standby);
+    return c.health.primaryMs() < RECONNECT_MS
+        && member != null
+        && member.state() == Member.State.REPLICA;
   }
 
   /** Prefers a switchover's target, then the present standby, then the most advanced one. */
