@@ -13,6 +13,7 @@ final class Requests {
   /** The revision of the request that the other fields belong to. */
   private long revision;
 
+  private long requestedAt;
   private boolean begun;
   private String answer = "";
   private boolean restartDue;
@@ -35,6 +36,7 @@ final class Requests {
     Entry request = c.cluster.get(Key.REQUEST);
     if (request.revision() != revision) {
       revision = request.revision();
+      requestedAt = c.now;
       begun = false;
       answer = "";
     }
@@ -64,6 +66,12 @@ final class Requests {
         } else if (!c.health.startProblem().isEmpty()) {
           done(
               "PostgreSQL was stopped, and nothing was done after that: " + c.health.startProblem(),
+              lease);
+        } else if (!c.replacingData()
+            && c.health.stalledMs(requestedAt) > c.policy.startTimeoutMs()) {
+          done(
+              "PostgreSQL is not in service after the restart, and nothing was done after that; see"
+                  + " rale-pg status",
               lease);
         }
       }
