@@ -132,8 +132,15 @@ final class Follower {
     } else if (!known && !c.report.failure().isEmpty()) {
       c.tell(c.report.failure());
     }
-    recovery.useArchive(true);
+    recovery.useArchive(!repair.skipsArchive());
     prepareForPromotion(standby);
+    if (c.policy.mode() == Policy.Mode.STRICT
+        && leader.acceptsWrites()
+        && c.cluster.synchronousStandby().isEmpty()
+        && !(streaming && c.position().timeline() == leader.timeline())) {
+      // Commits wait for a standby, and the WAL receiver starts only when replay has caught up.
+      recovery.endReaders();
+    }
     if (c.report.reinit()) {
       repair.inspect(Repair.Suspicion.REINIT);
     } else if (streaming

@@ -60,9 +60,7 @@ final class Recovery {
     if (c.server() instanceof Server.Standby standby
         && standby.replay() == Server.Replay.BLOCKED
         && c.now - readersEndedAt >= READERS_AGAIN_MS) {
-      c.log(
-          "queries block replay, and this server is needed as the primary: their sessions are"
-              + " ended");
+      c.log("queries block replay, and writes depend on this server: their sessions are ended");
       readersEndedAt = c.now;
       c.command(new Command.EndReaders());
     }

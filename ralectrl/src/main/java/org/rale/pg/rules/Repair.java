@@ -20,6 +20,9 @@ final class Repair {
   /** How long a standby may make no progress while the primary would serve it. */
   private static final long UNEXPLAINED_MS = 20_000;
 
+  /** The pause before another clone, if the primary removed WAL while the last one was made. */
+  private static final long CLONE_AGAIN_MS = 60_000;
+
   /** Why the primary is inspected. */
   enum Suspicion {
     FORMER_PRIMARY,
@@ -39,6 +42,7 @@ final class Repair {
   private boolean checkpointed;
   private @Nullable Job plan;
   private boolean cleared;
+  private boolean skipsArchive;
   private long reachableSince = Context.LONG_AGO;
   private long notBefore = Context.LONG_AGO;
   private int failures;
@@ -67,6 +71,7 @@ final class Repair {
     source = null;
     plan = null;
     cleared = false;
+    skipsArchive = false;
     reachableSince = Context.LONG_AGO;
     problem = "";
     retryNow();
@@ -87,6 +92,11 @@ final class Repair {
   /** Returns whether a former primary was found to have no WAL beyond the primary's history. */
   boolean cleared() {
     return cleared;
+  }
+
+  /** Returns whether restore_command may be holding up a standby that can do without it. */
+  boolean skipsArchive() {
+    return skipsArchive;
   }
 
   /** Returns false if the data are a fresh clone, so that another one would not help. */
@@ -176,7 +186,7 @@ final class Repair {
     Position fork = own.forkFrom(found.primary());
     if (isLookalike(found.primary(), fork) || fork.timeline() == 0) {
       plan("these data have a history of their own", new Job.Clone(from, null, found.commits()));
-    } else if (hasDiverged(fork)) {
+    } else if (hasDiverged(fork, found.commits())) {
       boolean keep = found.commits() && mayHoldAcknowledged(fork);
       boolean rewind = !keep && suspicion != Suspicion.REINIT && rewinds < MAX_REWINDS;
       plan(
@@ -206,13 +216,16 @@ final class Repair {
         || (c.data().role() == Data.Role.UNMANAGED && primary.endOn(c.position().timeline()) > 0);
   }
 
-  private boolean hasDiverged(Position fork) {
+  private boolean hasDiverged(Position fork, boolean commits) {
     if (c.server() instanceof Server.Stopped stopped
         && stopped.ending() != Server.Ending.IN_RECOVERY) {
       // Only a shutdown record marks the exact end of the WAL.
       return stopped.ending() == Server.Ending.CRASHED || !fork.isAfter(c.position());
     }
-    return c.position().isAfter(fork);
+    // Only a standby that has replayed all its WAL reports the end of it.
+    boolean exact =
+        c.server() instanceof Server.Standby standby && standby.replay() == Server.Replay.IDLE;
+    return c.position().isAfter(fork) || (commits && !exact && fork.lsn() != Long.MAX_VALUE);
   }
 
   /** Returns whether commits beyond the fork are known, or likely, to have been acknowledged. */
@@ -247,14 +260,24 @@ final class Repair {
     }
     boolean restoring =
         c.server() instanceof Server.Standby standby && standby.replay() == Server.Replay.RESTORING;
-    boolean removed =
-        c.server() instanceof Server.Standby && !restoring && c.position().lsn() < found.oldest();
-    if (!removed && c.health.stalledMs(reachableSince) < UNEXPLAINED_MS) {
+    boolean behind = c.position().lsn() < found.oldest();
+    boolean removed = c.server() instanceof Server.Standby && !restoring && behind;
+    if (skipsArchive ? behind : !behind && (restoring || c.isUnavailable(Server.Cause.STARTING))) {
+      // PostgreSQL streams only after restore_command has failed.
+      skipsArchive = !skipsArchive;
+      reachableSince = c.now;
+      if (skipsArchive) {
+        c.log(
+            "recovery makes no progress, and the primary has the WAL: restore_command is skipped");
+      }
+    }
+    // The archive may have what the primary has removed, and Follow makes the standby look there.
+    if (c.health.stalledMs(reachableSince) < (removed ? INSPECT_AGAIN_MS : UNEXPLAINED_MS)) {
       return;
     }
     if (restoring) {
       problem = "restore_command does not return, so the standby can't stream: check the archive";
-    } else if (cloned) {
+    } else if (cloned && !(removed && c.health.stalledMs(reachableSince) >= CLONE_AGAIN_MS)) {
       problem =
           "even a fresh clone does not stream: see PostgreSQL's log, and raise wal_keep_size on the"
               + " primary if WAL was removed";
