@@ -50,7 +50,7 @@ final class AgentProcess {
           if (ended) {
             return;
           } else if (isStopped()) {
-            after(stoppedUntil - world.now(), action);
+            after(Math.min(500, stoppedUntil - world.now()), action);
           } else {
             action.run();
           }

@@ -19,7 +19,7 @@ final class Commits {
   /** The furthest position that the store has had since the last promotion. */
   private @Nullable Log known;
 
-  /** The last position that the store had when the lock was taken. */
+  /** The last position that the store had when the lock was taken, unless it had the key sync. */
   private Position reported = Position.ZERO;
 
   /** The last stint of an agent's primary. */
@@ -64,13 +64,20 @@ final class Commits {
     }
     if (!before.position().equals(after.position())) {
       Log log = world.logAt(after.position());
+      if (log != null) {
+        Stint stint = log.stint();
+        stint.reported = Math.max(stint.reported, stint.seen.getOrDefault(log.end(), 0L));
+      }
       known = log == null || (known != null && known.contains(log)) ? known : log;
     }
     if (after.get(Key.HANDOVER).revision() > before.get(Key.HANDOVER).revision()) {
-      switchedTo = before.has(Key.SWITCHOVER) ? after.get(Key.HANDOVER).word(0) : "";
+      switchedTo =
+          before.has(Key.SWITCHOVER) && before.has(Key.PRIMARY)
+              ? after.get(Key.HANDOVER).word(0)
+              : "";
     }
     if (after.get(Key.PRIMARY).revision() > before.get(Key.PRIMARY).revision()) {
-      reported = before.position();
+      reported = before.has(Key.SYNC) ? Position.ZERO : before.position();
       switchedTo = after.holder().equals(switchedTo) ? switchedTo : "";
     }
   }
@@ -94,8 +101,10 @@ final class Commits {
       Log promised = stint.upTo(stint.promised);
       long left = after == null ? 0 : after.shared(promised);
       if (stint.promised != 0 && before.shared(promised) > left) {
-        stint.promised =
-            stint.lastCommit(Math.max(left, known == null ? 0 : known.shared(promised)));
+        // A successor has reported all that it took over.
+        long inherited = known == null || known.stint() == stint ? 0 : known.shared(promised);
+        long required = Math.max(left, Math.max(stint.reported, inherited));
+        stint.promised = stint.lastCommit(Math.min(stint.promised, required));
       }
     }
   }

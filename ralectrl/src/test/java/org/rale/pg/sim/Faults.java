@@ -7,6 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.sim.Dice;
@@ -240,14 +241,26 @@ final class Faults {
     }
   }
 
-  /** Another cluster that shares the archive takes the next numbers, while ours has a primary. */
+  private boolean follows(Machine standby, Machine primary) {
+    Member member = world.store.state().member(standby.name);
+    return member != null
+        && member.streaming()
+        && standby.postgres != null
+        && standby.postgres.recovery.streamsFrom(primary);
+  }
+
+  /** Another cluster that shares the archive takes the next numbers, while ours is whole. */
   private void addForeignHistory() {
     Machine primary = world.primary();
     if (primary == null
         || !world.plan.archive()
         || world.store.state().get(Key.TIMELINE).number() != primary.disk.log.timeline()
         || !world.store.state().holder().equals(primary.name)
-        || world.machines.stream().anyMatch(machine -> machine.has(Trouble.RESTORE_HANGS))) {
+        || world.machines.stream()
+            .anyMatch(
+                machine ->
+                    machine.has(Trouble.RESTORE_HANGS)
+                        || (machine != primary && !follows(machine, primary)))) {
       return;
     }
     world.saw(Seen.FOREIGN_HISTORY);

@@ -33,6 +33,7 @@ final class KeptData {
     }
     if (disk.isUsable()
         && Startup.canStream(disk, primary)
+        && !machine.lacksWal
         && !machine.reinit
         && !machine.suspect) {
       throw new SimFailure(machine + " is cloned, although it could stream from " + disk);

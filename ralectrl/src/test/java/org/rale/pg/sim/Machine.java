@@ -39,6 +39,9 @@ final class Machine {
   /** Whether PostgreSQL had a fault here that an agent can't tell from bad data. */
   boolean suspect;
 
+  /** Whether the last attempt to stream failed because of the WAL on either side. */
+  boolean lacksWal;
+
   /** Until when faults give the agent a reason to stop a healthy PostgreSQL. */
   long disturbedUntil;
 
@@ -73,12 +76,9 @@ final class Machine {
     return world.now() < troubledUntil[trouble.ordinal()];
   }
 
-  long endOf(Trouble trouble) {
-    return troubledUntil[trouble.ordinal()];
-  }
-
   void suffer(Trouble trouble, long forMs) {
-    troubledUntil[trouble.ordinal()] = Math.max(endOf(trouble), world.now() + forMs);
+    troubledUntil[trouble.ordinal()] =
+        Math.max(troubledUntil[trouble.ordinal()], world.now() + forMs);
   }
 
   boolean reaches(Machine other) {
@@ -168,6 +168,9 @@ final class Machine {
   /** Ends all troubles, and continues all stopped processes. */
   void heal() {
     Arrays.fill(troubledUntil, 0);
+    if (agent != null) {
+      agent.stoppedUntil = 0;
+    }
     if (guard != null) {
       guard.stoppedUntil = 0;
     }

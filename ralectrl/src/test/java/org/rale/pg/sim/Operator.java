@@ -67,13 +67,22 @@ final class Operator {
     world.store.write(Update.NONE.delete(Key.PAUSE));
   }
 
+  /** Asks for a clone where an initdb has lost the race with another. */
+  void reinitOtherSystems() {
+    Entry system = world.store.state().get(Key.SYSTEM);
+    for (Machine machine : world.machines) {
+      machine.reinit |=
+          machine.disk != null && system.exists() && !machine.disk.system.equals(system.value());
+    }
+  }
+
   /** Returns whether a running server has data with which the rules allow a promotion. */
   boolean hasCandidate() {
     ClusterState state = world.store.state();
     Log known = world.commits.known();
     for (Machine machine : world.machines) {
       if (machine.up && machine.hasUsableData() && state.syncAllows(machine.name)) {
-        Log own = machine.disk.log;
+        Log own = machine.disk.log.complete();
         boolean lossless = state.has(Key.SYNC) || machine.policy.mode() != Policy.Mode.OFF;
         long allowed = lossless ? 0 : world.plan.maximumLag();
         boolean current =

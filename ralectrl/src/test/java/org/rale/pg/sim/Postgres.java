@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Server;
 
@@ -182,6 +183,7 @@ final class Postgres {
       }
     }
     world.stints.add(stint);
+    disk.role = managed ? disk.role : Data.Role.UNMANAGED;
     write(1);
     disk.ending = Server.Ending.CRASHED;
     disk.highestTimeline = Math.max(disk.highestTimeline, timeline);
@@ -297,6 +299,16 @@ final class Postgres {
     if (logicalSender) {
       rows.add(new Server.Sender("decoder", 0, 0, false));
     }
+    // A flush that may end within a record proves nothing to the agent.
+    boolean provable =
+        !syncCommit.waits()
+            || rows.stream()
+                .anyMatch(
+                    row ->
+                        row.synchronous()
+                            && row.flushed() % 1024 != 0
+                            && row.flushed() >= stint.acknowledged);
+    stint.seen.putIfAbsent(stint.end, provable ? stint.acknowledged : 0);
     rows.sort(Comparator.comparingLong(Server.Sender::flushed).reversed());
     return new Server.Primary(
         vitals, disk.checkpointTimeline, syncCommit.sessionNames(), rows, unarchived());

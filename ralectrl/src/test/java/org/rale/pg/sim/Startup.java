@@ -31,6 +31,7 @@ final class Startup {
   private @Nullable Link link;
   private boolean sourceChanged;
   private boolean hasReceived;
+  private boolean begun;
   private boolean restoring;
   private long retryAt;
   private long progressAt = Long.MIN_VALUE / 2;
@@ -53,7 +54,7 @@ final class Startup {
   }
 
   boolean isConsistent() {
-    return replayed >= disk.consistentAt && !disk.damaged;
+    return begun && replayed >= disk.consistentAt;
   }
 
   boolean isPromoting() {
@@ -124,13 +125,22 @@ final class Startup {
     } else if (link != null) {
       link.transfer(replayed);
     }
-    restoring = false;
+    // Until it streams, recovery asks the archive for each file before it looks in pg_wal.
+    restoring = !hasReceived && useArchive && isArchiveHanging();
+    if (restoring) {
+      return;
+    }
+    begun = true;
     if (replayed < disk.log.recordEnd()) {
       replay();
     }
     if (replayed >= disk.log.recordEnd() && !needsRestart && world.now() >= pausedUntil) {
       findMoreWal();
     }
+  }
+
+  private boolean isArchiveHanging() {
+    return world.plan.archive() && machine.has(Trouble.RESTORE_HANGS);
   }
 
   private void replay() {
@@ -158,7 +168,7 @@ final class Startup {
       return;
     }
     if (useArchive && world.plan.archive()) {
-      restoring = machine.has(Trouble.RESTORE_HANGS);
+      restoring = isArchiveHanging();
       if (restoring || restore()) {
         return;
       }
@@ -202,8 +212,11 @@ final class Startup {
         || other == machine
         || !server.acceptsConnections()
         || !machine.reaches(other)
-        || machine.has(Trouble.WRONG_PASSWORD)
-        || !canStream(disk, server.disk)) {
+        || machine.has(Trouble.WRONG_PASSWORD)) {
+      return;
+    }
+    machine.lacksWal = !canStream(disk, server.disk);
+    if (machine.lacksWal) {
       return;
     }
     world.trace(machine, "streams from", other);
@@ -226,10 +239,10 @@ final class Startup {
       replay = Server.Replay.NEEDS_RESTART;
     } else if (world.now() < pausedUntil) {
       replay = Server.Replay.PAUSED;
-    } else if (replayed < disk.log.recordEnd()) {
-      replay = world.now() < blockedUntil ? Server.Replay.BLOCKED : Server.Replay.BUSY;
     } else if (restoring) {
       replay = Server.Replay.RESTORING;
+    } else if (replayed < disk.log.recordEnd()) {
+      replay = world.now() < blockedUntil ? Server.Replay.BLOCKED : Server.Replay.BUSY;
     }
     return new Server.Standby(
         vitals, replayed, link != null, link == null ? 0 : link.silentMs(), replay);

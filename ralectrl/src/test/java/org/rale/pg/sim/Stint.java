@@ -2,7 +2,9 @@ package org.rale.pg.sim;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Position;
 
@@ -30,6 +32,12 @@ final class Stint {
 
   /** The end of the last commit that every later primary must have; 0 if there is none. */
   long promised;
+
+  /** The end of the last acknowledged commit that the store could know of; 0 if there is none. */
+  long reported;
+
+  /** For each position that the agent has seen, the last commit that it could see acknowledged. */
+  final Map<Long, Long> seen = new HashMap<>();
 
   /** Up to where the archive has the WAL of this timeline. */
   long archived;

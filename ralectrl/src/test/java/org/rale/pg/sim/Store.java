@@ -55,6 +55,9 @@ final class Store implements ClusterStore.Channel {
   }
 
   void heal() {
+    long spared = Math.max(0, downUntil - world.now());
+    expiries.replaceAll((lease, at) -> at - spared);
+    nextExpiry = 0;
     downUntil = 0;
   }
 

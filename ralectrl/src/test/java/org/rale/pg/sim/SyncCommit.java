@@ -30,6 +30,9 @@ final class SyncCommit {
   }
 
   void set(String names) {
+    if (names.equals(configured)) {
+      return;
+    }
     configured = names;
     sessionsAt = world.in(0, 100);
     sendersAt = world.in(0, 300);

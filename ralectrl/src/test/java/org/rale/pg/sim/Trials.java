@@ -1,7 +1,6 @@
 package org.rale.pg.sim;
 
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
@@ -30,6 +29,7 @@ final class Trials {
     long end = world.now() + SETTLE_MS;
     while (!world.await(3_000, this::isWhole)) {
       require(world.now() < end, "the cluster does not become whole");
+      world.operator.reinitOtherSystems();
       world.operator.forceIfStuck(dice.pick(world.machines));
     }
     return world.primary();
@@ -101,12 +101,16 @@ final class Trials {
     world.trace("trial", "of daily work", choice);
     Postgres before = primary.postgres;
     if (choice == 0) {
+      // A higher number, as after a promotion by hand, rules out continuing the timeline.
+      boolean resumable =
+          world.store.state().get(Key.TIMELINE).number() == primary.disk.log.timeline();
       world.operator.request("restart", primary);
       require(
           world.await(30_000, () -> primary.postgres != before), "the primary is not restarted");
       require(world.await(30_000, () -> world.primary() != null), "the primary does not return");
       require(
-          primary.isWritable() && primary.disk.unloggedRows, "a restart empties unlogged tables");
+          primary.isWritable() && (primary.disk.unloggedRows || !resumable),
+          "a restart empties unlogged tables");
       world.saw(Seen.TRIAL_RESTART);
     } else if (choice == 1) {
       primary.endAgent(dice.between(300, 900));
@@ -151,7 +155,7 @@ final class Trials {
     Machine primary = calmDown();
     long limit = world.plan.ttlMs() + FAILOVER_SLACK_MS;
     List<Machine> standbys = world.machines.stream().filter(machine -> machine != primary).toList();
-    Fault fault =
+    Fault drawn =
         dice.chance(0.5)
             ? Fault.POWER_LOST
             : dice.pick(
@@ -163,11 +167,15 @@ final class Trials {
                     Fault.SESSIONS_REFUSED,
                     Fault.BACKENDS_CRASH,
                     Fault.POSTGRES_HANGS));
+    // Between two crashes, a busy primary may get further ahead than a small maximum_lag allows.
+    boolean tight =
+        primary.policy.mode() == Policy.Mode.OFF && world.plan.maximumLag() < Log.SEGMENT;
+    Fault fault = drawn == Fault.BACKENDS_CRASH && tight ? Fault.POWER_LOST : drawn;
     world.trace("trial", "of a failover with", fault);
+    Postgres failed = primary.postgres;
     if (fault == Fault.BACKENDS_CRASH || fault == Fault.POSTGRES_HANGS) {
-      primary.suffer(Trouble.BACKENDS_CRASH, 1_000_000);
       world.faults.strike(fault, primary, 1_000_000);
-      limit += 4 * (Plan.HEALTH_TIMEOUT_MS + Plan.START_TIMEOUT_MS);
+      limit += (Plan.HEALTH_TIMEOUT_MS + Plan.START_TIMEOUT_MS);
     } else {
       if (fault != Fault.POWER_LOST) {
         standbys.forEach(standby -> world.faults.strike(fault, standby, 1_000_000));
@@ -176,18 +184,28 @@ final class Trials {
       primary.lost = true;
       world.faults.strike(Fault.POWER_LOST, primary, 0);
     }
-    // In mode strict, the last server accepts writes but acknowledges none.
-    boolean alone = standbys.size() == 1 && primary.policy.mode() == Policy.Mode.STRICT;
-    BooleanSupplier replaced =
-        () -> {
-          Machine next = world.primary();
-          return next != null
-              && next != primary
-              && (alone || next.postgres.lastAcknowledgedAt >= 0);
-        };
     world.clientsAreBusy = true;
+    long end = world.now() + limit;
+    String late = " within " + limit + " ms of " + fault;
+    boolean mayReturn = fault == Fault.POSTGRES_HANGS;
     require(
-        world.await(limit, replaced), "no server takes over within " + limit + " ms of " + fault);
+        world.await(
+            limit,
+            () ->
+                world.primary() != null
+                    && world.primary().postgres != failed
+                    && (mayReturn || world.primary() != primary)),
+        "no server takes over" + late);
+    Machine next = world.primary();
+    Postgres promoted = next.postgres;
+    // In mode strict, commits also wait for a standby, which may need a rewind or a long replay.
+    boolean canFollow =
+        standbys.stream().anyMatch(each -> each != next && next.disk.log.contains(each.disk.log));
+    if (next.policy.mode() != Policy.Mode.STRICT || (canFollow && fault != Fault.SLOW_REPLAY)) {
+      require(
+          world.await(end - world.now(), () -> promoted.lastAcknowledgedAt >= 0),
+          "no commit is acknowledged" + late);
+    }
     world.saw(Seen.TRIAL_FAILOVER);
   }
 
@@ -200,7 +218,7 @@ final class Trials {
       world.machines.forEach(machine -> machine.disturbedUntil = 0);
     }
     world.clientsAreBusy = fault != Fault.SLOW_REPLAY;
-    world.await(500, () -> false);
+    world.await(fault == Fault.SESSIONS_REFUSED ? 0 : 500, () -> false);
     return switch (fault) {
       case SLOW_REPLAY -> 6 * Plan.START_TIMEOUT_MS;
       case SESSIONS_REFUSED -> Plan.HEALTH_TIMEOUT_MS + Plan.START_TIMEOUT_MS;

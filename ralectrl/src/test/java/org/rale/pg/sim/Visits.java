@@ -29,15 +29,21 @@ final class Visits {
   }
 
   void begin(List<Command> commands) {
-    agent.after(latency(), () -> proceed(commands, 0));
+    next(() -> proceed(commands, 0));
   }
 
-  private long latency() {
+  private void next(Runnable step) {
     if (machine.has(Trouble.VISITS_HANG) && world.dice.chance(0.5)) {
       world.saw(Seen.VISIT_HUNG);
-      return machine.endOf(Trouble.VISITS_HANG) - world.now();
+      hang(step);
+    } else {
+      agent.after(
+          machine.postgres != null && machine.postgres.hung ? 1000 : world.dice.latency(6), step);
     }
-    return machine.postgres != null && machine.postgres.hung ? 1000 : world.dice.latency(6);
+  }
+
+  private void hang(Runnable step) {
+    agent.after(250, machine.has(Trouble.VISITS_HANG) ? () -> hang(step) : step);
   }
 
   private void proceed(List<Command> commands, int index) {
@@ -46,12 +52,12 @@ final class Visits {
       failure = execute(commands.get(index));
       world.trace(machine, commands.get(index), failure);
       if (failure.isEmpty()) {
-        agent.after(latency(), () -> proceed(commands, index + 1));
+        next(() -> proceed(commands, index + 1));
         return;
       }
     }
     Input report = new Input.Visited(look(failure));
-    agent.after(latency(), () -> agent.deliver(report));
+    next(() -> agent.deliver(report));
   }
 
   /** Returns why the command failed; empty if it did not. */
