@@ -1,0 +1,148 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.rules.Command;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.History;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.Runner;
+
+/**
+ * Controls how recovery uses the WAL archive, through scripts/postgresql/restore. It is
+ * thread-safe.
+ */
+final class Archive {
+  private static final int FETCH_SECONDS = 30;
+  private static final int MAX_SCANNED = 10_000;
+
+  private final Host host;
+  private final Path script;
+  private final AtomicInteger scans = new AtomicInteger();
+  private final AtomicLong highest = new AtomicLong();
+  private volatile String limit = "";
+  private volatile boolean off;
+
+  Archive(Host host, Path script) {
+    this.host = host;
+    this.script = script;
+    this.off = Files.exists(host.state("restore-off"));
+    setLimit("0");
+  }
+
+  /** Hides history files above the cluster's timeline from recovery. */
+  void observe(ClusterState cluster) {
+    long timeline = cluster.position().timeline();
+    setLimit(timeline == 0 ? "none" : Long.toString(timeline));
+  }
+
+  /** Records the configured restore_command; empty for none. */
+  void setCommand(String command) throws IOException {
+    Disk.replace(host.state("restore_command"), command);
+  }
+
+  boolean hasCommand() {
+    return host.state("restore_command").toFile().length() > 0;
+  }
+
+  /** Returns the restore_command that PostgreSQL is given instead of the configured one. */
+  String wrapper() {
+    return "exec bash "
+        + quote(script)
+        + " "
+        + quote(host.settings().stateDirectory())
+        + " %f %p %r";
+  }
+
+  /** See {@link Command.UseArchive}. */
+  void use(boolean use) throws IOException {
+    if (use) {
+      Files.deleteIfExists(host.state("restore-off"));
+    } else {
+      Disk.overwrite(host.state("restore-off"), "");
+    }
+    off = !use;
+  }
+
+  /** Kills the configured command below this startup process if the archive must not be used. */
+  void enforce(long startup) {
+    if (!off) {
+      return;
+    }
+    for (long child : Processes.children(startup)) {
+      if (Processes.commandLine(child).startsWith("bash " + script + " ")) {
+        ProcessHandle.of(child)
+            .ifPresent(wrapper -> wrapper.descendants().forEach(ProcessHandle::destroyForcibly));
+      }
+    }
+  }
+
+  /** See {@link Command.ScanArchive}. */
+  void scan(long from, Executor background, Runnable whenDone) {
+    if (!hasCommand()) {
+      return;
+    }
+    scans.incrementAndGet();
+    background.execute(
+        () -> {
+          try {
+            scan(Math.max(2, from));
+          } catch (IOException e) {
+            host.log("the archive can't be searched for timelines: " + Problem.of(e).text());
+          }
+          scans.decrementAndGet();
+          whenDone.run();
+        });
+  }
+
+  boolean isScanning() {
+    return scans.get() > 0;
+  }
+
+  /** Returns the highest timeline that a scan has found; 0 if none. */
+  long highestTimeline() {
+    return highest.get();
+  }
+
+  private void scan(long from) throws IOException {
+    Path target = host.state("scanned-" + Thread.currentThread().getId());
+    for (long timeline = from; timeline < from + MAX_SCANNED; timeline++) {
+      List<String> command = new ArrayList<>(List.of("bash", script.toString(), "--any"));
+      command.add(host.settings().stateDirectory().toString());
+      command.addAll(List.of(History.fileName(timeline), target.toString(), "0".repeat(24)));
+      ProcessBuilder fetch = host.process(command).directory(host.data().path().toFile());
+      boolean fetched = new Runner(host).run(FETCH_SECONDS, fetch, line -> true).succeeded();
+      boolean real = !History.parse(Disk.read(target)).isEmpty();
+      if (!Files.deleteIfExists(target) || !fetched) {
+        return;
+      }
+      if (real) {
+        highest.accumulateAndGet(timeline, Math::max);
+      }
+    }
+  }
+
+  private void setLimit(String value) {
+    if (!value.equals(limit)) {
+      try {
+        Disk.overwrite(host.state("restore-limit"), value + " ".repeat(19 - value.length()) + "\n");
+        limit = value;
+      } catch (IOException e) {
+        // The earlier limit stays, and the next state of the cluster tries again.
+      }
+    }
+  }
+
+  private static String quote(Path path) {
+    return "'" + path.toString().replace("'", "'\\''").replace("%", "%%") + "'";
+  }
+}

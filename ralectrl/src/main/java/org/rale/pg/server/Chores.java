@@ -1,0 +1,135 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.jobs.Replacement;
+import org.rale.pg.server.jobs.Source;
+
+/** The routine work that may be slow, and so runs in the background. The visit thread starts it. */
+final class Chores {
+  private static final int MAX_KEPT_WARNINGS = 3;
+
+  private final Host host;
+  private final ServerLog log;
+  private final Replacement replacement;
+  private final Executor background;
+  private final Set<String> running = ConcurrentHashMap.newKeySet();
+  private final Interval filesInterval = new Interval(10_000);
+  private final Interval slotInterval = new Interval(3000);
+  private List<String> warnings = List.of();
+  private boolean confirmed;
+  private volatile boolean reloadWanted;
+
+  private interface Chore {
+    void run() throws IOException;
+  }
+
+  Chores(Host host, ServerLog log, Replacement replacement, Executor background) {
+    this.host = host;
+    this.log = log;
+    this.replacement = replacement;
+    this.background = background;
+  }
+
+  List<String> warnings() {
+    return warnings;
+  }
+
+  /** Sets whether the data have proved good, so that the directory they replaced may be removed. */
+  void setConfirmed(boolean good) {
+    confirmed = good;
+    filesInterval.reset();
+  }
+
+  /** Starts what is due. */
+  void run(Server server, @Nullable Monitor monitor) {
+    if (filesInterval.due()) {
+      if (log.isFull()) {
+        start("rotate PostgreSQL's log", log::rotate);
+      }
+      if (confirmed && replacement.isRemovable()) {
+        start("remove the replaced data", replacement::removeReplaced);
+      }
+      listKept();
+    }
+    if (monitor == null || !(server instanceof Server.Running state)) {
+      return;
+    }
+    if (reloadWanted) {
+      reloadWanted = false;
+      monitor.postmaster().reload();
+    }
+    Address source = state.vitals().source();
+    boolean waiting =
+        server instanceof Server.Standby standby
+            ? !standby.streaming()
+            : server instanceof Server.Unavailable unavailable && !unavailable.writable();
+    if (source != null && waiting && slotInterval.due()) {
+      start("check primary_slot_name", () -> checkSlotName(source));
+    }
+  }
+
+  private void listKept() {
+    try {
+      warnings =
+          host.data().kept().stream()
+              .limit(MAX_KEPT_WARNINGS)
+              .map(
+                  kept ->
+                      kept
+                          + " contains commits that the primary lacks; remove it when you have"
+                          + " recovered them or no longer need them")
+              .toList();
+    } catch (IOException e) {
+      // The earlier warnings stay.
+    }
+  }
+
+  /** A standby gets no WAL if the primary lacks its slot, or another standby uses it. */
+  private void checkSlotName(Address source) throws IOException {
+    try {
+      String slot = host.configured("primary_slot_name", "");
+      if (!slot.matches("[a-z0-9_]+")) {
+        return;
+      }
+      String usable =
+          """
+          (select count(*) from pg_replication_slots s
+            where slot_name = '%s' and slot_type = 'physical' and not exists (
+              select from pg_stat_replication r
+                where r.pid = s.active_pid and application_name <> '%s'))
+          """
+              .formatted(slot, host.settings().node());
+      if (new Source(host, new Runner(host), source).value(usable).equals("0")) {
+        host.log("primary_slot_name is cleared: %s has no free slot %s".formatted(source, slot));
+        host.data().autoConf().set("primary_slot_name", "");
+        reloadWanted = true;
+      }
+    } catch (Problem e) {
+      // The primary is unreachable, or the configuration is broken. Both are reported elsewhere.
+    }
+  }
+
+  private void start(String purpose, Chore chore) {
+    if (running.add(purpose)) {
+      background.execute(
+          () -> {
+            try {
+              chore.run();
+            } catch (IOException e) {
+              host.log("rale-pg can't " + purpose + ": " + Problem.of(e).text());
+            }
+            running.remove(purpose);
+          });
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.session.Session;
+
+/** Carries out the commands that act on a running server. Only the visit thread uses it. */
+final class Commands {
+  private static final long RELOAD_MS = 500;
+
+  private final Host host;
+  private final Monitor monitor;
+
+  Commands(Host host, Monitor monitor) {
+    this.host = host;
+    this.monitor = monitor;
+  }
+
+  void stop() {
+    monitor.rememberSenders();
+    monitor.disconnect();
+    monitor.postmaster().stop();
+  }
+
+  /**
+   * Sets synchronous_standby_names. A promotion may be waiting, so needless reloads are avoided.
+   */
+  void setSyncNames(String value) throws IOException {
+    String name = "synchronous_standby_names";
+    if (!value.equals(host.data().autoConf().get(name)) || !holds(isSet(name, value))) {
+      set(name, value);
+    }
+  }
+
+  /** Changes a setting. The reload also wakes a startup process that waits to reconnect. */
+  void set(String name, String value) throws IOException {
+    host.data().autoConf().set(name, value);
+    monitor.postmaster().reload();
+    await(isSet(name, value));
+  }
+
+  /** Reloads PostgreSQL's configuration, and returns the errors in it. */
+  List<String> reload() {
+    Configuration before = monitor.configuration();
+    monitor.postmaster().reload();
+    if (before == null || !monitor.hasSession()) {
+      return List.of();
+    }
+    await(Configuration.LOADED_AT + "::text <> " + Session.literal(before.loadedAt()));
+    try {
+      return Configuration.errors(monitor.session());
+    } catch (SQLException e) {
+      monitor.disconnect();
+      return List.of();
+    }
+  }
+
+  /** An idle session holds neither a snapshot nor a lock that replay waits for. */
+  void endReaders() throws SQLException {
+    monitor.query(
+        """
+        select pg_terminate_backend(pid) from pg_stat_activity
+          where backend_type = 'client backend' and pid <> pg_backend_pid() and pg_is_in_recovery()
+            and (state <> 'idle' or backend_xmin is not null)
+        """);
+  }
+
+  void promote(long timeline, WalDirectory wal, Guard guard, long fencesSeen)
+      throws IOException, SQLException, Problem {
+    wal.reserve(wal.timeline(host.data().control()), timeline);
+    // After a crash during the promotion, the control file would still be a standby's.
+    host.data().markPrimary();
+    guard.awaitArmed(fencesSeen);
+    // Unlike a signal, a query that is delayed can't reach a later postmaster.
+    if (!monitor.query("select pg_promote(false)").get(0).isTrue(0)) {
+      throw new Problem("PostgreSQL did not accept the promotion: see its log");
+    }
+  }
+
+  /** Waits briefly until the session sees a condition, so that the next look does too. */
+  private void await(String condition) {
+    Processes.await(RELOAD_MS, 2, () -> holds(condition) || !monitor.hasSession());
+  }
+
+  private boolean holds(String condition) {
+    try {
+      return monitor.hasSession() && monitor.query("select " + condition).get(0).isTrue(0);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  private static String isSet(String name, String value) {
+    return "current_setting('" + name + "') = " + Session.literal(value);
+  }
+}

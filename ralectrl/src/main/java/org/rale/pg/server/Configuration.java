@@ -1,0 +1,115 @@
+package org.rale.pg.server;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.rale.pg.server.session.Session;
+
+/**
+ * What the agent needs to know of the configuration that PostgreSQL has loaded.
+ *
+ * @param loadedAt the value of {@link #LOADED_AT}
+ * @param archives whether completed segments are archived
+ * @param hidden the settings that pgjdbc overrides, with the server's values unless those are the
+ *     defaults
+ */
+record Configuration(
+    String loadedAt,
+    List<String> pendingRestart,
+    boolean archives,
+    boolean cleansArchive,
+    String restoreCommand,
+    Map<String, String> hidden) {
+  /** An expression that changes with each reload. */
+  static final String LOADED_AT = "extract(epoch from pg_conf_load_time())";
+
+  private static final String FACTS =
+      """
+      select %s,
+        (select string_agg(name, ',') from pg_settings
+          where pending_restart and source <> 'command line'),
+        current_setting('archive_mode') <> 'off' and concat(current_setting('archive_command'),
+          current_setting('archive_library', true)) <> '',
+        current_setting('archive_cleanup_command') <> ''
+      """
+          .formatted(LOADED_AT);
+
+  /** set_config returns the canonical spelling, and its effect ends with the statement. */
+  private static final String FROM_FILES =
+      """
+      select name, case when name = 'restore_command' then setting
+          else set_config(name, setting, true) end, boot_val
+        from (select distinct on (s.name) s.name, f.setting, s.boot_val
+          from pg_file_settings f join pg_settings s on lower(s.name) = lower(f.name)
+          where f.error is null and s.name in
+            ('restore_command', 'TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
+          order by s.name, f.seqno desc) s
+      """;
+
+  /** Agents of all releases must produce the same text, because status compares them. */
+  private static final String REPORT =
+      """
+      select string_agg(name || '=' || case when value ~ '^[A-Za-z0-9_.:/+-]{0,40}$' then value
+          else '#' || (hashtextextended(value, 0) & 1048575) end, ' ' order by name)
+        from (select name, case when reset_val !~ '^[1-9][0-9]*$' then reset_val
+              when unit = '8kB' then reset_val::bigint * 8 || 'kB'
+              else reset_val || coalesce(unit, '') end as value
+            from pg_settings
+            where source in ('configuration file', 'command line')
+              and reset_val is distinct from boot_val
+              and name !~ ('^(listen_addresses|port|cluster_name|hot_standby|unix_socket_.*'
+                || '|.*_file|.*_directory|primary_.*|synchronous_standby_names|recovery_.*'
+                || '|restore_command|log_.*|logging_.*|syslog_.*|lc_messages'
+                || '|update_process_title|wal_(sender|receiver)_timeout)$')
+              and name not in ('TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
+          union all select 'pg_hba.conf', string_agg((to_jsonb(r)
+              - array['line_number', 'rule_number', 'file_name'])::text, '' order by line_number)
+            from pg_hba_file_rules r
+          %s) s
+      """;
+
+  private static final String ERRORS =
+      """
+      select concat(sourcefile, ':', sourceline, ': ', name || ': ', error) from pg_file_settings
+          where error <> 'setting could not be applied'
+        union all select concat('pg_hba.conf:', line_number, ': ', error) from pg_hba_file_rules
+          where error is not null
+      """;
+
+  static Configuration read(Session session) throws SQLException {
+    Session.Row facts = session.row(FACTS);
+    Map<String, String> hidden = new TreeMap<>();
+    for (Session.Row row : session.query(FROM_FILES)) {
+      if (!row.text(1).equals(row.text(2))) {
+        hidden.put(row.text(0), row.text(1));
+      }
+    }
+    String restoreCommand = Objects.requireNonNullElse(hidden.remove("restore_command"), "");
+    return new Configuration(
+        facts.text(0),
+        facts.text(1).isEmpty() ? List.of() : List.of(facts.text(1).split(",")),
+        facts.isTrue(2),
+        facts.isTrue(3),
+        restoreCommand,
+        hidden);
+  }
+
+  /** Returns the errors in the configuration files. */
+  static List<String> errors(Session session) throws SQLException {
+    return session.query(ERRORS).stream().map(row -> row.text(0)).toList();
+  }
+
+  /**
+   * Returns the settings that should be equal on all servers and are not the defaults, and the
+   * rules of pg_hba.conf. A value that is long or may be secret is replaced by a hash.
+   */
+  String report(Session session) throws SQLException {
+    StringBuilder more = new StringBuilder();
+    hidden.forEach(
+        (name, value) ->
+            more.append(" union all select '" + name + "', " + Session.literal(value)));
+    return session.rowWithServerSettings(REPORT.formatted(more)).text(0);
+  }
+}

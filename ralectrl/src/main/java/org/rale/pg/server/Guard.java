@@ -1,0 +1,264 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Agent;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.Runner;
+
+/**
+ * The agent's side of scripts/postgresql/guard, which documents the files that they share. It is
+ * thread-safe, and {@link #setDeadline} never waits for another method.
+ */
+final class Guard {
+  private static final long CONFIRM_MS = 1500;
+  private static final long EXIT_MS = 2000;
+  private static final int WIDTH = 19;
+
+  private final Host host;
+  private final Path script;
+  private final Hooks hooks;
+  private final Runnable onExit;
+  private final AtomicLong fences = new AtomicLong();
+  private final RandomAccessFile wake;
+  private volatile long deadline = Action.Deadline.NONE;
+  private volatile boolean armed;
+  private volatile long pid;
+  private long started;
+  private long fencesAtStart;
+  private long lastCheck;
+  private boolean failed;
+
+  Guard(Host host, Path script, Hooks hooks, Runnable onExit) throws IOException, Problem {
+    this.host = host;
+    this.script = script;
+    this.hooks = hooks;
+    this.onExit = onExit;
+    Path fifo = host.state("wake");
+    if (!Files.exists(fifo) || Files.isRegularFile(fifo)) {
+      Files.deleteIfExists(fifo);
+      Runner.Output output = new Runner(host).run(30, "mkfifo", fifo.toString());
+      if (!output.succeeded()) {
+        throw new Problem("state_directory must be able to hold a FIFO: " + output.error());
+      }
+    }
+    // Opened for reading too, so that neither opening nor writing waits for a guard.
+    this.wake = new RandomAccessFile(fifo.toFile(), "rw");
+  }
+
+  /** Returns whether the process is a guard of this state directory, or its subshell. */
+  static boolean isGuard(Host host, long pid) {
+    return Processes.commandLine(pid).contains("/guard " + host.settings().stateDirectory() + " ");
+  }
+
+  /**
+   * Takes over the guard of the previous agent if it runs with the same settings. Otherwise kills
+   * whatever is left, and returns null.
+   */
+  synchronized Agent.@Nullable Inheritance adopt() throws IOException {
+    long previous = Disk.readNumber(host.state("guard"));
+    boolean ours = isGuard(host, previous);
+    if (ours && Disk.read(host.state("settings")).equals(host.settings().fixed())) {
+      deadline = Disk.readNumber(host.state("deadline"));
+      armed = deadline != Action.Deadline.NONE;
+      watch(previous, 0);
+      return new Agent.Inheritance(Math.max(0, Disk.readNumber(host.state("lease"))), deadline);
+    }
+    if (ours || Processes.commandLine(previous).contains(host.settings().file() + " _guard")) {
+      Processes.kill(previous);
+      Processes.killPostgres(host.data().path());
+      host.data().leaveStandbySignal();
+    }
+    Processes.killPostgres(host.data().path());
+    // The files get their disk blocks now, while there is room.
+    write("deadline", pad("none"));
+    write("armed", pad("none") + " " + pad("0"));
+    write("lease", "0");
+    hooks.demoted();
+    return null;
+  }
+
+  /** Returns the process ID of the guard; 0 if there is none. */
+  long pid() {
+    return pid;
+  }
+
+  /** Returns the number of fences that have been requested. */
+  long fences() {
+    return fences.get();
+  }
+
+  /**
+   * Starts a guard with this command as its child.
+   *
+   * @param fencesSeen {@link #fences} when the start was requested; a later fence cancels it
+   */
+  synchronized void start(List<String> postgres, Path log, long fencesSeen)
+      throws IOException, Problem {
+    requireNoFenceSince(fencesSeen);
+    Settings settings = host.settings();
+    Disk.overwrite(host.state("settings"), settings.fixed());
+    write("armed", pad("starting") + " " + pad(Long.toString(Uptime.now())));
+    if (Disk.readNumber(host.state("deadline")) != deadline) {
+      throw unwritable();
+    }
+    List<String> command = new ArrayList<>(List.of("setsid", "bash", script.toString()));
+    command.add(settings.stateDirectory().toString());
+    command.add(settings.dataDirectory().toString());
+    command.add(Long.toString(settings.policy().ttlMs()));
+    command.add(log.toString());
+    command.addAll(postgres);
+    armed = deadline != Action.Deadline.NONE;
+    failed = false;
+    watch(host.userProcess(command).start().pid(), fencesSeen);
+    write("guard", Long.toString(pid));
+  }
+
+  /** Writes the deadline. If that fails, the guard keeps the earlier one, which is safe. */
+  void setDeadline(long at) {
+    boolean arming = deadline == Action.Deadline.NONE && at != Action.Deadline.NONE;
+    deadline = at;
+    armed |= at != Action.Deadline.NONE;
+    try {
+      write("deadline", pad(at == Action.Deadline.NONE ? "none" : Long.toString(at)));
+      if (arming && pid != 0) {
+        wake.write('\n');
+      }
+    } catch (IOException e) {
+      host.log("the guard's deadline can't be renewed: " + Problem.of(e).text());
+    }
+  }
+
+  /** Waits until the guard confirms that it enforces a deadline that has not passed. */
+  void awaitArmed(long fencesSeen) throws Problem {
+    if (!Processes.await(CONFIRM_MS, 1, () -> Text.number(report()[0]) > Uptime.now())) {
+      throw Disk.readNumber(host.state("deadline")) != deadline
+          ? unwritable()
+          : new Problem("the guard has not confirmed the deadline: check the load of this machine");
+    }
+    requireNoFenceSince(fencesSeen);
+  }
+
+  /** Returns for how many milliseconds the guard has not checked the deadline. */
+  synchronized long silentMs() {
+    String[] report = report();
+    long now = Uptime.now();
+    lastCheck = report[0].equals("ended") ? now : Math.max(lastCheck, Text.number(report[1]));
+    return Math.max(0, now - lastCheck);
+  }
+
+  /** Returns whether the guard or a process of its PostgreSQL is left. It kills orphans. */
+  synchronized boolean isRunning() {
+    if (pid == 0) {
+      return false;
+    }
+    if (isAlive() || !Processes.killPostgres(host.data().path())) {
+      return true;
+    }
+    pid = 0;
+    String[] report = report();
+    if (report[0].equals("ended")) {
+      failed = report[1].equals("1");
+      return false;
+    }
+    host.log("the guard was killed, and PostgreSQL with it");
+    try {
+      host.data().leaveStandbySignal();
+    } catch (IOException e) {
+      host.log(Problem.of(e).text());
+    }
+    if (armed) {
+      hooks.demoted();
+    }
+    return false;
+  }
+
+  /** Returns whether the last postmaster has exited by itself with an error. */
+  synchronized boolean postmasterFailed() {
+    return failed;
+  }
+
+  /** Cancels all starts and promotions requested so far, and returns the fence's number. */
+  long requestFence() {
+    return fences.incrementAndGet();
+  }
+
+  /** Kills the guard and PostgreSQL, unless they were started after this fence was requested. */
+  synchronized void fence(long number) {
+    if (pid == 0 || fencesAtStart >= number) {
+      return;
+    }
+    if (isAlive()) {
+      ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
+    }
+    Processes.killPostgres(host.data().path());
+    if (!Processes.await(EXIT_MS, 5, () -> !isAlive())) {
+      host.log("the guard does not respond, and is killed");
+      Processes.kill(pid);
+      Processes.await(EXIT_MS, 5, () -> !isAlive());
+    }
+    isRunning();
+  }
+
+  private void watch(long guard, long fencesSeen) {
+    pid = guard;
+    started = Processes.status(guard).started();
+    fencesAtStart = fencesSeen;
+    lastCheck = 0;
+    ProcessHandle.of(guard)
+        .ifPresentOrElse(
+            process -> {
+              var unused = process.onExit().thenRun(onExit);
+            },
+            onExit);
+  }
+
+  private boolean isAlive() {
+    Processes.Status status = Processes.status(pid);
+    return status.alive() && status.started() == started;
+  }
+
+  /**
+   * Returns the two words of the file "armed". The guard may be writing, so two reads must agree.
+   */
+  private String[] report() {
+    String text = Disk.read(host.state("armed"));
+    for (String again; !(again = Disk.read(host.state("armed"))).equals(text); ) {
+      text = again;
+    }
+    int blank = Math.max(0, text.indexOf(' '));
+    return new String[] {text.substring(0, blank), text.substring(blank).strip()};
+  }
+
+  private void requireNoFenceSince(long fencesSeen) throws Problem {
+    if (fences.get() != fencesSeen) {
+      throw new Problem("PostgreSQL was stopped in the meantime");
+    }
+  }
+
+  private Problem unwritable() {
+    return new Problem(
+        "the guard's deadline can't be written to %s: check free space and permissions"
+            .formatted(host.settings().stateDirectory()));
+  }
+
+  private void write(String name, String line) throws IOException {
+    Disk.overwrite(host.state(name), line + "\n");
+  }
+
+  private static String pad(String word) {
+    return word + " ".repeat(WIDTH - word.length());
+  }
+}

@@ -1,0 +1,259 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.jobs.JobRun;
+import org.rale.pg.server.jobs.Replacement;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+
+/**
+ * The local PostgreSQL server. One thread calls its methods. Only {@link #open} and {@link #close}
+ * block; results arrive as {@link Input}s from other threads.
+ */
+public final class LocalServer implements AutoCloseable {
+  private static final long CLOSE_MS = 5000;
+
+  private final Host host;
+  private final Consumer<Input> inputs;
+  private final Locks locks;
+  private final String instance;
+  private final Hooks hooks;
+  private final Guard guard;
+  private final Agent.@Nullable Inheritance inheritance;
+  private final Archive archive;
+  private final Replacement replacement;
+  private final Visitor visitor;
+  private final Executor visits = Executors.newSingleThreadExecutor(threads("visit"));
+  private final Executor fences = Executors.newSingleThreadExecutor(threads("fence"));
+  private final Executor jobs = Executors.newSingleThreadExecutor(threads("job"));
+  private final Executor background = Executors.newCachedThreadPool(threads("background"));
+  private volatile @Nullable JobRun job;
+  private ClusterState cluster = ClusterState.EMPTY;
+  private long lease = -1;
+
+  private LocalServer(Host host, Locks locks, Path scripts, Consumer<Input> inputs)
+      throws IOException, Problem {
+    this.host = host;
+    this.inputs = inputs;
+    this.locks = locks;
+    this.instance = locks.acquire();
+    this.hooks = new Hooks(host);
+    hooks.publish();
+    this.guard = new Guard(host, scripts.resolve("guard"), hooks, this::serverChanged);
+    this.inheritance = guard.adopt();
+    this.archive = new Archive(host, scripts.resolve("restore"));
+    this.replacement = new Replacement(host);
+    replacement.recover();
+    this.visitor = new Visitor(host, guard, archive, replacement, background, inputs);
+  }
+
+  /**
+   * Checks the installation and locks its directories. It adopts the guard of a previous agent if
+   * the settings allow it; otherwise it kills what is left and runs on_demote.
+   *
+   * @param scripts the directory with the scripts guard and restore
+   * @param cluster reads the cluster, or returns null. It is called only if a PostgreSQL that
+   *     rale-pg did not start accepts writes in the data directory
+   * @throws Failure with exit code 1 if the agent can't run here
+   */
+  public static LocalServer open(
+      Settings settings,
+      Path scripts,
+      Consumer<String> log,
+      Consumer<Input> inputs,
+      Supplier<@Nullable ClusterState> cluster)
+      throws Failure {
+    Locks locks = null;
+    Problem problem;
+    try {
+      if (Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
+        throw new Problem(
+            "PostgreSQL does not run as root: start rale-pg as the owner of the data"
+                + " (User=postgres in a unit, runuser -u postgres -- by hand)");
+      }
+      Host host = new Host(settings, log);
+      new OtherStarters(host).requireNone(cluster);
+      Path parent = Disk.parent(settings.dataDirectory());
+      if (!parent.toFile().mkdirs() && !Files.isWritable(parent)) {
+        throw new Problem(
+            "%s, above data_directory, is missing, or %s can't write there: install -d -o %s -m 700 %s"
+                .formatted(parent, Host.user(), Host.user(), parent));
+      }
+      Disk.createPrivate(settings.stateDirectory());
+      locks = new Locks(host);
+      return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
+    } catch (IOException e) {
+      problem = Problem.of(e);
+    } catch (Problem e) {
+      problem = e;
+    }
+    if (locks != null) {
+      locks.release();
+    }
+    throw Failure.of(ExitCode.FAILED, ErrorCode.INTERNAL, problem.text(), List.of(), null);
+  }
+
+  /** See {@link Member#instance}. */
+  public String instance() {
+    return instance;
+  }
+
+  /** Returns what was taken over from the previous agent; null if no PostgreSQL was running. */
+  public Agent.@Nullable Inheritance inheritance() {
+    return inheritance;
+  }
+
+  /** Records the lease for the next agent. */
+  public void rememberLease(long current) {
+    if (current != lease) {
+      lease = current;
+      try {
+        Disk.overwrite(host.state("lease"), current + "\n");
+      } catch (IOException e) {
+        host.log("a restart of rale-pg would lose the lease: " + Problem.of(e).text());
+      }
+    }
+  }
+
+  /** Takes the latest state of the cluster. */
+  public void observe(ClusterState state) {
+    cluster = state;
+    archive.observe(state);
+  }
+
+  /** Takes reloaded settings, whose {@link Settings#fixed} is unchanged. Any thread may call it. */
+  public synchronized void configure(Settings settings) {
+    host.configure(settings);
+    try {
+      hooks.publish();
+    } catch (IOException e) {
+      host.log("the guard keeps the previous on_demote: " + Problem.of(e).text());
+    }
+  }
+
+  /**
+   * See {@link Action.Visit}.
+   *
+   * @param reloader is called on the visit thread for {@link Command.Reload}. The settings that it
+   *     returns take effect at once
+   */
+  public void visit(List<Command> commands, Supplier<Reloading> reloader) {
+    long fencesSeen = guard.fences();
+    ClusterState state = cluster;
+    Supplier<Reloading> applying =
+        () -> {
+          Reloading reloading = reloader.get();
+          configure(reloading.settings());
+          return reloading;
+        };
+    visits.execute(() -> visitor.visit(commands, applying, fencesSeen, state));
+  }
+
+  /** See {@link Action.Deadline}. The guard can read it when this method returns. */
+  public void deadline(long at) {
+    guard.setDeadline(at);
+  }
+
+  /** See {@link Action.Fence}. */
+  public void fence() {
+    long number = guard.requestFence();
+    fences.execute(
+        () -> {
+          guard.fence(number);
+          serverChanged();
+        });
+  }
+
+  /** See {@link Action.Run}. */
+  public void run(Job wanted) {
+    JobRun run = new JobRun(host, replacement);
+    job = run;
+    boolean changesData = JobRun.changesData(wanted);
+    long fencesSeen = guard.fences();
+    // A job begins and ends on the visit thread, so that no visit sees half of its changes.
+    visits.execute(
+        () -> {
+          guard.fence(fencesSeen);
+          Data data = visitor.data();
+          if (changesData) {
+            visitor.freeze();
+          }
+          jobs.execute(
+              () -> {
+                Job.Result result = run.run(wanted, data);
+                visits.execute(() -> finishJob(result, changesData));
+              });
+        });
+  }
+
+  /** See {@link Action.Cancel}. */
+  public void cancel() {
+    JobRun run = job;
+    if (run != null) {
+      background.execute(run::cancel);
+    }
+  }
+
+  /** See {@link Action.Promoted}. */
+  public void promoted(long token) {
+    hooks.promoted(token);
+  }
+
+  /** Cancels the job, and waits for it, for a fence and for the hooks. A guard keeps running. */
+  @Override
+  public void close() {
+    cancel();
+    CompletableFuture<?> idle =
+        CompletableFuture.allOf(
+            CompletableFuture.runAsync(visitor::disconnect, visits),
+            CompletableFuture.runAsync(() -> {}, fences));
+    Processes.await(CLOSE_MS, 5, () -> job == null && idle.isDone());
+    hooks.await();
+    locks.release();
+  }
+
+  private void finishJob(Job.Result result, boolean changedData) {
+    if (changedData) {
+      visitor.thaw();
+    }
+    job = null;
+    inputs.accept(new Input.JobEnded(result));
+  }
+
+  private void serverChanged() {
+    inputs.accept(new Input.ServerChanged());
+  }
+
+  /** An unexpected exception goes to the default handler, which must end the process. */
+  private static ThreadFactory threads(String name) {
+    return task -> {
+      Thread thread = new Thread(task, "server-" + name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+}

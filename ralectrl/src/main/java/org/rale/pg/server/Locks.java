@@ -1,0 +1,120 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+
+/** Keeps other agents away from the data directory and the state directory. */
+final class Locks {
+  private static final long WAIT_MS = 5000;
+
+  private final Host host;
+
+  /** Closing any other descriptor of these files in this process would release the locks. */
+  private final List<FileChannel> held = new ArrayList<>();
+
+  Locks(Host host) {
+    this.host = host;
+  }
+
+  /** Takes both locks, and returns the instance: see {@link Member#instance}. */
+  String acquire() throws IOException, Problem {
+    lock(host.data().beside(".lock"), "data_directory");
+    lock(host.state("lock"), "state_directory");
+    return instance();
+  }
+
+  void release() {
+    for (FileChannel channel : held) {
+      try {
+        channel.close();
+      } catch (IOException e) {
+        // The lock ends with the process.
+      }
+    }
+  }
+
+  private void lock(Path file, String setting) throws IOException, Problem {
+    FileChannel channel =
+        FileChannel.open(
+            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    held.add(channel);
+    try {
+      // The previous agent may be about to end.
+      if (!Processes.await(WAIT_MS, 50, () -> tryLock(channel, file))) {
+        long owner = owner(channel);
+        throw new Problem(
+            "another rale-pg, %s, runs with this %s: stop it, or give this one a %s of its own in %s"
+                .formatted(
+                    owner > 0 ? "process " + owner : "on another machine",
+                    setting,
+                    setting,
+                    host.settings().file()));
+      }
+    } catch (UncheckedIOException e) {
+      throw new IOException(file + " can't be locked: " + e.getMessage(), e);
+    }
+    Disk.overwrite(channel, ProcessHandle.current().pid() + "\n");
+  }
+
+  private static boolean tryLock(FileChannel channel, Path file) {
+    try {
+      return !isHeldByShellAgent(owner(channel), file) && channel.tryLock() != null;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * An agent of commit 16c71bed holds flock locks on descriptors 8 and 9, which fcntl can't see.
+   */
+  private static boolean isHeldByShellAgent(long owner, Path file) {
+    return owner != ProcessHandle.current().pid()
+        && Stream.of(8, 9)
+            .anyMatch(
+                fd -> Disk.real(Path.of("/proc/" + owner + "/fd/" + fd)).equals(Disk.real(file)));
+  }
+
+  private static long owner(FileChannel channel) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(32);
+    channel.read(bytes, 0);
+    return Text.number(StandardCharsets.US_ASCII.decode(bytes.flip()).toString().strip());
+  }
+
+  /**
+   * The name stays the same for this lock file during this boot, because the lock proves that its
+   * earlier users are dead. A copy of the directory gets another name.
+   */
+  private String instance() throws IOException {
+    Path lock = host.state("lock");
+    String identity =
+        Disk.read(Path.of("/proc/sys/kernel/random/boot_id")).strip()
+            + (" " + Files.getAttribute(lock, "unix:dev"))
+            + (":" + Files.getAttribute(lock, "unix:ino"));
+    String[] known = Disk.read(host.state("instance")).strip().split(" ", 2);
+    if (known.length == 2 && known[1].equals(identity) && known[0].matches("[0-9a-f]+")) {
+      return known[0];
+    }
+    try (InputStream random = Files.newInputStream(Path.of("/dev/urandom"))) {
+      String instance = HexFormat.of().formatHex(random.readNBytes(8));
+      Disk.overwrite(host.state("instance"), instance + " " + identity + "\n");
+      return instance;
+    }
+  }
+}

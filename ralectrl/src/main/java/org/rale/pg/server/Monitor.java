@@ -1,0 +1,332 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.session.Session;
+
+/** Watches one run of PostgreSQL through a lasting session. Only the visit thread uses it. */
+final class Monitor {
+  private static final String CANNOT_CONNECT_NOW = "57P03";
+  private static final String SHUTDOWN_CLASS = "57";
+  private static final Pattern SOURCE = Pattern.compile("host=(\\S+) port=(\\d+) ");
+
+  private static final String PREPARE =
+      """
+      prepare standby as select pg_is_in_recovery(), %1$s, current_setting('primary_conninfo'),
+          pg_last_wal_receive_lsn() - '0/0', pg_last_wal_replay_lsn() - '0/0',
+          case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end,
+          r.status = 'streaming',
+          (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint,
+          a.wait_event_type, a.wait_event
+        from (select) one left join pg_stat_wal_receiver r on true
+          left join pg_stat_get_activity(null) a on a.backend_type = 'startup';
+      prepare leader as select pg_walfile_name(lsn), %1$s, current_setting('primary_conninfo'),
+          lsn - '0/0', (pg_control_checkpoint()).timeline_id,
+          current_setting('synchronous_standby_names'),
+          (select string_agg(concat_ws(' ', application_name, coalesce(flush_lsn - '0/0', 0),
+              coalesce(replay_lsn - '0/0', 0), sync_priority), ',' order by flush_lsn desc nulls last)
+            from pg_stat_replication where state = 'streaming' and application_name ~ '^[a-z0-9_-]+$')
+        from pg_current_wal_flush_lsn() lsn;
+      select current_setting('cluster_name')
+      """
+          .formatted(Configuration.LOADED_AT);
+
+  private final Host host;
+  private final Guard guard;
+  private final WalDirectory wal;
+  private final Archive archive;
+  private final Postmaster postmaster;
+  private final Interval regularRetry = new Interval(30_000);
+  private Map<Long, String> senderNames = Map.of();
+  private @Nullable Session session;
+  private @Nullable Configuration configuration;
+  private boolean promoted;
+  private String conninfo = "";
+  private @Nullable Address source;
+
+  /**
+   * What one look has found.
+   *
+   * @param end where the WAL ends; null if no session answered. The timeline is 0 for a standby
+   */
+  record Sight(Server.Running server, @Nullable Position end) {}
+
+  Monitor(Host host, Guard guard, WalDirectory wal, Archive archive) {
+    this.host = host;
+    this.guard = guard;
+    this.wal = wal;
+    this.archive = archive;
+    this.postmaster = new Postmaster(host, guard.pid());
+  }
+
+  Postmaster postmaster() {
+    return postmaster;
+  }
+
+  /** Returns the configuration as of the last successful look; null if there was none. */
+  @Nullable Configuration configuration() {
+    return configuration;
+  }
+
+  boolean hasSession() {
+    return session != null;
+  }
+
+  /** Returns the lasting session, and opens it if necessary. */
+  Session session() throws SQLException {
+    if (session == null) {
+      return adopt(Session.open(host));
+    }
+    // A standby may need the slot of the WAL sender.
+    if (session.isWalSender() && regularRetry.due()) {
+      try {
+        return adopt(Session.openRegular(host));
+      } catch (SQLException e) {
+        // The connection slots are still taken.
+      }
+    }
+    return Objects.requireNonNull(session);
+  }
+
+  /** Runs statements. They are repeated once in a new session if the lasting one has ended. */
+  List<Session.Row> query(String sql) throws SQLException {
+    for (boolean mayRetry = session != null; ; mayRetry = false) {
+      try {
+        return session().query(sql);
+      } catch (SQLException e) {
+        disconnect();
+        if (!mayRetry || Session.isTimeout(e)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  void disconnect() {
+    if (session != null) {
+      session.close();
+      session = null;
+    }
+  }
+
+  Sight look() {
+    postmaster.refresh();
+    archive.enforce(postmaster.startup());
+    char state = postmaster.state();
+    if (postmaster.isStopping()) {
+      // A smart shutdown would wait for the session.
+      disconnect();
+      return unavailable(Server.Cause.STOPPING, "");
+    }
+    if (postmaster.isStarting()) {
+      return unavailable(state == 'T' ? Server.Cause.SILENT : Server.Cause.STARTING, "");
+    }
+    // The session outlives a postmaster that no longer accepts connections.
+    if (session != null && state != 'S' && !Session.postmasterAnswers(host.settings())) {
+      return unavailable(Server.Cause.SILENT, "the postmaster does not accept connections");
+    }
+    try {
+      if (!promoted) {
+        Session.Row row = query("execute standby").get(0);
+        if (row.isTrue(0)) {
+          return standby(row);
+        }
+        promoted = true;
+      }
+      return primary(query("execute leader").get(0));
+    } catch (SQLException e) {
+      disconnect();
+      postmaster.refresh();
+      return unavailable(cause(e), Session.describe(e));
+    }
+  }
+
+  /** Records the names of the WAL senders, which can't be asked for during a shutdown. */
+  void rememberSenders() {
+    if (session == null) {
+      return;
+    }
+    try {
+      Map<Long, String> names = new HashMap<>();
+      for (Session.Row row : query("select pid, application_name from pg_stat_replication")) {
+        names.put(row.number(0), row.text(1));
+      }
+      senderNames = names;
+    } catch (SQLException e) {
+      // The earlier names remain valid.
+    }
+  }
+
+  /** See {@link Command.EndSenders}. */
+  void endSenders(Set<String> except) {
+    postmaster.refresh();
+    rememberSenders();
+    List<Long> senders = postmaster.walSenders();
+    senders.removeIf(pid -> except.contains(senderNames.getOrDefault(pid, "")));
+    Processes.signal("TERM", senders);
+  }
+
+  private Session adopt(Session opened) throws SQLException {
+    try {
+      String name = opened.row(PREPARE).text(0);
+      if (!name.equals(host.settings().node())) {
+        throw new SQLException(
+            "another PostgreSQL, %s, answers in socket_directory at this port: stop it, or correct %s"
+                .formatted(name, host.settings().file()));
+      }
+    } catch (SQLException e) {
+      opened.close();
+      throw e;
+    }
+    disconnect();
+    session = opened;
+    regularRetry.reset();
+    regularRetry.due();
+    postmaster.findChildren(!promoted);
+    return opened;
+  }
+
+  private Sight standby(Session.Row row) throws SQLException {
+    readConfiguration(row.text(1));
+    long replayed = row.number(4);
+    boolean streaming = row.isTrue(6);
+    postmaster.measure("replayed", replayed);
+    if (!streaming) {
+      postmaster.measureRecovery();
+    }
+    if (!isMarkedStandby()) {
+      postmaster.measureCheckpoint();
+    }
+    Server.Replay replay;
+    String event = row.text(9).toLowerCase(Locale.ROOT);
+    if (row.text(5).startsWith("pause")) {
+      replay = lacksSetting() ? Server.Replay.NEEDS_RESTART : Server.Replay.PAUSED;
+    } else if (row.text(8).equals("Lock")
+        || row.text(8).equals("BufferPin")
+        || event.startsWith("recoveryconflict")) {
+      replay = Server.Replay.BLOCKED;
+    } else if (event.equals("recoverywalstream") || event.equals("recoveryretrieveretryinterval")) {
+      replay = Server.Replay.IDLE;
+    } else if (!streaming && !Processes.children(postmaster.startup()).isEmpty()) {
+      replay = Server.Replay.RESTORING;
+    } else {
+      replay = Server.Replay.BUSY;
+    }
+    return new Sight(
+        new Server.Standby(vitals(row.text(2)), replayed, streaming, row.number(7), replay),
+        new Position(0, Math.max(row.number(3), replayed)));
+  }
+
+  private Sight primary(Session.Row row) throws SQLException {
+    boolean archives = readConfiguration(row.text(1)).archives();
+    List<Server.Sender> senders = new ArrayList<>();
+    for (String sender : row.text(6).split(",")) {
+      Session.Row fields = new Session.Row(List.of(sender.split(" ")));
+      if (fields.columns().size() == 4) {
+        senders.add(
+            new Server.Sender(
+                fields.text(0), fields.number(1), fields.number(2), fields.number(3) > 0));
+      }
+    }
+    String names = row.text(5);
+    if (names.length() > 1
+        && names.startsWith("\"")
+        && names.indexOf('"', 1) == names.length() - 1) {
+      names = names.substring(1, names.length() - 1);
+    }
+    int unarchived = archives ? wal.readySegments() : 0;
+    return new Sight(
+        new Server.Primary(
+            vitals(row.text(2)), row.number(4), names, List.copyOf(senders), unarchived),
+        new Position(WalDirectory.timelineOf(row.text(0)), row.number(3)));
+  }
+
+  private Sight unavailable(Server.Cause cause, String detail) {
+    boolean writable = promoted || !isMarkedStandby();
+    postmaster.findChildren(cause == Server.Cause.STARTING);
+    postmaster.measureRecovery();
+    if (cause == Server.Cause.STOPPING || (cause == Server.Cause.STARTING && writable)) {
+      postmaster.measureCheckpoint();
+      postmaster.measure("unarchived", wal.readySegments());
+    }
+    String configured = host.data().autoConf().get("primary_conninfo");
+    Server.Vitals vitals = vitals(Objects.requireNonNullElse(configured, ""));
+    return new Sight(new Server.Unavailable(vitals, cause, writable, detail), null);
+  }
+
+  private Server.Cause cause(SQLException e) {
+    String state = String.valueOf(e.getSQLState());
+    if (Session.isTimeout(e)) {
+      return Server.Cause.SILENT;
+    } else if (postmaster.isStopping() || postmaster.state() == 'X' || postmaster.state() == 'Z') {
+      return Server.Cause.STOPPING;
+    }
+    // During a crash, a session may also be cut off without a message.
+    boolean restarting =
+        state.equals(CANNOT_CONNECT_NOW)
+            || state.startsWith(SHUTDOWN_CLASS)
+            || e.getCause() instanceof java.io.EOFException;
+    return restarting ? Server.Cause.STARTING : Server.Cause.REFUSING;
+  }
+
+  private Configuration readConfiguration(String loadedAt) throws SQLException {
+    if (configuration == null || !configuration.loadedAt().equals(loadedAt)) {
+      configuration = Configuration.read(session());
+      try {
+        archive.setCommand(configuration.restoreCommand());
+      } catch (IOException e) {
+        host.log("the new restore_command can't be used: " + Problem.of(e).text());
+      }
+    }
+    return configuration;
+  }
+
+  /** Returns whether the primary has a higher value of a setting that replay depends on. */
+  private boolean lacksSetting() throws SQLException {
+    try {
+      StringBuilder sql = new StringBuilder("select false");
+      host.data()
+          .control()
+          .required()
+          .forEach(
+              (name, least) -> sql.append(" or current_setting('" + name + "')::int < " + least));
+      return session().row(sql.toString()).isTrue(0);
+    } catch (IOException | Problem e) {
+      return false;
+    }
+  }
+
+  /** A promotion removes standby.signal before the server accepts writes. */
+  private boolean isMarkedStandby() {
+    return host.data().file("standby.signal").toFile().exists();
+  }
+
+  private Server.Vitals vitals(String current) {
+    if (!current.equals(conninfo)) {
+      conninfo = current;
+      Matcher matcher = SOURCE.matcher(current);
+      source =
+          matcher.lookingAt() ? Address.parse(matcher.group(1) + ":" + matcher.group(2)) : null;
+    }
+    boolean ours = host.primaryConninfo(source).equals(current);
+    return postmaster.vitals(guard.silentMs(), ours ? source : null);
+  }
+}

@@ -1,0 +1,193 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.rules.Wal;
+import org.rale.pg.server.host.ControlFile;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.WalDirectory;
+
+/** Finds out what the server and its data are. Only the visit thread uses it. */
+final class Observer {
+  private final Host host;
+  private final DataDirectory directory;
+  private final Guard guard;
+  private final WalDirectory wal;
+  private final Archive archive;
+  private final ServerLog log;
+  private @Nullable Monitor monitor;
+  private @Nullable ControlFile control;
+  private ServerLog.@Nullable Diagnosis diagnosis;
+  private boolean recoveryFailed;
+  private @Nullable Boolean archives;
+  private boolean unlogged;
+  private boolean first = true;
+
+  /** The parts of a {@link Report} that a look yields. */
+  record Finding(Server server, Data data) {}
+
+  Observer(Host host, Guard guard, WalDirectory wal, Archive archive, ServerLog log) {
+    this.host = host;
+    this.directory = host.data();
+    this.guard = guard;
+    this.wal = wal;
+    this.archive = archive;
+    this.log = log;
+  }
+
+  /** Returns the monitor of the running server; null if it is stopped. */
+  @Nullable Monitor monitor() {
+    if (monitor != null && !guard.isRunning()) {
+      monitor.disconnect();
+      Configuration configuration = monitor.configuration();
+      archives = configuration == null ? null : configuration.archives();
+      diagnosis = guard.postmasterFailed() ? log.diagnose() : null;
+      if (diagnosis != null) {
+        recoveryFailed = diagnosis.recoveryFailed();
+        host.log(diagnosis.message());
+      }
+      monitor = null;
+    }
+    return monitor;
+  }
+
+  /** Begins to watch the guard that has just been started or adopted, if there is one. */
+  void watch() {
+    if (monitor == null && guard.pid() != 0) {
+      monitor = new Monitor(host, guard, wal, archive);
+      recoveryFailed = false;
+    }
+  }
+
+  /** Returns why PostgreSQL last failed, until it has answered again; otherwise empty. */
+  String failure() {
+    return diagnosis == null ? "" : diagnosis.message();
+  }
+
+  /** Forgets what was known of the data, after a job has changed them. */
+  void forget() {
+    control = null;
+    diagnosis = null;
+    recoveryFailed = false;
+    archives = null;
+    unlogged = false;
+  }
+
+  /**
+   * @param paused whether an administrator may run PostgreSQL by hand
+   */
+  Finding look(boolean paused) {
+    watch();
+    Monitor running = monitor();
+    Finding finding;
+    if (running != null) {
+      Monitor.Sight sight = running.look();
+      finding = new Finding(sight.server(), dataOf(sight));
+    } else {
+      try {
+        finding = stopped(paused);
+      } catch (Problem e) {
+        finding = new Finding(new Server.Foreign(e.text()), Data.NONE);
+      } catch (IOException e) {
+        finding = new Finding(new Server.Foreign(Problem.of(e).text()), Data.NONE);
+      }
+    }
+    first = false;
+    return finding;
+  }
+
+  private Data dataOf(Monitor.Sight sight) {
+    Position end = sight.end();
+    if (end == null || control == null) {
+      try {
+        control = directory.control();
+      } catch (IOException | Problem e) {
+        // The read may have been torn. The previous contents serve until the next look.
+      }
+    }
+    ControlFile known = control;
+    if (known == null) {
+      return Data.NONE;
+    }
+    if (end == null) {
+      return data(known, scanWal(known), directory.wasWritten(known));
+    }
+    diagnosis = null;
+    boolean primary = sight.server() instanceof Server.Primary;
+    long timeline = primary ? end.timeline() : wal.timeline(known);
+    return data(known, wal.endingAt(timeline, end.lsn()), primary);
+  }
+
+  private Finding stopped(boolean paused) throws IOException, Problem {
+    directory.requireDatabaseOrEmpty();
+    if (!directory.hasDatabase()) {
+      return new Finding(new Server.Empty(), Data.NONE);
+    }
+    long pid = Disk.readNumber(directory.file("postmaster.pid"));
+    if (!paused && Processes.isPostgres(pid, directory.path())) {
+      host.log("a PostgreSQL that rale-pg did not start, process " + pid + ", is stopped");
+      Processes.killPostgres(directory.path());
+      directory.leaveStandbySignal();
+    }
+    ControlFile known;
+    try {
+      known = directory.control();
+    } catch (Problem e) {
+      if (directory.role(false) != Data.Role.HALF_REWOUND) {
+        throw e;
+      }
+      // A clone needs nothing of these data.
+      return new Finding(
+          new Server.Stopped(Server.Ending.IN_RECOVERY, false, false, 0),
+          new Data(DataDirectory.system(directory.path()), Wal.NONE, 0, Data.Role.HALF_REWOUND));
+    }
+    control = known;
+    boolean written = directory.wasWritten(known);
+    boolean clean = written && known.state() == ControlFile.State.SHUT_DOWN;
+    Data data =
+        data(
+            known,
+            clean ? wal.endingAt(known.timeline(), known.checkpoint()) : scanWal(known),
+            written);
+    if (first && data.role() == Data.Role.UNMANAGED) {
+      unlogged = directory.hasUnloggedRelations();
+    }
+    Server.Ending ending =
+        clean ? Server.Ending.CLEAN : written ? Server.Ending.CRASHED : Server.Ending.IN_RECOVERY;
+    int ready = wal.readySegments();
+    int unarchived = ready > 0 && archives() ? ready : 0;
+    return new Finding(new Server.Stopped(ending, recoveryFailed, unlogged, unarchived), data);
+  }
+
+  private Wal scanWal(ControlFile known) {
+    long timeline = wal.timeline(known);
+    return wal.endingAt(timeline, Math.max(known.checkpoint(), wal.lastPage(timeline, known)));
+  }
+
+  private Data data(ControlFile known, Wal found, boolean written) {
+    long highest = Math.max(wal.highestTimeline(), archive.highestTimeline());
+    return new Data(known.system(), found, highest, directory.role(written));
+  }
+
+  private boolean archives() throws IOException {
+    if (archives == null) {
+      try {
+        archives =
+            !host.configured("archive_mode", "off").equals("off")
+                && (!host.configured("archive_command", "").isEmpty()
+                    || (host.version() >= 15 && !host.configured("archive_library", "").isEmpty()));
+      } catch (Problem e) {
+        archives = false; // The next start reports the broken configuration.
+      }
+    }
+    return archives;
+  }
+}

@@ -1,0 +1,175 @@
+package org.rale.pg.server;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Processes;
+
+/** One run of the postmaster below a guard, as /proc and postmaster.pid show it. */
+final class Postmaster {
+  private static final int STATUS_LINE = 7;
+  private static final Pattern STARTUP = Pattern.compile("startup( (recovering|waiting)\\b.*)?");
+  private static final Pattern CHECKPOINTER = Pattern.compile("checkpointer( performing .*)?");
+  private static final Pattern SEGMENT = Pattern.compile("recovering ([0-9A-F]{24})");
+
+  private final Host host;
+  private final long guard;
+  private final Map<String, Long> counters = new HashMap<>();
+  private long pid;
+  private String status = "";
+  private boolean stopWanted;
+  private boolean stopSent;
+  private boolean reloadWanted;
+  private long startup;
+  private long checkpointer;
+  private String furthestSegment = "";
+  private long activity;
+  private int crashes;
+
+  Postmaster(Host host, long guard) {
+    this.host = host;
+    this.guard = guard;
+  }
+
+  /** Reads postmaster.pid, and sends the signals that are due. */
+  void refresh() {
+    String[] lines = Disk.read(host.data().file("postmaster.pid")).split("\n");
+    long recorded = Text.number(lines[0]);
+    // The postmaster writes the file after it has installed its signal handlers.
+    if (pid == 0 && Processes.status(recorded).parent() == guard) {
+      pid = recorded;
+    }
+    if (pid == 0) {
+      return;
+    }
+    if (recorded == pid && lines.length > STATUS_LINE) {
+      status = lines[STATUS_LINE].strip();
+    }
+    if (reloadWanted) {
+      reloadWanted = !signal("HUP");
+    }
+    if (stopWanted && !stopSent) {
+      stopSent = signal("INT");
+    }
+  }
+
+  /** Makes PostgreSQL read its configuration, as soon as it can receive signals. */
+  void reload() {
+    reloadWanted = true;
+    refresh();
+  }
+
+  /** Begins a fast shutdown, as soon as PostgreSQL can receive signals. */
+  void stop() {
+    stopWanted = true;
+    refresh();
+  }
+
+  boolean isStarting() {
+    return status.isEmpty() || status.equals("starting");
+  }
+
+  boolean isStopping() {
+    return stopWanted || status.equals("stopping");
+  }
+
+  /** Returns the state of the process, as in {@link Processes.Status}. */
+  char state() {
+    return Processes.status(pid).state();
+  }
+
+  /** Returns the process ID of the startup process; 0 if it is not known. */
+  long startup() {
+    return startup;
+  }
+
+  /** Returns the process IDs of all WAL senders. */
+  List<Long> walSenders() {
+    List<Long> senders = new ArrayList<>(Processes.children(pid));
+    senders.removeIf(child -> !title(child).startsWith("walsender "));
+    return senders;
+  }
+
+  /** Finds the startup process and the checkpointer. If either was replaced, that was a crash. */
+  void findChildren(boolean recovering) {
+    if (Processes.status(checkpointer).alive()
+        && (!recovering || Processes.status(startup).alive())) {
+      return;
+    }
+    long newStartup = 0;
+    long newCheckpointer = 0;
+    for (long child : Processes.children(pid)) {
+      String title = title(child);
+      if (STARTUP.matcher(title).matches()) {
+        newStartup = child;
+      } else if (CHECKPOINTER.matcher(title).matches()) {
+        newCheckpointer = child;
+      }
+    }
+    boolean crashed = replaced(startup, newStartup) || replaced(checkpointer, newCheckpointer);
+    if (crashed) {
+      crashes++;
+      furthestSegment = "";
+    }
+    startup = crashed || newStartup != 0 ? newStartup : startup;
+    checkpointer = crashed || newCheckpointer != 0 ? newCheckpointer : checkpointer;
+  }
+
+  /** Looks for progress of the startup process. Retries cost it too little to count. */
+  void measureRecovery() {
+    Processes.Status process = Processes.status(startup);
+    if (!process.alive()) {
+      return;
+    }
+    Matcher segment = SEGMENT.matcher(title(startup));
+    if (segment.find() && segment.group(1).compareTo(furthestSegment) > 0) {
+      furthestSegment = segment.group(1);
+      activity++;
+    }
+    measure("tenths of CPU seconds", process.cpuTicks() / 10);
+    measure("bytes read", Processes.io(startup, "read_bytes"));
+  }
+
+  /** Looks for progress of the checkpoint that ends a recovery or a shutdown. */
+  void measureCheckpoint() {
+    measure("bytes written", Processes.io(checkpointer, "wchar"));
+    if (Processes.status(checkpointer).state() == 'D') {
+      activity++;
+    }
+  }
+
+  /** Counts it as progress if the value differs from the last one of this name. */
+  void measure(String name, long value) {
+    if (!Objects.equals(counters.put(name, value), value)) {
+      activity++;
+    }
+  }
+
+  Server.Vitals vitals(long guardSilentMs, @Nullable Address source) {
+    return new Server.Vitals(activity, crashes, guardSilentMs, source);
+  }
+
+  private boolean signal(String name) {
+    return Processes.status(pid).parent() != guard || Processes.signal(name, List.of(pid));
+  }
+
+  private String title(long child) {
+    String prefix = "postgres: " + host.settings().node() + ": ";
+    String title = Processes.commandLine(child);
+    return title.startsWith(prefix) ? title.substring(prefix.length()) : "";
+  }
+
+  private static boolean replaced(long before, long now) {
+    return before != 0 && now != 0 && before != now;
+  }
+}

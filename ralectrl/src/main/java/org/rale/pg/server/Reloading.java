@@ -1,0 +1,11 @@
+package org.rale.pg.server;
+
+import org.rale.pg.config.Settings;
+
+/**
+ * The result of reading rale-pg.conf again.
+ *
+ * @param settings the settings in force from now on
+ * @param message what was done, or what is wrong with the file
+ */
+public record Reloading(Settings settings, String message) {}

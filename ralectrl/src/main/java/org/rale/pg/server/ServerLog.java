@@ -1,0 +1,121 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.regex.Pattern;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+
+/** The file that receives PostgreSQL's standard error. */
+final class ServerLog {
+  private static final String NAME = "postgresql.log";
+  private static final long MAX_BYTES = 10 << 20;
+  private static final int TAIL_BYTES = 64 << 10;
+
+  /** Errors that end a session or the WAL receiver, and not the server. */
+  private static final Pattern ROUTINE =
+      Pattern.compile("the database system is|terminating |the primary server|too many clients");
+
+  private static final Pattern STARTUP_FAILED =
+      Pattern.compile("startup process (failure|\\(PID)|redirecting log output");
+
+  /** The startup process also fails for these reasons, which other data would not remove. */
+  private static final Pattern NOT_THE_DATA =
+      Pattern.compile(
+          "insufficient parameter settings|could not restore file|No space left|out of memory");
+
+  private final Host host;
+  private final Path file;
+  private volatile long start;
+
+  /**
+   * Why PostgreSQL ended with an error.
+   *
+   * @param recoveryFailed as in {@link Server.Stopped}
+   */
+  record Diagnosis(boolean recoveryFailed, String message) {}
+
+  /** The state directory may be lost at a reboot, so it gets only a link if it is elsewhere. */
+  ServerLog(Host host) throws IOException {
+    this.host = host;
+    String systemd = System.getenv().getOrDefault("LOGS_DIRECTORY", "").split(":", 2)[0];
+    Path directory = systemd.isEmpty() ? host.data().beside(".rale") : Path.of(systemd);
+    if (!Files.isDirectory(directory)) {
+      Disk.createPrivate(directory);
+    }
+    this.file = directory.resolve(NAME);
+    Path link = host.state(NAME);
+    if (Files.isSymbolicLink(link)) {
+      Files.delete(link);
+    }
+    if (!Files.isSameFile(directory, Disk.parent(link))) {
+      if (Files.exists(link)) {
+        Disk.rename(link, Disk.withSuffix(link, ".old"));
+      }
+      Files.createSymbolicLink(link, file);
+    }
+    markStart();
+  }
+
+  Path file() {
+    return file;
+  }
+
+  /** Makes {@link #diagnose} ignore what has been logged so far. */
+  void markStart() {
+    start = file.toFile().length();
+  }
+
+  boolean isFull() {
+    return file.toFile().length() > MAX_BYTES;
+  }
+
+  /** Copies the file aside and empties it, which is safe because PostgreSQL appends. */
+  void rotate() throws IOException {
+    Path old = Disk.withSuffix(file, ".old");
+    try {
+      Files.copy(file, old, StandardCopyOption.REPLACE_EXISTING);
+    } catch (IOException e) {
+      Files.deleteIfExists(old);
+    }
+    Disk.overwrite(file, "");
+    start = 0;
+  }
+
+  /** Explains why the postmaster has exited with an error. */
+  Diagnosis diagnose() {
+    String tail = tail();
+    if (tail.contains("Address already in use") && tail.contains("could not create any")) {
+      return new Diagnosis(
+          false,
+          "another program listens on port %s: stop it, or set another port in %s"
+              .formatted(host.settings().address().port(), host.settings().file()));
+    }
+    String error = "";
+    for (String line : tail.split("\n")) {
+      int label = Math.max(line.indexOf("FATAL: "), line.indexOf("PANIC: "));
+      if (label >= 0 && !ROUTINE.matcher(line).find()) {
+        error = line.substring(label + "FATAL: ".length()).strip();
+      }
+    }
+    return new Diagnosis(
+        STARTUP_FAILED.matcher(tail).find() && !NOT_THE_DATA.matcher(error).find(),
+        error.isEmpty()
+            ? "PostgreSQL has failed: see " + file + ", or its own log"
+            : "PostgreSQL has failed, see " + file + ": " + error);
+  }
+
+  private String tail() {
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(Math.max(start, Files.size(file) - TAIL_BYTES));
+      return new String(in.readNBytes(TAIL_BYTES), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+}

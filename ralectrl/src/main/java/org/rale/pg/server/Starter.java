@@ -1,0 +1,187 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
+import org.rale.pg.server.host.AutoConf;
+import org.rale.pg.server.host.ControlFile;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.WalDirectory;
+
+/** Starts PostgreSQL below a new guard, whatever its configuration files say about recovery. */
+final class Starter {
+  /** An argument by which a postmaster is recognized as started by rale-pg. */
+  static final String SIGNATURE = "recovery_target_action=pause";
+
+  /** The defaults of the settings in {@link ControlFile#required}. */
+  private static final Map<String, String> DEFAULTS =
+      Map.of(
+          "max_connections", "100",
+          "max_worker_processes", "8",
+          "max_wal_senders", "10",
+          "max_prepared_transactions", "0",
+          "max_locks_per_transaction", "64");
+
+  private final Host host;
+  private final DataDirectory data;
+  private final WalDirectory wal;
+  private final Guard guard;
+  private final Archive archive;
+  private final ServerLog log;
+
+  Starter(Host host, WalDirectory wal, Guard guard, Archive archive, ServerLog log) {
+    this.host = host;
+    this.data = host.data();
+    this.wal = wal;
+    this.guard = guard;
+    this.archive = archive;
+    this.log = log;
+  }
+
+  /** Returns the value of synchronous_standby_names for a name, which may be empty. */
+  static String syncNames(String name) {
+    return name.isEmpty() || name.equals(Command.NOBODY) ? name : '"' + name + '"';
+  }
+
+  void start(Command.Start start, long fencesSeen) throws IOException, Problem {
+    ControlFile control = prepare(start.source(), start.syncNames());
+    if (data.role(data.wasWritten(control)) == Data.Role.UNMANAGED) {
+      Disk.mark(data.beside(".unmanaged"));
+    }
+    data.leaveStandbySignal();
+    List<String> overrides = new ArrayList<>();
+    // Replay needs at least the values with which the WAL was written.
+    for (Map.Entry<String, Long> required : control.required().entrySet()) {
+      String name = required.getKey();
+      if (Text.number(host.configured(name, DEFAULTS.getOrDefault(name, "")))
+          < required.getValue()) {
+        overrides.add(name + "=" + required.getValue());
+      }
+    }
+    if (archive.hasCommand()) {
+      overrides.add("restore_command=" + archive.wrapper());
+    }
+    launch(overrides, fencesSeen);
+  }
+
+  void resume(Command.Resume resume, long fencesSeen) throws IOException, Problem {
+    ControlFile control = prepare(null, resume.syncNames());
+    if (control.state() != ControlFile.State.SHUT_DOWN || Files.exists(data.file("backup_label"))) {
+      throw new Problem("the data were not shut down cleanly, so they must start with recovery");
+    }
+    data.markPrimary();
+    try {
+      Files.deleteIfExists(data.file("standby.signal"));
+      launch(List.of(), fencesSeen);
+    } finally {
+      if (guard.pid() == 0) {
+        data.leaveStandbySignal();
+      }
+    }
+  }
+
+  private ControlFile prepare(@Nullable Address source, String syncNames)
+      throws IOException, Problem {
+    if (guard.isRunning() || !Processes.killPostgres(data.path())) {
+      throw new Problem("PostgreSQL can't be started while its previous processes are running");
+    }
+    ControlFile control = requireStartable();
+    // After a reboot another process may have the ID in this file, and PostgreSQL would not start.
+    // Otherwise the file stays, since PostgreSQL uses it to check for old shared memory.
+    if (Processes.status(Disk.readNumber(data.file("postmaster.pid"))).state() != 'X') {
+      Files.delete(data.file("postmaster.pid"));
+    }
+    Files.deleteIfExists(data.file("recovery.signal"));
+    Files.deleteIfExists(data.file(DataDirectory.REPLACED_MARK));
+    // A promotion request that the last postmaster did not act on.
+    Files.deleteIfExists(data.file("promote"));
+    wal.removeHistoriesAbove(wal.timeline(control));
+    AutoConf conf = data.autoConf();
+    // The crash recovery that pg_rewind runs reads the files, and not our command line.
+    conf.set("wal_log_hints", "on");
+    conf.set("full_page_writes", "on");
+    conf.set("primary_conninfo", host.primaryConninfo(source));
+    conf.set("synchronous_standby_names", syncNames(syncNames));
+    archive.setCommand(host.configured("restore_command", ""));
+    archive.use(true);
+    return control;
+  }
+
+  private ControlFile requireStartable() throws IOException, Problem {
+    Settings settings = host.settings();
+    if (data.hasOtherVersion()) {
+      throw new Problem(
+          ("the data are of PostgreSQL %s, and bin_directory has %s: correct bin_directory in %s;"
+                  + " after pg_upgrade of the primary, run rale-pg reinit on each standby")
+              .formatted(data.version(), host.version(), settings.file()));
+    }
+    if (Files.exists(data.beside(".rewinding"))) {
+      throw new Problem("pg_rewind was interrupted: the data must be cloned from a primary");
+    }
+    String configured = host.configured("data_directory");
+    if (!Disk.real(Path.of(configured)).equals(Disk.real(data.path()))) {
+      throw new Problem(
+          "postgresql.conf in %s names another data_directory, %s: remove that line"
+              .formatted(data.path(), configured));
+    }
+    ControlFile control = data.control();
+    if (control.minimalWal()) {
+      throw new Problem(
+          ("no standby can follow a database that ran with wal_level minimal: set wal_level to"
+                  + " replica and max_wal_senders to 10, remove any standby.signal, and run once"
+                  + " as %s: %s --single -D %s template1")
+              .formatted(Host.user(), host.program("postgres"), data.path()));
+    }
+    if (!Files.isWritable(settings.socketDirectory())) {
+      throw new Problem(
+          "PostgreSQL can't create its socket in socket_directory, %s: create it, and let %s write there"
+              .formatted(settings.socketDirectory(), Host.user()));
+    }
+    return control;
+  }
+
+  private void launch(List<String> overrides, long fencesSeen) throws IOException, Problem {
+    Settings settings = host.settings();
+    List<String> options = new ArrayList<>(overrides);
+    // A target or trigger left by a restore would promote the server without the lock.
+    if (host.version() < 16) {
+      options.add("promote_trigger_file=");
+    }
+    for (String suffix : List.of("", "_lsn", "_name", "_time", "_xid")) {
+      options.add("recovery_target" + suffix + "=");
+    }
+    String ttl = settings.policy().ttlMs() + "ms";
+    options.addAll(
+        List.of(
+            SIGNATURE,
+            "port=" + settings.address().port(),
+            "listen_addresses=" + settings.listenAddresses(),
+            "unix_socket_directories=" + settings.socketDirectory(),
+            "cluster_name=" + settings.node(),
+            "hot_standby=on",
+            "wal_log_hints=on",
+            "full_page_writes=on",
+            "recovery_target_timeline=latest",
+            "wal_sender_timeout=" + ttl,
+            "wal_receiver_timeout=" + ttl,
+            "update_process_title=on"));
+    List<String> command = new ArrayList<>();
+    command.addAll(List.of(host.program("postgres"), "-D", data.path().toString()));
+    options.forEach(option -> command.addAll(List.of("-c", option)));
+    log.markStart();
+    guard.start(command, log.file(), fencesSeen);
+  }
+}

@@ -1,0 +1,212 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.session.Session;
+
+/**
+ * The routine work on one run of PostgreSQL that needs a session. Only the visit thread uses it.
+ */
+final class Upkeep {
+  /** Creates the role that standbys connect as, with the privileges that pg_rewind needs. */
+  private static final String ROLE =
+      """
+      do $$ declare what text; begin
+        if not exists (select from pg_roles where rolname = '%1$s') then
+          create role "%1$s" with login replication;
+        end if;
+        foreach what in array array['pg_ls_dir(text, boolean, boolean)',
+            'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
+            'pg_read_binary_file(text, bigint, bigint, boolean)'] loop
+          if not has_function_privilege('%1$s', 'pg_catalog.' || what, 'execute') then
+            execute 'grant execute on function pg_catalog.' || what || ' to "%1$s"';
+          end if;
+        end loop;
+      end $$
+      """;
+
+  /** The unused slots that retain more WAL than the server would keep anyway. */
+  private static final String IDLE_SLOTS =
+      """
+      select slot_name, slot_type = 'physical', retained from pg_replication_slots s,
+          lateral (select case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
+            else pg_current_wal_lsn() end - restart_lsn as retained) r
+        where not active and not temporary and to_jsonb(s) ->> 'synced' is distinct from 'true'
+          and retained > pg_size_bytes(current_setting('wal_keep_size'))
+            + case when slot_type = 'physical' and pg_is_in_recovery() then 0
+              else pg_size_bytes(current_setting('max_wal_size')) end
+        order by slot_name
+      """;
+
+  private static final String ARCHIVE_FAILURE =
+      "select last_failed_wal from pg_stat_archiver"
+          + " where last_failed_time > coalesce(last_archived_time, '-infinity')";
+
+  private final Host host;
+  private final Monitor monitor;
+  private final WalDirectory wal;
+  private final HistoryArchiver histories;
+  private final Interval roleInterval = new Interval(5000);
+  private final Interval historyInterval = new Interval(500);
+  private final Interval checkInterval = new Interval(5000);
+  private final Interval reportInterval = new Interval(20_000);
+  private final Map<String, String> warnings = new TreeMap<>();
+  private boolean hasRole;
+  private String reportedLoad = "";
+  private String settings = "";
+
+  private interface Task {
+    void run(Session session) throws IOException, SQLException;
+  }
+
+  Upkeep(Host host, Monitor monitor, WalDirectory wal) {
+    this.host = host;
+    this.monitor = monitor;
+    this.wal = wal;
+    this.histories = new HistoryArchiver(host, wal, monitor.postmaster());
+  }
+
+  boolean belongsTo(Monitor other) {
+    return monitor.equals(other);
+  }
+
+  /** Returns the notes for a report, with these warnings added. */
+  Report.Notes notes(List<String> more) {
+    Configuration configuration = monitor.configuration();
+    List<String> all = new ArrayList<>(warnings.values());
+    all.addAll(more);
+    return new Report.Notes(
+        configuration == null ? List.of() : configuration.pendingRestart(),
+        settings,
+        histories.archivedTimeline(),
+        List.copyOf(all));
+  }
+
+  /** Does what is due. */
+  void run(Report report, ClusterState cluster) {
+    Configuration configuration = monitor.configuration();
+    boolean primary = report.server() instanceof Server.Primary;
+    boolean promoting = !primary && cluster.holder().equals(host.settings().node());
+    if (configuration == null || promoting || report.server() instanceof Server.Unavailable) {
+      return;
+    }
+    if (primary && !hasRole && roleInterval.due()) {
+      attempt("create the replication role", this::createRole);
+    }
+    if (primary && historyInterval.due()) {
+      long timeline = report.data().wal().end().timeline();
+      attempt(
+          "archive the history files",
+          session -> histories.step(session, timeline, cluster.get(Key.ARCHIVED)));
+    }
+    if (checkInterval.due()) {
+      attempt("check the replication slots", session -> checkSlots(session, primary));
+      attempt("check the archive", session -> checkArchive(session, configuration, primary));
+    }
+    if (reportInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
+      reportedLoad = configuration.loadedAt();
+      attempt("read the settings", session -> settings = configuration.report(session));
+    }
+  }
+
+  private void createRole(Session session) throws SQLException {
+    session.query(ROLE.formatted(host.settings().replicationUser()));
+    hasRole = true;
+  }
+
+  /**
+   * A standby's slots date from its time as the primary. A physical slot follows replay, so that it
+   * is useful again after a failover. A logical slot can't, and is dropped before it fills the
+   * disk.
+   */
+  private void checkSlots(Session session, boolean primary) throws SQLException {
+    Set<String> idle = new HashSet<>();
+    for (Session.Row slot : session.query(IDLE_SLOTS)) {
+      String name = slot.text(0);
+      String literal = Session.literal(name);
+      String size = Text.size(slot.number(2));
+      if (primary) {
+        idle.add("slot " + name);
+        warn(
+            "slot " + name,
+            ("the slot %s is unused and retains %s of WAL: reconnect its client, or run"
+                    + " select pg_drop_replication_slot('%s')")
+                .formatted(name, size, name));
+      } else if (slot.isTrue(1)) {
+        session.query(
+            "select pg_replication_slot_advance(" + literal + ", pg_last_wal_replay_lsn())");
+      } else {
+        session.query("select pg_drop_replication_slot(" + literal + ")");
+        host.log(
+            ("the logical slot %s retained %s of WAL on this standby, and is dropped: create it on"
+                    + " the primary, and resynchronize its subscriber")
+                .formatted(name, size));
+      }
+    }
+    warnings.keySet().removeIf(topic -> topic.startsWith("slot ") && !idle.contains(topic));
+  }
+
+  private void checkArchive(Session session, Configuration configuration, boolean primary)
+      throws SQLException {
+    String warning = "";
+    if (!primary && configuration.cleansArchive()) {
+      warning =
+          "archive_cleanup_command deletes WAL that a backup or another standby may need:"
+              + " remove it, unless only this server uses the archive";
+    } else if (primary && configuration.archives()) {
+      for (Session.Row failed : session.query(ARCHIVE_FAILURE)) {
+        if (Files.exists(wal.status(failed.text(0) + ".ready"))) {
+          warning =
+              "archive_command fails for %s, so WAL accumulates: see PostgreSQL's log"
+                  .formatted(failed.text(0));
+        }
+      }
+    }
+    warn("archive", warning);
+  }
+
+  /**
+   * A task that fails becomes a warning, unless the session has ended; the next look shows that.
+   */
+  private void attempt(String purpose, Task task) {
+    if (!monitor.hasSession()) {
+      return;
+    }
+    try {
+      task.run(monitor.session());
+      warn(purpose, "");
+    } catch (IOException e) {
+      warn(purpose, "rale-pg can't " + purpose + ": " + Problem.of(e).text());
+    } catch (SQLException e) {
+      if (String.valueOf(e.getSQLState()).matches("08...|57P..|40001")) {
+        monitor.disconnect();
+      } else {
+        warn(purpose, "rale-pg can't " + purpose + ": " + Session.describe(e));
+      }
+    }
+  }
+
+  /** Sets the warning on a topic, and logs it if it is new. An empty one clears it. */
+  private void warn(String topic, String warning) {
+    if (warning.isEmpty()) {
+      warnings.remove(topic);
+    } else if (warnings.put(topic, warning) == null) {
+      host.log(warning);
+    }
+  }
+}

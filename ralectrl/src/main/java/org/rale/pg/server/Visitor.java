@@ -1,0 +1,199 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.jobs.Replacement;
+import org.rale.pg.server.session.Session;
+
+/** Carries out visits: the commands, a look, and then the upkeep. Only the visit thread uses it. */
+final class Visitor {
+  private final Host host;
+  private final Guard guard;
+  private final Archive archive;
+  private final Executor background;
+  private final Consumer<Input> inputs;
+  private final WalDirectory wal;
+  private final Starter starter;
+  private final Observer observer;
+  private final Chores chores;
+  private @Nullable Upkeep upkeep;
+  private Observer.@Nullable Finding last;
+  private boolean frozen;
+
+  Visitor(
+      Host host,
+      Guard guard,
+      Archive archive,
+      Replacement replacement,
+      Executor background,
+      Consumer<Input> inputs)
+      throws IOException {
+    this.host = host;
+    this.guard = guard;
+    this.archive = archive;
+    this.background = background;
+    this.inputs = inputs;
+    ServerLog log = new ServerLog(host);
+    this.wal = new WalDirectory(host.data().file("pg_wal"));
+    this.starter = new Starter(host, wal, guard, archive, log);
+    this.observer = new Observer(host, guard, wal, archive, log);
+    this.chores = new Chores(host, log, replacement, background);
+  }
+
+  /**
+   * @param fencesSeen {@link Guard#fences} when the visit was requested
+   */
+  void visit(
+      List<Command> commands, Supplier<Reloading> reloader, long fencesSeen, ClusterState cluster) {
+    // A fence that was requested earlier comes first, even if its thread is late.
+    guard.fence(fencesSeen);
+    String failure = "";
+    for (Command command : commands) {
+      // The rules wait for the result of a reload even if an earlier command has failed.
+      if (command instanceof Command.Reload) {
+        reload(reloader.get());
+      } else if (failure.isEmpty()) {
+        failure = attempt(command, fencesSeen);
+      }
+    }
+    // Read first, so that the data include all that a finished scan has found.
+    boolean scanning = archive.isScanning();
+    if (last == null || !frozen) {
+      last = observer.look(cluster.has(Key.PAUSE));
+    }
+    Monitor monitor = last.server() instanceof Server.Running ? observer.monitor() : null;
+    if (monitor == null) {
+      upkeep = null;
+    } else if (upkeep == null || !upkeep.belongsTo(monitor)) {
+      upkeep = new Upkeep(host, monitor, wal);
+    }
+    List<String> warnings = new ArrayList<>(chores.warnings());
+    if (!observer.failure().isEmpty()) {
+      warnings.add(0, observer.failure());
+    }
+    Report.Notes notes =
+        upkeep == null ? new Report.Notes(List.of(), "", 0, warnings) : upkeep.notes(warnings);
+    boolean reinit = host.state("reinit").toFile().exists();
+    Report report = new Report(last.server(), last.data(), reinit, scanning, failure, notes);
+    inputs.accept(new Input.Visited(report));
+    if (upkeep != null) {
+      upkeep.run(report, cluster);
+    }
+    chores.run(report.server(), monitor);
+  }
+
+  /** Returns the data as last reported. */
+  Data data() {
+    return last == null ? Data.NONE : last.data();
+  }
+
+  /** Makes visits repeat the last finding while a job changes the data directory. */
+  void freeze() {
+    frozen = true;
+    chores.setConfirmed(false);
+  }
+
+  void thaw() {
+    frozen = false;
+    observer.forget();
+    chores.setConfirmed(false);
+  }
+
+  void disconnect() {
+    Monitor monitor = observer.monitor();
+    if (monitor != null) {
+      monitor.disconnect();
+    }
+  }
+
+  /** Returns why the command failed; empty if it did not. */
+  private String attempt(Command command, long fencesSeen) {
+    try {
+      observer.watch();
+      execute(command, observer.monitor(), fencesSeen);
+      return "";
+    } catch (Problem e) {
+      return e.text();
+    } catch (IOException e) {
+      return Problem.of(e).text();
+    } catch (SQLException e) {
+      return "PostgreSQL did not carry out a command (" + Session.describe(e) + "): see its log";
+    }
+  }
+
+  private void execute(Command command, @Nullable Monitor monitor, long fencesSeen)
+      throws IOException, SQLException, Problem {
+    if (command instanceof Command.Start start) {
+      starter.start(start, fencesSeen);
+    } else if (command instanceof Command.Resume resume) {
+      starter.resume(resume, fencesSeen);
+    } else if (command instanceof Command.UseArchive use) {
+      archive.use(use.use());
+    } else if (command instanceof Command.ScanArchive scan) {
+      if (monitor == null) {
+        archive.setCommand(host.configured("restore_command", ""));
+      }
+      archive.scan(scan.from(), background, () -> inputs.accept(new Input.ServerChanged()));
+    } else if (command instanceof Command.Confirm confirm) {
+      if (confirm.standby()) {
+        host.data().markStandby();
+      } else {
+        Files.deleteIfExists(host.state("reinit"));
+      }
+      chores.setConfirmed(true);
+    } else if (monitor != null) {
+      executeOnRunning(command, monitor, fencesSeen);
+    } else if (!(command instanceof Command.Stop || command instanceof Command.EndSenders)) {
+      throw new Problem("PostgreSQL has ended in the meantime: see its log");
+    }
+  }
+
+  private void executeOnRunning(Command command, Monitor monitor, long fencesSeen)
+      throws IOException, SQLException, Problem {
+    Commands commands = new Commands(host, monitor);
+    if (command instanceof Command.Stop) {
+      commands.stop();
+    } else if (command instanceof Command.EndSenders end) {
+      monitor.endSenders(end.except());
+    } else if (command instanceof Command.Follow follow) {
+      commands.set("primary_conninfo", host.primaryConninfo(follow.source()));
+    } else if (command instanceof Command.SetSyncNames names) {
+      commands.setSyncNames(Starter.syncNames(names.name()));
+    } else if (command instanceof Command.EndReaders) {
+      commands.endReaders();
+    } else if (command instanceof Command.Promote promote) {
+      archive.enforce(monitor.postmaster().startup());
+      commands.promote(promote.timeline(), wal, guard, fencesSeen);
+    } else {
+      throw new IllegalArgumentException("unknown command " + command);
+    }
+  }
+
+  private void reload(Reloading reloading) {
+    observer.watch();
+    Monitor monitor = observer.monitor();
+    List<String> errors = monitor == null ? List.of() : new Commands(host, monitor).reload();
+    String message = reloading.message();
+    if (!errors.isEmpty()) {
+      message = "PostgreSQL ignores a mistake in " + String.join("; ", errors) + "; " + message;
+    }
+    inputs.accept(new Input.Reloaded(reloading.settings().policy(), message));
+  }
+}

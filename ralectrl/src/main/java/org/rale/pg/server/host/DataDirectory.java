@@ -1,0 +1,221 @@
+package org.rale.pg.server.host;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Data;
+
+/**
+ * The data directory, and the marks that record what its database has been. The marks lie beside
+ * it, where pg_rewind and pg_basebackup don't copy or remove them. It is thread-safe.
+ */
+public final class DataDirectory {
+  /** The file that marks a directory as replaced by a clone, and so as rale-pg's to remove. */
+  public static final String REPLACED_MARK = "rale-pg.replaced";
+
+  private final Host host;
+  private final Path path;
+  private final AutoConf autoConf;
+  private byte[] controlBytes = new byte[0];
+  private @Nullable ControlFile control;
+
+  DataDirectory(Host host, Path path) {
+    this.host = host;
+    this.path = path;
+    this.autoConf = new AutoConf(path);
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  public Path file(String name) {
+    return path.resolve(name);
+  }
+
+  /** Returns the path of the directory with a suffix, such as {@code .new}. */
+  public Path beside(String suffix) {
+    return Disk.withSuffix(path, suffix);
+  }
+
+  public AutoConf autoConf() {
+    return autoConf;
+  }
+
+  public boolean hasDatabase() {
+    return Files.isRegularFile(file("PG_VERSION"));
+  }
+
+  /** Returns the major version of the database, such as "15". */
+  public String version() {
+    return Disk.read(file("PG_VERSION")).strip();
+  }
+
+  /** Returns whether the programs in bin_directory can't read the database. */
+  public boolean hasOtherVersion() {
+    return !version().equals(Integer.toString(host.version()));
+  }
+
+  /** Fails if the directory has no database, but is not empty or can't be read. */
+  public void requireDatabaseOrEmpty() throws Problem {
+    if (hasDatabase() || !Disk.exists(path)) {
+      return;
+    }
+    String[] names = path.toFile().list();
+    if (names == null || !Set.of(REPLACED_MARK).containsAll(List.of(names))) {
+      throw new Problem(
+          "%s is not empty, and no database: correct data_directory in %s, or empty the directory"
+              .formatted(path, host.settings().file()));
+    }
+  }
+
+  /** Returns the control file. pg_controldata runs only if the file has changed. */
+  public synchronized ControlFile control() throws IOException, Problem {
+    byte[] bytes = readControl(path);
+    if (!Arrays.equals(bytes, controlBytes)) {
+      if (hasOtherVersion()) {
+        control = ControlFile.parseHeader(bytes);
+      } else {
+        Runner.Output output =
+            new Runner(host).run(30, host.program("pg_controldata"), "-D", path.toString());
+        if (!output.succeeded()) {
+          throw new Problem(
+              "pg_controldata can't read %s (%s): check the disk and bin_directory"
+                  .formatted(path, output.error()));
+        }
+        control = ControlFile.parse(output.lines());
+      }
+      // A read during PostgreSQL's write may be torn, and must not be remembered.
+      controlBytes = Arrays.equals(bytes, readControl(path)) ? bytes : new byte[1];
+    }
+    if (control == null) {
+      throw new Problem(
+          file("global/pg_control")
+              + " is missing or damaged: restore it, or, if another server has the data, move "
+              + path
+              + " away to get a clone");
+    }
+    return control;
+  }
+
+  /** Returns the system identifier of the database in any directory; empty if there is none. */
+  public static String system(Path directory) throws IOException {
+    ControlFile header = ControlFile.parseHeader(readControl(directory));
+    return header == null ? "" : header.system();
+  }
+
+  /** Returns whether the data are a copy of a primary's that recovery has not yet taken over. */
+  public boolean isFreshCopy(ControlFile control) {
+    return Files.exists(file("backup_label"))
+        || Disk.read(beside(".copied")).equals(identify(control));
+  }
+
+  /**
+   * Returns the role of the data. {@link Data.Role#UNMANAGED} is recorded, because a start as a
+   * standby removes the evidence from the control file.
+   *
+   * @param written whether the control file or a session shows that they are a primary's
+   */
+  public Data.Role role(boolean written) {
+    if (beside(".rewinding").toFile().exists()) {
+      return Data.Role.HALF_REWOUND;
+    }
+    if (beside(".promoted").toFile().exists()) {
+      return Data.Role.PRIMARY;
+    }
+    if (beside(".unmanaged").toFile().exists()) {
+      return Data.Role.UNMANAGED;
+    }
+    if (!written) {
+      return Data.Role.STANDBY;
+    }
+    try {
+      Disk.mark(beside(".unmanaged"));
+    } catch (IOException e) {
+      // The evidence remains until the next start, which fails without this mark.
+    }
+    return Data.Role.UNMANAGED;
+  }
+
+  /** Returns whether the control file was last written by a primary in this directory. */
+  public boolean wasWritten(ControlFile control) {
+    return !control.state().isStandby() && !isFreshCopy(control);
+  }
+
+  /** Records that the data are about to accept writes. */
+  public void markPrimary() throws IOException {
+    Disk.mark(beside(".promoted"));
+    Disk.unmark(beside(".unmanaged"));
+    Disk.unmark(beside(".copied"));
+  }
+
+  /** Records that the data have nothing that the primary lacks. */
+  public void markStandby() throws IOException {
+    Disk.unmark(beside(".unmanaged"));
+    Disk.unmark(beside(".promoted"));
+  }
+
+  /**
+   * Records that the data were cloned or rewound. The control file may still be a primary's: after
+   * a snapshot was restored, or if pg_rewind had nothing to do. The mark lapses with the next
+   * checkpoint.
+   */
+  public void markCopied() throws IOException, Problem {
+    leaveStandbySignal();
+    ControlFile current = control();
+    if (wasWritten(current)) {
+      Disk.replace(beside(".copied"), identify(current));
+    }
+    markStandby();
+    Disk.unmark(beside(".rewinding"));
+  }
+
+  /** Makes the next start yield a standby, no matter who starts PostgreSQL. */
+  public void leaveStandbySignal() throws IOException {
+    if (hasDatabase()) {
+      Disk.mark(file("standby.signal"));
+    }
+  }
+
+  /** Returns whether any relation has an initialization fork. It reads every directory. */
+  public boolean hasUnloggedRelations() throws IOException {
+    return hasInitFork(file("base"), 2) || hasInitFork(file("pg_tblspc"), 4);
+  }
+
+  /** Returns the directories that clones have replaced, and that only an administrator removes. */
+  public List<Path> kept() throws IOException {
+    String prefix = Disk.name(path) + ".kept-";
+    return Disk.list(Disk.parent(path)).stream()
+        .filter(entry -> Disk.name(entry).startsWith(prefix))
+        .toList();
+  }
+
+  private static boolean hasInitFork(Path directory, int depth) throws IOException {
+    for (Path entry : Disk.list(directory)) {
+      if (depth == 1
+          ? Disk.name(entry).endsWith("_init")
+          : Files.isReadable(entry) && Files.isDirectory(entry) && hasInitFork(entry, depth - 1)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static String identify(ControlFile control) {
+    return control.system() + " " + control.timeline() + " " + control.checkpoint() + "\n";
+  }
+
+  private static byte[] readControl(Path directory) throws IOException {
+    try (InputStream in = Files.newInputStream(directory.resolve("global/pg_control"))) {
+      return in.readNBytes(ControlFile.SIZE);
+    } catch (NoSuchFileException e) {
+      return new byte[0];
+    }
+  }
+}

@@ -1,0 +1,197 @@
+package org.rale.pg.server.host;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import org.rale.pg.cluster.Text;
+
+/** File operations. None follows a symbolic link into a tree that it copies or deletes. */
+public final class Disk {
+  private static final int MAX_TEXT_BYTES = 4 << 20;
+
+  private Disk() {}
+
+  /** Returns the first 4 MiB of a text file; empty if it can't be read. */
+  public static String read(Path file) {
+    try (InputStream in = new java.io.FileInputStream(file.toFile())) {
+      java.io.ByteArrayOutputStream text = new java.io.ByteArrayOutputStream(256);
+      byte[] buffer = new byte[512];
+      for (int count; text.size() < MAX_TEXT_BYTES && (count = in.read(buffer)) > 0; ) {
+        text.write(buffer, 0, count);
+      }
+      return text.toString(StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  /** Returns the number on the first line of a file, or {@link Text#UNKNOWN}. */
+  public static long readNumber(Path file) {
+    return Text.number(read(file).split("\n", 2)[0].strip());
+  }
+
+  /** Overwrites a file in place, which needs no free space if it has been written before. */
+  public static void overwrite(Path file, String text) throws IOException {
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      overwrite(channel, text);
+    } catch (IOException e) {
+      throw naming(file, e);
+    }
+  }
+
+  /** Like {@link #overwrite(Path, String)}, for an open file. */
+  public static void overwrite(FileChannel channel, String text) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
+    while (bytes.hasRemaining()) {
+      channel.write(bytes, bytes.position());
+    }
+    channel.truncate(bytes.limit());
+  }
+
+  /** Replaces a file atomically and durably, unless it has this text already. */
+  public static void replace(Path file, String text) throws IOException {
+    if (!Files.exists(file) || !read(file).equals(text)) {
+      replace(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  /** Replaces a file atomically and durably, and keeps its permissions. */
+  public static void replace(Path file, byte[] content) throws IOException {
+    Path next = withSuffix(file, ".new");
+    try {
+      Files.write(next, new byte[0]);
+      Files.setPosixFilePermissions(
+          next,
+          Files.exists(file)
+              ? Files.getPosixFilePermissions(file)
+              : PosixFilePermissions.fromString("rw-------"));
+      Files.write(next, content);
+      sync(next);
+      rename(next, file);
+    } catch (IOException e) {
+      Files.deleteIfExists(next);
+      throw naming(file, e);
+    }
+  }
+
+  /** Creates an empty file durably, unless it exists. */
+  public static void mark(Path file) throws IOException {
+    FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
+    sync(parent(file));
+  }
+
+  /** Deletes a file durably, if it exists. */
+  public static void unmark(Path file) throws IOException {
+    if (Files.deleteIfExists(file)) {
+      sync(parent(file));
+    }
+  }
+
+  /** Renames atomically and durably. */
+  public static void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    sync(parent(to));
+  }
+
+  /** Flushes a file or a directory to the disk. */
+  public static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path)) {
+      channel.force(true);
+    }
+  }
+
+  /** Creates a directory with its parents, and lets only the owner use it. */
+  public static void createPrivate(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      Files.createDirectories(directory);
+    }
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  /** Returns the entries of a directory, ordered by name; none if it does not exist. */
+  public static List<Path> list(Path directory) throws IOException {
+    List<Path> entries = new ArrayList<>();
+    try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
+      stream.forEach(entries::add);
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (DirectoryIteratorException e) {
+      throw new IOException(e);
+    }
+    Collections.sort(entries);
+    return entries;
+  }
+
+  /** Copies a file or a tree into a directory, durably and with its permissions. */
+  public static void copyInto(Path source, Path directory) throws IOException {
+    Path copy = directory.resolve(name(source));
+    Files.copy(source, copy, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
+    if (Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS)) {
+      for (Path entry : list(source)) {
+        copyInto(entry, copy);
+      }
+    } else if (Files.isRegularFile(source, LinkOption.NOFOLLOW_LINKS)) {
+      sync(copy);
+    }
+    sync(directory);
+  }
+
+  /** Deletes a file or a tree, if it exists. */
+  public static void delete(Path path) throws IOException {
+    if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+      for (Path entry : list(path)) {
+        delete(entry);
+      }
+    }
+    Files.deleteIfExists(path);
+  }
+
+  /** Returns whether something has this name, even a dangling link. */
+  public static boolean exists(Path path) {
+    return Files.exists(path, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** Returns the path without symbolic links, or unchanged if it does not exist. */
+  public static Path real(Path path) {
+    try {
+      return path.toRealPath();
+    } catch (IOException e) {
+      return path;
+    }
+  }
+
+  public static Path withSuffix(Path path, String suffix) {
+    return path.resolveSibling(name(path) + suffix);
+  }
+
+  public static Path parent(Path path) {
+    return Objects.requireNonNullElse(path.getParent(), path);
+  }
+
+  public static String name(Path path) {
+    return String.valueOf(path.getFileName());
+  }
+
+  /** The error of a write does not name the file. */
+  private static IOException naming(Path file, IOException e) {
+    return e instanceof java.nio.file.FileSystemException
+        ? e
+        : new IOException(file + ": " + e.getMessage(), e);
+  }
+}

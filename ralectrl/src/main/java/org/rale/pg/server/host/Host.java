@@ -1,0 +1,151 @@
+package org.rale.pg.server.host;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.config.Settings;
+
+/** The local installation of PostgreSQL, with the agent's settings and log. It is thread-safe. */
+public final class Host {
+  private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d{1,4})");
+
+  private final Consumer<String> log;
+  private final DataDirectory data;
+  private final int version;
+  private volatile Settings settings;
+
+  /**
+   * @throws Problem if bin_directory has no PostgreSQL 14 or later
+   */
+  public Host(Settings settings, Consumer<String> log) throws IOException, Problem {
+    this.settings = settings;
+    this.log = log;
+    this.data = new DataDirectory(this, settings.dataDirectory());
+    Runner.Output output = new Runner(this).run(30, program("postgres"), "-V");
+    Matcher matcher = VERSION.matcher(output.last());
+    if (!matcher.find()) {
+      throw new Problem(
+          program("postgres") + " does not run (" + output.error() + "): correct bin_directory");
+    }
+    this.version = Integer.parseInt(matcher.group(1));
+    if (version < 14) {
+      throw new Problem(
+          "bin_directory, %s, has PostgreSQL %s: rale-pg needs 14 or later"
+              .formatted(settings.binDirectory(), version));
+    }
+  }
+
+  public Settings settings() {
+    return settings;
+  }
+
+  /** Takes reloaded settings, whose {@link Settings#fixed} is unchanged. */
+  public void configure(Settings reloaded) {
+    settings = reloaded;
+  }
+
+  public void log(String message) {
+    log.accept(message);
+  }
+
+  public DataDirectory data() {
+    return data;
+  }
+
+  /** Returns the major version of the programs. */
+  public int version() {
+    return version;
+  }
+
+  /** Returns the path of a file in the state directory. */
+  public Path state(String name) {
+    return settings.stateDirectory().resolve(name);
+  }
+
+  /** Returns the path of one of PostgreSQL's programs. */
+  public String program(String name) {
+    return settings.binDirectory().resolve(name).toString();
+  }
+
+  /** Returns the name of the operating system user. */
+  public static String user() {
+    return System.getProperty("user.name", "postgres");
+  }
+
+  /** Prepares a process whose messages are not translated, and that finds PostgreSQL's programs. */
+  public ProcessBuilder process(List<String> command) {
+    ProcessBuilder builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
+    Map<String, String> environment = builder.environment();
+    environment.put("LC_ALL", "C");
+    environment.put(
+        "PATH", settings.binDirectory() + ":" + environment.getOrDefault("PATH", "/usr/bin:/bin"));
+    // PostgreSQL would report its own start and end to systemd as those of the unit.
+    environment.remove("NOTIFY_SOCKET");
+    if (System.getProperty("rale.pg.arenas") != null) {
+      // The launcher has set it for the JVM alone.
+      environment.remove("MALLOC_ARENA_MAX");
+    }
+    Path passfile = settings.passfile();
+    if (passfile != null) {
+      environment.put("PGPASSFILE", passfile.toString());
+    }
+    return builder;
+  }
+
+  /** Prepares a process that runs commands of the user, and writes to the agent's log. */
+  public ProcessBuilder userProcess(List<String> command) {
+    ProcessBuilder builder = process(command);
+    builder.environment().put("RALE_PG_NODE", settings.node());
+    builder.environment().put("RALE_PG_CLUSTER", settings.cluster());
+    return builder.redirectOutput(ProcessBuilder.Redirect.INHERIT).redirectErrorStream(true);
+  }
+
+  /** Returns the primary_conninfo for a source; empty for null. */
+  public String primaryConninfo(@Nullable Address source) {
+    return source == null
+        ? ""
+        : conninfo(
+            source, "application_name=" + settings.node() + " connect_timeout=2 keepalives_idle=5");
+  }
+
+  /** Returns a connection string for the replication role, with these further parameters. */
+  public String conninfo(Address source, String parameters) {
+    Path passfile = settings.passfile();
+    return ("host=" + source.host() + " port=" + source.port())
+        + (" user=" + settings.replicationUser() + " " + parameters)
+        + (passfile == null ? "" : " passfile=" + passfile);
+  }
+
+  /** Returns a setting as PostgreSQL reads it from its configuration files. */
+  public String configured(String name) throws IOException, Problem {
+    Runner.Output output =
+        new Runner(this).run(30, program("postgres"), "-D", data.path().toString(), "-C", name);
+    if (!output.succeeded()) {
+      throw new Problem(
+          "PostgreSQL can't read its configuration in %s; correct it: %s"
+              .formatted(data.path(), String.join(" ", output.lines())));
+    }
+    return output.last();
+  }
+
+  /** Like {@link #configured(String)}, but starts no process if the files can't set it. */
+  public String configured(String name, String byDefault) throws IOException, Problem {
+    for (String file : List.of("postgresql.conf", "postgresql.auto.conf")) {
+      for (String line : Disk.read(data.file(file)).split("\n")) {
+        String text = line.strip().toLowerCase(Locale.ROOT);
+        if (text.startsWith(name) || text.startsWith("include")) {
+          return configured(name);
+        }
+      }
+    }
+    return byDefault;
+  }
+}

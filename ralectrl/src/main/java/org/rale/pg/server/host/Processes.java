@@ -1,0 +1,177 @@
+package org.rale.pg.server.host;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.rale.pg.cluster.Text;
+
+/** Looks at processes through /proc, and signals them. */
+public final class Processes {
+  private static final boolean LISTS_CHILDREN = Files.exists(Path.of("/proc/thread-self/children"));
+
+  private Processes() {}
+
+  /**
+   * A part of /proc/PID/stat.
+   *
+   * @param state such as S for sleeping; X if the process does not exist
+   * @param cpuTicks user and system time, in hundredths of a second
+   * @param started tells the process from a later one with the same ID
+   */
+  public record Status(char state, long parent, long cpuTicks, long started) {
+    public boolean alive() {
+      return state != 'X' && state != 'Z';
+    }
+  }
+
+  public static Status status(long pid) {
+    String stat = read(pid, "stat");
+    String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", 21);
+    if (fields.length < 21) {
+      return new Status('X', 0, 0, 0);
+    }
+    return new Status(
+        fields[0].charAt(0),
+        Text.number(fields[1]),
+        Text.number(fields[11]) + Text.number(fields[12]),
+        Text.number(fields[19]));
+  }
+
+  /** Returns the arguments, separated by blanks. PostgreSQL's processes have their titles there. */
+  public static String commandLine(long pid) {
+    return read(pid, "cmdline").replace('\0', ' ').strip();
+  }
+
+  /** Returns a counter of /proc/PID/io, such as {@code read_bytes}, or {@link Text#UNKNOWN}. */
+  public static long io(long pid, String counter) {
+    for (String line : read(pid, "io").split("\n")) {
+      if (line.startsWith(counter + ": ")) {
+        return Text.number(line.substring(counter.length() + 2));
+      }
+    }
+    return Text.UNKNOWN;
+  }
+
+  /** Returns a file of /proc/PID; empty if it can't be read. */
+  public static String read(long pid, String file) {
+    return Disk.read(Path.of("/proc/" + pid + "/" + file));
+  }
+
+  /** Returns the children of a process that has one thread. */
+  public static List<Long> children(long pid) {
+    List<Long> children = new ArrayList<>();
+    if (LISTS_CHILDREN) {
+      for (String word : read(pid, "task/" + pid + "/children").split(" ")) {
+        if (Text.number(word) > 0) {
+          children.add(Text.number(word));
+        }
+      }
+    } else if (pid > 0) {
+      ProcessHandle.of(pid).ifPresent(p -> p.children().forEach(c -> children.add(c.pid())));
+    }
+    return children;
+  }
+
+  /** Returns whether this is a process of PostgreSQL that works in the data directory. */
+  public static boolean isPostgres(long pid, Path data) {
+    String name = read(pid, "comm");
+    // The units of RHEL start it by its old name.
+    if (!name.equals("postgres\n") && !name.equals("postmaster\n")) {
+      return false;
+    }
+    try {
+      String cwd = Files.readSymbolicLink(Path.of("/proc/" + pid + "/cwd")).toString();
+      String real = Disk.real(data).toString();
+      return cwd.equals(real) || cwd.equals(real + " (deleted)");
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Kills all processes of a data directory, including those whose postmaster has died: by an
+   * immediate shutdown, and by SIGKILL after half a second.
+   *
+   * @return false if some are left after three seconds
+   */
+  public static boolean killPostgres(Path data) {
+    BooleanSupplier gone = () -> postgres(data).isEmpty();
+    List<Long> pids = postgres(data);
+    if (pids.isEmpty() || (signal("QUIT", pids) && await(500, 20, gone))) {
+      return true;
+    }
+    return await(
+        2500,
+        20,
+        () -> {
+          // Stop them first, or the postmaster would replace its children.
+          signal("STOP", postgres(data));
+          postgres(data).forEach(Processes::kill);
+          return gone.getAsBoolean();
+        });
+  }
+
+  /** Sends SIGKILL. Unlike {@link #signal}, it needs no new process. */
+  public static void kill(long pid) {
+    ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
+  }
+
+  /**
+   * Sends a signal, such as {@code HUP}.
+   *
+   * @param pids a negative number stands for a process group
+   * @return false if no shell could be started for it
+   */
+  public static boolean signal(String name, List<Long> pids) {
+    if (pids.isEmpty()) {
+      return true;
+    }
+    List<String> command = new ArrayList<>(List.of("sh", "-c", "kill -s \"$0\" -- \"$@\"", name));
+    pids.forEach(pid -> command.add(pid.toString()));
+    try {
+      Process shell =
+          new ProcessBuilder(command)
+              .redirectInput(new File("/dev/null"))
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      return await(1000, 1, () -> !shell.isAlive());
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Polls a condition, and returns whether it came to hold within the limit. */
+  public static boolean await(long limitMs, long intervalMs, BooleanSupplier condition) {
+    long start = System.nanoTime();
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(limitMs)) {
+        return false;
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(intervalMs));
+    }
+    return true;
+  }
+
+  private static List<Long> postgres(Path data) {
+    String[] names = new File("/proc").list();
+    if (names == null) {
+      // An empty result would be taken as proof that nothing runs.
+      throw new IllegalStateException("/proc can't be listed");
+    }
+    List<Long> pids = new ArrayList<>();
+    for (String name : names) {
+      long pid = Text.number(name);
+      if (pid > 0 && isPostgres(pid, data)) {
+        pids.add(pid);
+      }
+    }
+    return pids;
+  }
+}

@@ -1,0 +1,132 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.host.AutoConf;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Runner;
+
+/** Carries out a {@link Job.Clone}. */
+final class Clone {
+  private static final int LIMIT_SECONDS = 86_400;
+
+  private final Host host;
+  private final Runner runner;
+  private final Replacement replacement;
+  private final Job.Clone job;
+  private final Source source;
+
+  Clone(Host host, Runner runner, Replacement replacement, Job.Clone job) {
+    this.host = host;
+    this.runner = runner;
+    this.replacement = replacement;
+    this.job = job;
+    this.source = new Source(host, runner, job.source());
+  }
+
+  Job.Result run(Divergence divergence) throws IOException, Problem {
+    Path target = replacement.begin(job.keep());
+    String system = source.inspectForCopy().system();
+    Position fork = job.fork();
+    if (fork != null && !job.keep()) {
+      divergence.keepCommits(fork);
+    }
+    OwnFiles own = new OwnFiles(host);
+    own.save();
+    String failure =
+        host.settings().cloneCommand().isEmpty() ? baseBackup(target) : byCommand(target, system);
+    if (!failure.isEmpty()) {
+      return new Job.Result.Failed(failure);
+    }
+    own.restore(target);
+    replacement.finish(job.keep());
+    host.data().markCopied();
+    own.discard();
+    Files.deleteIfExists(host.state("reinit"));
+    host.log("cloned from the primary");
+    return new Job.Result.Done();
+  }
+
+  /** Returns why the copy failed; empty if it did not. */
+  private String baseBackup(Path target) throws IOException, Problem {
+    List<String> command = new ArrayList<>();
+    command.addAll(List.of(host.program("pg_basebackup"), "-D", target.toString()));
+    command.addAll(List.of("-w", "-X", "stream", "-c", "fast", "-d", source.conninfo()));
+    Path wal = host.data().file("pg_wal");
+    if (Files.isSymbolicLink(wal)) {
+      Path linked = wal.resolveSibling(Files.readSymbolicLink(wal)).normalize();
+      command.add("--waldir=" + replacement.claimNear(Disk.real(linked)));
+    }
+    List<String> tablespaces =
+        source.values(
+            "pg_tablespace_location(oid)",
+            "from pg_tablespace where pg_tablespace_location(oid) like '/%'");
+    for (String tablespace : tablespaces) {
+      String mapped = replacement.claimNear(Path.of(tablespace)).toString();
+      command.add(
+          "--tablespace-mapping="
+              + tablespace.replace("=", "\\=")
+              + "="
+              + mapped.replace("=", "\\="));
+    }
+    if (tablespaces.isEmpty()) {
+      requireRoom(Disk.parent(target));
+    }
+    logBegin();
+    Runner.Output output = runner.run(LIMIT_SECONDS, host.process(command), line -> true);
+    output.lines().forEach(host::log);
+    return output.succeeded() ? "" : "pg_basebackup failed: " + output.error();
+  }
+
+  private void requireRoom(Path directory) throws IOException, Problem {
+    long size;
+    try {
+      size = Text.number(source.value("(select sum(pg_database_size(oid)) from pg_database)"));
+    } catch (Problem e) {
+      return; // The role may not be allowed to see every database.
+    }
+    long room = directory.toFile().getUsableSpace();
+    if (room < size) {
+      throw new Problem(
+          "the database of %s has %s, and %s has room for %s: make room"
+              .formatted(job.source(), Text.size(size), directory, Text.size(room)));
+    }
+  }
+
+  /** Returns why clone_command failed; empty if it did not. */
+  private String byCommand(Path target, String system) throws IOException {
+    Disk.createPrivate(target);
+    ProcessBuilder shell = host.userProcess(List.of("sh", "-c", host.settings().cloneCommand()));
+    shell.environment().put("RALE_PG_TARGET", target.toString());
+    shell.environment().put("RALE_PG_CONNINFO", source.conninfo());
+    logBegin();
+    int code = runner.run(LIMIT_SECONDS, shell, line -> true).code();
+    if (code != 0) {
+      return "clone_command ended with " + code + ": see its output in the log of rale-pg";
+    }
+    String found = DataDirectory.system(target);
+    if (!found.equals(system)) {
+      return "clone_command has put %s into %s, but the primary has system %s: correct the command"
+          .formatted(found.isEmpty() ? "no database" : "database system " + found, target, system);
+    }
+    // The command may have recorded its target, as pgBackRest does in restore_command.
+    new AutoConf(target).replaceAll(target.toString(), host.data().path().toString());
+    Disk.createPrivate(target);
+    Files.deleteIfExists(target.resolve("postmaster.pid"));
+    Runner.Output sync = runner.run(LIMIT_SECONDS, "sync", "-f", target.toString());
+    return sync.succeeded() ? "" : "the copy could not be flushed: " + sync.error();
+  }
+
+  private void logBegin() {
+    host.log("clone of " + job.source() + " begins");
+  }
+}

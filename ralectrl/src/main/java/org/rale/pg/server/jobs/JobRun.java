@@ -1,0 +1,130 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.session.Session;
+
+/**
+ * One run of a job. A {@link Problem} refuses the job; only the failure of the work itself yields
+ * {@link Job.Result.Failed}.
+ */
+public final class JobRun {
+  private static final int CHECKPOINT_TIMEOUT_MS = 600_000;
+
+  private final Host host;
+  private final Replacement replacement;
+  private final Runner runner;
+
+  public JobRun(Host host, Replacement replacement) {
+    this.host = host;
+    this.replacement = replacement;
+    this.runner = new Runner(host);
+  }
+
+  /** Returns whether the job changes the data directory. */
+  public static boolean changesData(Job job) {
+    return !(job instanceof Job.Checkpoint || job instanceof Job.Inspect);
+  }
+
+  /**
+   * Runs the job on the calling thread.
+   *
+   * @param local the data as last reported
+   */
+  public Job.Result run(Job job, Data local) {
+    Job.Result result;
+    try {
+      if (changesData(job) && !Processes.killPostgres(host.data().path())) {
+        throw new Problem("processes of PostgreSQL can't be killed: check the disk");
+      }
+      result = dispatch(job, local);
+    } catch (Problem e) {
+      result = new Job.Result.Refused(e.text());
+    } catch (IOException e) {
+      result = new Job.Result.Refused(Problem.of(e).text());
+    }
+    boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
+    return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
+  }
+
+  /** Ends the job early. Any thread may call it. */
+  public void cancel() {
+    runner.cancel();
+  }
+
+  private Job.Result dispatch(Job job, Data local) throws IOException, Problem {
+    Divergence divergence = new Divergence(host, runner, local);
+    if (job instanceof Job.Checkpoint checkpoint) {
+      return checkpoint(checkpoint.count());
+    } else if (job instanceof Job.Inspect inspect) {
+      Source.Facts facts = new Source(host, runner, inspect.source()).inspect();
+      return new Job.Result.Inspected(facts.wal(), facts.oldest(), divergence.hasCommits(facts));
+    } else if (job instanceof Job.Rewind rewind) {
+      return new Rewind(host, runner, rewind).run(divergence);
+    } else if (job instanceof Job.Clone clone) {
+      return new Clone(host, runner, replacement, clone).run(divergence);
+    }
+    return initdb();
+  }
+
+  private Job.Result checkpoint(int count) {
+    try (Session session = Session.open(host)) {
+      runner.onCancel(session::abort);
+      session.setTimeout(CHECKPOINT_TIMEOUT_MS);
+      for (int done = 0; done < count; done++) {
+        session.query("checkpoint");
+      }
+      return new Job.Result.Checkpointed(
+          session.row("select pg_current_wal_flush_lsn() - '0/0'").number(0));
+    } catch (SQLException e) {
+      return new Job.Result.Failed(
+          "a checkpoint failed (" + Session.describe(e) + "): see PostgreSQL's log");
+    }
+  }
+
+  private Job.Result initdb() throws IOException, Problem {
+    Path target = replacement.begin(false);
+    host.log("initdb begins");
+    // Without a locale, LC_ALL=C would make the encoding SQL_ASCII.
+    Runner.Output output =
+        runner.run(
+            600,
+            host.program("initdb"),
+            "-D",
+            target.toString(),
+            "--encoding=UTF8",
+            "--locale=C.UTF-8",
+            "--username=" + host.settings().superuser(),
+            "--data-checksums",
+            "--auth-local=peer",
+            "--auth-host=scram-sha-256");
+    if (!output.succeeded()) {
+      return new Job.Result.Failed("initdb failed: " + output.error());
+    }
+    Path hbaFile = host.settings().hbaFile();
+    if (hbaFile != null) {
+      Disk.replace(target.resolve("pg_hba.conf"), Files.readAllBytes(hbaFile));
+    }
+    Path conf = target.resolve("postgresql.conf");
+    Files.writeString(conf, "wal_keep_size = '256MB'\n", StandardOpenOption.APPEND);
+    Disk.sync(conf);
+    if (host.data().hasDatabase()) {
+      throw new Problem("a database has appeared in " + host.data().path() + ", and is kept");
+    }
+    // Marks may be left from a directory that an administrator has removed.
+    host.data().markStandby();
+    Disk.unmark(host.data().beside(".rewinding"));
+    replacement.finish(false);
+    return new Job.Result.Done();
+  }
+}

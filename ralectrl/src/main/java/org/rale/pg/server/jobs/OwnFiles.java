@@ -1,0 +1,76 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.rale.pg.server.host.AutoConf;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+
+/**
+ * Preserves the files that belong to this server and not to the database: its configuration and its
+ * certificates. pg_rewind and a clone would replace them by the primary's.
+ */
+final class OwnFiles {
+  private static final Pattern NAME = Pattern.compile(".*\\.(conf|crt|key|pem)|conf\\.d");
+
+  private final Host host;
+  private final Path saved;
+
+  OwnFiles(Host host) {
+    this.host = host;
+    this.saved = host.data().beside(".own");
+  }
+
+  /** Copies them to DATA.own. */
+  void save() throws IOException {
+    DataDirectory data = host.data();
+    if (data.hasDatabase() && data.hasOtherVersion()) {
+      // Another major version may reject these settings, so the primary's are used.
+      discard();
+    } else if (Files.exists(data.file("postgresql.conf"))
+        // After an interrupted rewind, the earlier copy is the right one.
+        && !Files.exists(data.beside(".rewinding"))) {
+      discard();
+      Disk.createPrivate(saved);
+      for (Path file : in(data.path())) {
+        Disk.copyInto(file, saved);
+      }
+      Disk.sync(Disk.parent(saved));
+    }
+  }
+
+  /** Puts them into a directory. A restore_command that clone_command has set is kept. */
+  void restore(Path directory) throws IOException {
+    if (!Files.exists(saved.resolve("postgresql.conf"))) {
+      return;
+    }
+    AutoConf autoConf = new AutoConf(directory);
+    String restoreCommand = autoConf.get("restore_command");
+    for (Path file : in(directory)) {
+      Disk.delete(file);
+    }
+    for (Path file : in(saved)) {
+      Disk.copyInto(file, directory);
+    }
+    if (restoreCommand != null
+        && !host.settings().cloneCommand().isEmpty()
+        && autoConf.get("restore_command") == null
+        && Disk.read(directory.resolve("postgresql.conf"))
+            .lines()
+            .noneMatch(line -> line.strip().startsWith("restore_command"))) {
+      autoConf.set("restore_command", restoreCommand);
+    }
+  }
+
+  void discard() throws IOException {
+    Disk.delete(saved);
+  }
+
+  private static List<Path> in(Path directory) throws IOException {
+    return Disk.list(directory).stream().filter(f -> NAME.matcher(Disk.name(f)).matches()).toList();
+  }
+}

@@ -1,0 +1,97 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.host.ControlFile;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.Runner;
+
+/** Carries out a {@link Job.Rewind}. */
+final class Rewind {
+  private static final int LIMIT_SECONDS = 3600;
+
+  private final Host host;
+  private final Runner runner;
+  private final Job.Rewind job;
+  private final Source source;
+  private boolean changing;
+
+  Rewind(Host host, Runner runner, Job.Rewind job) {
+    this.host = host;
+    this.runner = runner;
+    this.job = job;
+    this.source = new Source(host, runner, job.source());
+  }
+
+  Job.Result run(Divergence divergence) throws IOException, Problem {
+    DataDirectory data = host.data();
+    if (Files.exists(data.beside(".rewinding"))) {
+      return new Job.Result.Failed("an earlier pg_rewind was interrupted: the data need a clone");
+    }
+    source.inspectForCopy();
+    divergence.keepCommits(job.fork());
+    OwnFiles own = new OwnFiles(host);
+    own.save();
+    host.log("rewind of " + job.source() + " begins");
+    Runner.Output output = rewind();
+    output.lines().forEach(host::log);
+    if (!output.succeeded()) {
+      if (!changing) {
+        // If the primary has gone away, the data are not to blame.
+        source.inspect();
+      }
+      return new Job.Result.Failed("pg_rewind failed: " + output.error());
+    }
+    own.restore(data.path());
+    data.markCopied();
+    own.discard();
+    host.log("rewound to the primary");
+    return new Job.Result.Done();
+  }
+
+  private Runner.Output rewind() throws IOException, Problem {
+    DataDirectory data = host.data();
+    List<String> command = new ArrayList<>();
+    command.addAll(List.of(host.program("pg_rewind"), "-D", data.path().toString()));
+    command.add("--source-server=" + source.conninfo());
+    // A crashed primary completes its own timeline first. A standby must not: it would write WAL
+    // on a timeline that belongs to another server.
+    ControlFile control = data.control();
+    if (!data.wasWritten(control)) {
+      command.add("--no-ensure-shutdown");
+    }
+    Disk.mark(data.beside(".rewinding"));
+    // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
+    try (java.io.PrintStream log =
+        new java.io.PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {
+      // pg_rewind recovers in single-user mode, which refuses to run as a standby.
+      Files.deleteIfExists(data.file("standby.signal"));
+      Runner.Output output =
+          runner.run(
+              LIMIT_SECONDS,
+              host.process(command),
+              line -> {
+                // pg_rewind prints this before it changes any file.
+                changing |= line.contains("rewinding from");
+                log.println(line);
+                return true;
+              });
+      changing |= output.succeeded();
+      return output;
+    } finally {
+      Processes.killPostgres(data.path());
+      data.leaveStandbySignal();
+      if (!changing) {
+        Disk.unmark(data.beside(".rewinding"));
+      }
+    }
+  }
+}

@@ -1,0 +1,160 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Wal;
+import org.rale.pg.server.host.History;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.host.WalDirectory;
+
+/**
+ * The primary, as the replication role sees it. It is asked through psql, so that the passfile and
+ * TLS behave as they do for the WAL receiver.
+ */
+public final class Source {
+  /** Tells rows from warnings in psql's output. */
+  private static final String ROW = "row|";
+
+  private static final Pattern IDENTITY =
+      Pattern.compile("(?m)^(\\d+)\\|(\\d{1,10})\\|(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})\\|");
+
+  private final Host host;
+  private final Runner runner;
+  private final Address address;
+
+  /**
+   * @param version the major version
+   * @param oldest as in {@link Job.Result.Inspected}
+   */
+  record Facts(String system, long version, Wal wal, long oldest) {}
+
+  public Source(Host host, Runner runner, Address address) {
+    this.host = host;
+    this.runner = runner;
+    this.address = address;
+  }
+
+  /** The application name is not a valid node name, so a clone is never taken for a standby. */
+  String conninfo() {
+    return host.conninfo(
+        address,
+        "dbname=postgres application_name=clone."
+            + host.settings().node()
+            + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
+            + " tcp_user_timeout=10000");
+  }
+
+  /** Logs in as pg_rewind and a standby do, and fails unless the server accepts writes. */
+  Facts inspect() throws IOException, Problem {
+    String[] server =
+        value(
+                "concat_ws(' ', pg_is_in_recovery()::int,"
+                    + " current_setting('server_version_num')::int / 10000,"
+                    + " pg_size_bytes(current_setting('wal_segment_size')),"
+                    + " case when has_function_privilege('pg_ls_dir(text, boolean, boolean)',"
+                    + " 'execute') then 1 else 0 end)")
+            .split(" ");
+    if (server.length != 4 || !server[0].equals("0")) {
+      throw new Problem(address + " is in recovery: waiting until it accepts writes");
+    }
+    Matcher identity = IDENTITY.matcher(replicationCommand("IDENTIFY_SYSTEM"));
+    if (!identity.find()) {
+      throw unexpected();
+    }
+    long timeline = Long.parseLong(identity.group(2));
+    List<Position> forks = List.of();
+    if (timeline > 1) {
+      forks = History.parse(replicationCommand("TIMELINE_HISTORY " + timeline).replace('|', '\n'));
+    }
+    String oldest = "";
+    if (server[3].equals("1")) {
+      oldest =
+          value(
+              "(select min(substr(f, 9) collate \"C\") from pg_ls_dir('pg_wal', true, true) f"
+                  + " where f ~ '^[0-9A-F]{24}$')");
+    }
+    return new Facts(
+        identity.group(1),
+        Text.number(server[1]),
+        new Wal(new Position(timeline, History.parseLsn(identity.group(3))), forks),
+        oldest.matches("\\p{XDigit}{16}")
+            ? WalDirectory.startOf("00000000" + oldest, Text.number(server[2]))
+            : 0);
+  }
+
+  /** Like {@link #inspect}, and fails unless the local programs can run a copy of the server. */
+  Facts inspectForCopy() throws IOException, Problem {
+    Facts facts = inspect();
+    if (facts.version() != host.version()) {
+      throw new Problem(
+          "%s runs PostgreSQL %s, but bin_directory has %s: correct it in %s, and restart rale-pg"
+              .formatted(address, facts.version(), host.version(), host.settings().file()));
+    }
+    return facts;
+  }
+
+  /** Returns the value of an SQL expression; empty for null. */
+  public String value(String expression) throws IOException, Problem {
+    List<String> values = values(expression, "");
+    if (values.size() != 1) {
+      throw unexpected();
+    }
+    return values.get(0);
+  }
+
+  /** Returns an expression for each row of a query, given from its FROM clause on. */
+  List<String> values(String expression, String from) throws IOException, Problem {
+    String sql = "select concat('" + ROW + "', " + expression + ") " + from;
+    return psql(sql, false).stream()
+        .filter(line -> line.startsWith(ROW))
+        .map(line -> line.substring(ROW.length()))
+        .toList();
+  }
+
+  private String replicationCommand(String command) throws IOException, Problem {
+    return String.join("\n", psql(command, true));
+  }
+
+  private List<String> psql(String sql, boolean replication) throws IOException, Problem {
+    String target = conninfo() + (replication ? " replication=true" : "");
+    ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
+    psql.environment().put("PGOPTIONS", "-c statement_timeout=0 -c search_path=pg_catalog");
+    Runner.Output output = runner.run(10, psql, line -> true);
+    if (output.succeeded()) {
+      return output.lines();
+    }
+    String error = output.error().replaceFirst("^connection to server .*? failed: ", "");
+    String user = host.settings().replicationUser();
+    Path passfile = host.settings().passfile();
+    String advice;
+    if (error.contains("password")) {
+      advice =
+          passfile == null
+              ? "set passfile in " + host.settings().file() + " to a file with its password"
+              : "correct its password in passfile, " + passfile + ", which must have mode 0600";
+    } else if (error.contains("pg_hba.conf")) {
+      advice =
+          "add a line for %s to pg_hba.conf there"
+              .formatted(
+                  replication
+                      ? "host replication " + user
+                      : "the database postgres, which pg_rewind needs,");
+    } else {
+      advice = "check that server and the network";
+    }
+    throw new Problem("%s can't log in to %s: %s (%s)".formatted(user, address, advice, error));
+  }
+
+  private Problem unexpected() {
+    return new Problem(address + " gave an unexpected answer: check that it is PostgreSQL");
+  }
+}

@@ -1,0 +1,69 @@
+package org.rale.pg.server.session;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.rale.pg.config.Settings;
+import org.rale.pg.server.host.Disk;
+
+/** Finds the superuser's password for the local socket, as libpq does. */
+final class Passfile {
+  private Passfile() {}
+
+  /** Returns the password; empty if there is none. */
+  static String password(Settings settings) {
+    Map<String, String> environment = System.getenv();
+    String password = environment.getOrDefault("PGPASSWORD", "");
+    if (!password.isEmpty()) {
+      return password;
+    }
+    Path file = settings.passfile();
+    if (file == null) {
+      String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
+      file = Path.of(environment.getOrDefault("PGPASSFILE", home + "/.pgpass"));
+    }
+    return find(
+        Disk.read(file),
+        List.of(
+            List.of("localhost", settings.socketDirectory().toString()),
+            List.of(Integer.toString(settings.address().port())),
+            List.of(Session.DATABASE),
+            List.of(settings.superuser())));
+  }
+
+  /**
+   * Returns the password of the first matching line; empty if there is none.
+   *
+   * @param wanted the acceptable values for host, port, database and user
+   */
+  static String find(String text, List<List<String>> wanted) {
+    for (String line : text.lines().toList()) {
+      List<String> fields = split(line);
+      boolean matches = !line.startsWith("#") && fields.size() > wanted.size();
+      for (int index = 0; matches && index < wanted.size(); index++) {
+        matches = fields.get(index).equals("*") || wanted.get(index).contains(fields.get(index));
+      }
+      if (matches) {
+        return fields.get(wanted.size());
+      }
+    }
+    return "";
+  }
+
+  private static List<String> split(String line) {
+    List<String> fields = new ArrayList<>();
+    StringBuilder field = new StringBuilder();
+    for (int index = 0; index < line.length(); index++) {
+      char c = line.charAt(index);
+      if (c == ':') {
+        fields.add(field.toString());
+        field.setLength(0);
+      } else {
+        field.append(c == '\\' && index + 1 < line.length() ? line.charAt(++index) : c);
+      }
+    }
+    fields.add(field.toString());
+    return fields;
+  }
+}

@@ -1,0 +1,229 @@
+package org.rale.pg.server.session;
+
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import org.postgresql.Driver;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.config.Settings;
+import org.rale.pg.server.host.Host;
+
+/** A superuser's session with the local server. Only {@link #abort} is thread-safe. */
+public final class Session implements AutoCloseable {
+  /** How long to wait for each answer, unless another limit is set. */
+  public static final int TIMEOUT_MS = 2000;
+
+  static final String DATABASE = "postgres";
+
+  private static final String TOO_MANY_CONNECTIONS = "53300";
+  private static final int SSL_REQUEST = 80877103;
+
+  /**
+   * These must apply from the first statement on, so that the session leaves nothing in the log.
+   */
+  private static final String OPTIONS =
+      "-c lc_messages=C -c log_statement=none -c log_duration=off -c log_disconnections=off"
+          + " -c log_min_duration_statement=-1 -c log_min_duration_sample=-1";
+
+  private final Connection connection;
+  private final Map<String, String> overrides = new LinkedHashMap<>();
+  private final boolean walSender;
+
+  /** A row of a result. A null is empty as text, and 0 as a number. */
+  public record Row(List<String> columns) {
+    public String text(int column) {
+      return columns.get(column);
+    }
+
+    public long number(int column) {
+      return Math.max(0, Text.number(text(column)));
+    }
+
+    public boolean isTrue(int column) {
+      return text(column).equals("t");
+    }
+  }
+
+  private Session(Host host, boolean walSender) throws SQLException {
+    this.walSender = walSender;
+    Settings settings = host.settings();
+    Properties properties = new Properties();
+    properties.setProperty("user", settings.superuser());
+    properties.setProperty("password", Passfile.password(settings));
+    properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
+    properties.setProperty("socketFactoryArg", socket(settings).toString());
+    properties.setProperty("sslmode", "disable");
+    properties.setProperty("gssEncMode", "disable");
+    properties.setProperty("preferQueryMode", "simple");
+    properties.setProperty("assumeMinServerVersion", "14");
+    properties.setProperty("socketTimeout", Integer.toString(TIMEOUT_MS / 1000));
+    // No node can have this name, so a WAL sender is never mistaken for a standby.
+    properties.setProperty("ApplicationName", "rale-pg agent");
+    properties.setProperty("options", OPTIONS);
+    if (walSender) {
+      properties.setProperty("replication", "database");
+    }
+    String url = "jdbc:postgresql://localhost/" + DATABASE;
+    connection = Objects.requireNonNull(new Driver().connect(url, properties));
+
+    // The session must not depend on the settings of the server, a database or a role.
+    overrides.put("statement_timeout", "0");
+    overrides.put("lock_timeout", "0");
+    overrides.put("idle_in_transaction_session_timeout", "0");
+    overrides.put("idle_session_timeout", "0");
+    overrides.put("client_min_messages", "warning");
+    overrides.put("default_transaction_read_only", "off");
+    overrides.put("default_transaction_isolation", "'read committed'");
+    overrides.put("synchronous_commit", "local");
+    if (host.version() >= 17) {
+      overrides.put("transaction_timeout", "0");
+    }
+    StringBuilder sql = new StringBuilder();
+    overrides.forEach((name, value) -> sql.append("set " + name + " = " + value + ";"));
+    try {
+      query(sql + "set search_path = pg_catalog");
+    } catch (SQLException e) {
+      close();
+      throw e;
+    }
+  }
+
+  /**
+   * Opens a session. If all connection slots are taken, it connects as a WAL sender, which can run
+   * SQL and does not count against max_connections.
+   */
+  public static Session open(Host host) throws SQLException {
+    try {
+      return openRegular(host);
+    } catch (SQLException e) {
+      if (!TOO_MANY_CONNECTIONS.equals(e.getSQLState())) {
+        throw e;
+      }
+      return new Session(host, true);
+    }
+  }
+
+  /** Opens a session that takes a regular connection slot. */
+  public static Session openRegular(Host host) throws SQLException {
+    return new Session(host, false);
+  }
+
+  /** Returns whether the postmaster still answers new connections. It takes no slot. */
+  public static boolean postmasterAnswers(Settings settings) {
+    try (UnixSocket socket = UnixSocket.open(socket(settings))) {
+      socket.getOutputStream().write(ByteBuffer.allocate(8).putInt(8).putInt(SSL_REQUEST).array());
+      return socket.getInputStream().read() >= 0;
+    } catch (IOException e) {
+      return !isTimeout(e);
+    }
+  }
+
+  public boolean isWalSender() {
+    return walSender;
+  }
+
+  /** Runs statements, and returns the rows of the last one that has a result. */
+  public List<Row> query(String sql) throws SQLException {
+    List<Row> rows = new ArrayList<>();
+    try (Statement statement = connection.createStatement()) {
+      statement.setEscapeProcessing(false);
+      for (boolean isResult = statement.execute(sql);
+          isResult || statement.getUpdateCount() >= 0;
+          isResult = statement.getMoreResults()) {
+        if (isResult) {
+          rows = read(statement.getResultSet());
+        }
+      }
+    }
+    return rows;
+  }
+
+  /** Runs a query that returns exactly one row. */
+  public Row row(String sql) throws SQLException {
+    List<Row> rows = query(sql);
+    if (rows.size() != 1) {
+      throw new SQLException("a query returned " + rows.size() + " rows instead of one");
+    }
+    return rows.get(0);
+  }
+
+  /** Like {@link #row}, but pg_settings shows what this session's own settings otherwise hide. */
+  public Row rowWithServerSettings(String sql) throws SQLException {
+    StringBuilder reset = new StringBuilder();
+    overrides.keySet().forEach(name -> reset.append("set local " + name + " to default;"));
+    return row(reset + sql);
+  }
+
+  /** Sets how long to wait for each answer. */
+  public void setTimeout(int milliseconds) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, milliseconds);
+  }
+
+  /** Closes the socket, which makes a running query fail. */
+  public void abort() {
+    try {
+      connection.abort(Runnable::run);
+    } catch (SQLException e) {
+      // It is closed already.
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      connection.close();
+    } catch (SQLException e) {
+      // The server has closed it.
+    }
+  }
+
+  /** Returns the text as an SQL literal, whatever standard_conforming_strings is. */
+  public static String literal(String text) {
+    return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
+  }
+
+  /** Returns whether the server failed to answer in time, or to accept the connection at all. */
+  public static boolean isTimeout(Throwable error) {
+    Throwable cause = error.getCause();
+    return error instanceof SocketTimeoutException
+        || String.valueOf(error.getMessage()).contains("Resource temporarily unavailable")
+        || (cause != null && isTimeout(cause));
+  }
+
+  /** Returns PostgreSQL's message, or else the cause of the error. */
+  public static String describe(SQLException e) {
+    ServerErrorMessage server = e instanceof PSQLException p ? p.getServerErrorMessage() : null;
+    Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+    return String.valueOf(server != null ? server.getMessage() : cause.getMessage());
+  }
+
+  private static List<Row> read(ResultSet result) throws SQLException {
+    List<Row> rows = new ArrayList<>();
+    int width = result.getMetaData().getColumnCount();
+    while (result.next()) {
+      List<String> columns = new ArrayList<>(width);
+      for (int column = 1; column <= width; column++) {
+        columns.add(Objects.requireNonNullElse(result.getString(column), ""));
+      }
+      rows.add(new Row(columns));
+    }
+    return rows;
+  }
+
+  private static Path socket(Settings settings) {
+    return settings.socketDirectory().resolve(".s.PGSQL." + settings.address().port());
+  }
+}
