@@ -1,6 +1,8 @@
 package org.rale;
 
+import java.security.NoSuchAlgorithmException;
 import java.security.Security;
+import javax.crypto.Cipher;
 
 /**
  * Lets a program keep running while an upgrade replaces or removes its jars and its Java runtime. A
@@ -35,5 +37,14 @@ public final class InstalledFiles {
     var unusedResource = ClassLoader.getSystemResource("org/rale/no-such-resource");
     // Reads conf/security/java.security, without which no host name can be looked up.
     var unusedProperty = Security.getProperty("networkaddress.cache.ttl");
+  }
+
+  /** Reads the policy files of Java's cryptography, for a reload that turns on TLS or a secret. */
+  public static void pinCryptography() {
+    try {
+      var unusedLength = Cipher.getMaxAllowedKeyLength("AES");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK provides AES", e);
+    }
   }
 }

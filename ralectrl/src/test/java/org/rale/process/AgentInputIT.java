@@ -1,28 +1,32 @@
 package org.rale.process;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.config.StoreSettings;
+import org.rale.pg.store.StoreChannel;
 
-/** Whatever is in the store remains text to rale-pg, whether /bin/sh is dash or bash. */
+/** Whatever is in the store remains text to rale-pg, and hides nothing from it. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AgentInputIT {
-  private static final Path AGENT = Path.of("../scripts/postgresql").toAbsolutePath();
-
   /** Bash runs this wherever it is used as a number. */
   private static final String SUBSCRIPT = "a[$(>ran)]";
 
@@ -35,8 +39,6 @@ class AgentInputIT {
     node = new Daemon(Files.createTempDirectory(home, "d"), 1).start();
     assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
     client = node.connect();
-    Path bin = Files.createDirectory(home.resolve("bin"));
-    assertThat(Files.createFile(bin.resolve("postgres")).toFile().setExecutable(true)).isTrue();
   }
 
   @AfterAll
@@ -45,10 +47,9 @@ class AgentInputIT {
     node.close();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"sh", "bash"})
-  void namesAndValuesAreNotRunAndHideNothing(String shell) throws Exception {
-    String cluster = "odd-" + shell;
+  @Test
+  void namesAndValuesAreNotRunAndHideNothing() throws Exception {
+    String cluster = "odd";
     String[] texts = {
       "a,pg/" + cluster + "/$(>ran)",
       "a\npg/" + cluster + "/`>ran`",
@@ -73,7 +74,7 @@ class AgentInputIT {
     put(cluster, "node/pg1", "conn=db1:5432 state=primary tl=1 lsn=" + SUBSCRIPT);
     put(cluster, "node/pg2", "conn=db2:5432 state=replica tl=1 lsn=09 replay=" + SUBSCRIPT);
 
-    assertThat(status(shell, cluster))
+    assertThat(status(cluster))
         .contains("\"healthy\":true,\"primary\":\"pg1\"", "\"maintenance\":true")
         .contains("{\"node\":\"pg2\",\"address\":\"db2:5432\",\"state\":\"replica\"")
         .doesNotContain("\"node\":\"false\"", "\\");
@@ -90,7 +91,7 @@ class AgentInputIT {
       put("large", "node/a" + i, "x");
     }
 
-    assertThat(status("sh", "large"))
+    assertThat(status("large"))
         .contains("\"healthy\":true,\"primary\":\"pg1\"", "\"synchronous\":\"pg2\"");
   }
 
@@ -103,17 +104,18 @@ class AgentInputIT {
     put("forms", "node/b", "conn=db'archive_command='x:5432");
     put("forms", "node/c", "conn=--config:5432");
     put("forms", "node/d", "conn=db:5432,sslmode=disable");
-    String script =
-        """
-        . "$0/lib/store.sh"
-        prefix=pg/forms node=pg1 rale=unix:$1
-        store_view
-        printf '%s,' "$v_timeline" "$v_archived" "$v_position"
-        for each in a b c d; do member_field $each conn; printf '%s,' "$field"; done
-        """;
 
-    assertThat(run("bash", "-c", script, AGENT.toString(), node.socket().toString()))
-        .isEqualTo("10,0,0 0,db.example:5432,,,,");
+    StoreSettings settings = new StoreSettings(List.of("unix:" + node.socket()), null, null);
+    try (StoreChannel channel = new StoreChannel(settings, warning -> {})) {
+      ClusterState state = new ClusterStore(channel, "forms").read();
+
+      assertThat(state.get(Key.TIMELINE).number()).isEqualTo(10);
+      assertThat(state.get(Key.ARCHIVED).number()).isZero();
+      assertThat(state.position()).isEqualTo(Position.ZERO);
+      assertThat(state.members())
+          .extracting(Member::address)
+          .containsExactly(new Address("db.example", 5432), null, null, null);
+    }
   }
 
   /** Each character of the key and the value stands for one byte. */
@@ -128,19 +130,10 @@ class AgentInputIT {
     return Base64.getEncoder().encodeToString(bytes.getBytes(ISO_8859_1));
   }
 
-  private static String status(String shell, String cluster) throws Exception {
-    Files.writeString(
-        home.resolve("rale-pg.conf"),
-        "node=pg1\ncluster=%s\ndata_directory=/nowhere\nbin_directory=%s/bin\nrale=unix:%s\n"
-            .formatted(cluster, home, node.socket()));
-    return run(shell, AGENT + "/rale-pg", "--config", "rale-pg.conf", "status", "--output", "json");
-  }
-
-  private static String run(String... command) throws Exception {
-    Process process =
-        new ProcessBuilder(command).directory(home.toFile()).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertThat(process.waitFor()).as(output).isZero();
-    return output;
+  private static String status(String cluster) throws Exception {
+    String settings = "cluster = %s\nrale = unix:%s\n".formatted(cluster, node.socket());
+    Cli.Ended ended = RalePg.start(home, settings, "", "status", "--output", "json").end();
+    assertThat(ended.exitCode()).as(ended.err()).isZero();
+    return ended.out();
   }
 }

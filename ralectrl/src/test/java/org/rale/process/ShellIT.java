@@ -1,7 +1,5 @@
 package org.rale.process;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -82,49 +80,7 @@ class ShellIT {
       Ended distrusted = sh(rale + other + "/ca.crt; rale PING");
       assertThat(distrusted.exitCode()).isEqualTo(1);
       assertThat(distrusted.output()).startsWith("verify error:");
-
-      assertThat(askedByAgent(node, ca)).startsWith("{\"status\":\"ok\"");
-      assertThat(askedByAgent(node, other)).startsWith("the certificate of there is refused: ");
-      Files.writeString(other.resolve("ca.crt"), Files.readString(ca.resolve("ca.crt")), UTF_16);
-      assertThat(askedByAgent(node, other)).startsWith("openssl can't use rale_ca_file");
     }
-    try (Daemon plain = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
-      assertThat(askedByAgent(plain, ca)).startsWith("there does not speak TLS");
-    }
-  }
-
-  @Test
-  void theAgentReadsItsLoginAsEditorsSaveIt() throws Exception {
-    Ended read = new Ended(0, "bob:\\\"a\\tb\\\\");
-    String line = "bob:\"a\tb\\";
-    assertThat(agentsLogin(line.getBytes(UTF_8))).isEqualTo(read);
-    assertThat(agentsLogin(("\uFEFF " + line + "\r\n\r\n").getBytes(UTF_8))).isEqualTo(read);
-    assertThat(agentsLogin((line + "\r\n").getBytes(UTF_16))).isEqualTo(read);
-    assertThat(agentsLogin("bob:grün".getBytes(ISO_8859_1)).output()).contains("no text in UTF-8");
-  }
-
-  private static Ended agentsLogin(byte[] content) throws Exception {
-    return sh(
-        """
-        . ../scripts/postgresql/lib/config-text.sh
-        . ../scripts/postgresql/lib/config.sh
-        rale_login_file=%s
-        config_login
-        printf %%s "$store_login"
-        """
-            .formatted(Files.write(home.resolve("agents-login"), content)));
-  }
-
-  /** The reply that rale-pg gets over TLS, or its error. */
-  private static String askedByAgent(Daemon node, Path ca) throws Exception {
-    return sh("""
-    . ../scripts/postgresql/lib/store.sh
-    rale_ca_file=%s/ca.crt limit=30 store_one=there
-    store_tcp 127.0.0.1 %d '{"command":"PING"}'
-    echo "$reply$store_error"
-    """
-            .formatted(ca, node.dstorePort))
-        .output();
   }
 
   /** What a node says that is cut off from the leader. */

@@ -26,7 +26,7 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /** A server that does what a test says, one connection after the other. */
-final class FakeServer implements AutoCloseable {
+public final class FakeServer implements AutoCloseable {
   static final String STATUS =
       "{\"status\":\"ok\",\"node_id\":1,\"role\":\"leader\",\"cluster_size\":3,"
           + "\"leader_id\":1,\"last_applied\":9}";
@@ -39,12 +39,12 @@ final class FakeServer implements AutoCloseable {
   private final List<String> requests = new CopyOnWriteArrayList<>();
 
   /** What the server does with a connection. */
-  interface Conduct {
+  public interface Conduct {
     void serve(Peer peer) throws IOException;
   }
 
   /** The client as the server sees it. */
-  final class Peer {
+  public final class Peer {
     private final BufferedReader reader;
     private final OutputStream output;
     private @Nullable SSLSession session;
@@ -68,7 +68,7 @@ final class FakeServer implements AutoCloseable {
     }
 
     /** The next request; null when the client is gone. */
-    String read() throws IOException {
+    public String read() throws IOException {
       String line = reader.readLine();
       if (line != null) {
         requests.add(line);
@@ -76,7 +76,7 @@ final class FakeServer implements AutoCloseable {
       return line;
     }
 
-    void write(String text) throws IOException {
+    public void write(String text) throws IOException {
       output.write(text.getBytes(StandardCharsets.UTF_8));
     }
   }
@@ -91,11 +91,11 @@ final class FakeServer implements AutoCloseable {
   }
 
   /** Each connection gets the next conduct, and those after the last one that. */
-  static FakeServer tcp(Conduct... conducts) throws IOException {
+  public static FakeServer tcp(Conduct... conducts) throws IOException {
     return tcp(InetAddress.getLoopbackAddress(), conducts);
   }
 
-  static FakeServer tcp(InetAddress address, Conduct... conducts) throws IOException {
+  public static FakeServer tcp(InetAddress address, Conduct... conducts) throws IOException {
     return listen(ServerSocketChannel.open(), new InetSocketAddress(address, 0), conducts);
   }
 
@@ -106,7 +106,7 @@ final class FakeServer implements AutoCloseable {
     return new FakeServer(listener, context, List.of(conducts));
   }
 
-  static FakeServer unix(Path path, Conduct... conducts) throws IOException {
+  public static FakeServer unix(Path path, Conduct... conducts) throws IOException {
     return listen(
         ServerSocketChannel.open(StandardProtocolFamily.UNIX),
         UnixDomainSocketAddress.of(path),
@@ -119,7 +119,7 @@ final class FakeServer implements AutoCloseable {
   }
 
   /** Replies to STATUS with {@link #STATUS}, and to anything else as given. */
-  static Conduct replying(String reply) {
+  public static Conduct replying(String reply) {
     return peer -> {
       for (String line = peer.read(); line != null; line = peer.read()) {
         peer.write((line.contains("\"command\":\"STATUS\"") ? STATUS : reply) + "\n");
@@ -127,13 +127,13 @@ final class FakeServer implements AutoCloseable {
     };
   }
 
-  static Conduct failing(String code, String message) {
+  public static Conduct failing(String code, String message) {
     return replying(
         "{\"status\":\"error\",\"code\":\"%s\",\"message\":\"%s\"}".formatted(code, message));
   }
 
   /** Reads all that comes, and says nothing until the client is gone. */
-  static Conduct silent() {
+  public static Conduct silent() {
     return peer -> {
       String line = peer.read();
       while (line != null) {
@@ -143,7 +143,7 @@ final class FakeServer implements AutoCloseable {
   }
 
   /** Takes so many requests, replies to STATUS alone, and closes the connection. */
-  static Conduct closingAfter(int lines) {
+  public static Conduct closingAfter(int lines) {
     return peer -> {
       for (int line = 0; line < lines; line++) {
         if (peer.read().contains("\"command\":\"STATUS\"")) {
@@ -184,7 +184,7 @@ final class FakeServer implements AutoCloseable {
   }
 
   /** All lines that came, in order. */
-  List<String> requests() {
+  public List<String> requests() {
     return List.copyOf(requests);
   }
 
@@ -196,12 +196,12 @@ final class FakeServer implements AutoCloseable {
     }
   }
 
-  String address() {
+  public String address() {
     return "127.0.0.1:" + port();
   }
 
   /** An address where nothing listens: its port is taken, so that nobody else can. */
-  static String closedAddress() throws IOException {
+  public static String closedAddress() throws IOException {
     SocketChannel taken = SocketChannel.open();
     taken.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     TAKEN.add(taken);

@@ -2,8 +2,6 @@ package org.rale.raled.process;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
-import java.security.NoSuchAlgorithmException;
-import javax.crypto.Cipher;
 import org.rale.InstalledFiles;
 
 /**
@@ -23,11 +21,6 @@ public final class RuntimePreloader {
   private static void load() {
     // The native libraries that the first request for metrics needs.
     var unusedBean = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-    try {
-      // The policy files, for a reload that turns on TLS or a secret.
-      var unusedLength = Cipher.getMaxAllowedKeyLength("AES");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK provides AES", e);
-    }
+    InstalledFiles.pinCryptography();
   }
 }

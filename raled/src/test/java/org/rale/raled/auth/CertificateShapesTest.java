@@ -37,7 +37,7 @@ import org.rale.request.Response;
 import org.rale.settings.Problem;
 import org.rale.wire.Identity;
 
-/** raled, its dialler and rale-pg take the certificates that {@code openssl verify} takes. */
+/** raled and its dialler take the certificates that {@code openssl verify} takes. */
 class CertificateShapesTest {
   private static final String AUTHORITY = "basicConstraints=critical,CA:TRUE";
   private static final String NAMES = "subjectAltName=IP:127.0.0.1,DNS:db_1.test,DNS:localhost.";
@@ -80,20 +80,6 @@ class CertificateShapesTest {
     return new String(process.getInputStream().readAllBytes(), UTF_8);
   }
 
-  /** The reply that rale-pg gets, or its error. */
-  private static String askedByAgent(
-      String host, int port, String certificate, String key, String authorities) throws Exception {
-    return sh(
-        """
-        . ../scripts/postgresql/lib/store.sh
-        rale_cert_file=%s rale_key_file=%s rale_ca_file=%s limit=30 store_one=there
-        store_tcp %s %d '{"command":"PING"}'
-        echo "$reply$store_error"
-        """
-            .formatted(
-                files.file(certificate), files.file(key), files.file(authorities), host, port));
-  }
-
   @ParameterizedTest
   @CsvSource({
     "rsa, rsa m2 m1, ca, true",
@@ -132,8 +118,6 @@ class CertificateShapesTest {
     try (TestNode node = new TestNode(directory, new Identity(7, 1, 1), protection).start()) {
       assertThat(node.ping("127.0.0.1", protection)).isEqualTo(new Response.Pong());
       assertThat(pingAs("db_1.test.", node.dstorePort(), protection)).startsWith("OK: PONG");
-      assertThat(askedByAgent("localhost", node.dstorePort(), "chain", name + ".key", "trusted"))
-          .startsWith("{\"status\":\"ok\"");
     }
   }
 
@@ -211,20 +195,6 @@ class CertificateShapesTest {
                     "ca.crt")
                 .errors())
         .isEmpty();
-  }
-
-  @Test
-  void theAgentSaysHowToConvertAnotherFormat() throws Exception {
-    files.openssl("x509 -in ca.crt -outform DER -out ca.der");
-    files.openssl("pkcs12 -export -in n1.crt -inkey n1.key -passout pass:secret -out n1.p12");
-    try (TestNode node =
-        new TestNode(directory, new Identity(7, 1, 1), new SecurityContext(files.security("n1")))
-            .start()) {
-      assertThat(askedByAgent("127.0.0.1", node.dstorePort(), "n1.crt", "n1.key", "ca.der"))
-          .contains("Convert it: openssl x509 -inform DER -in " + files.file("ca.der"));
-      assertThat(askedByAgent("127.0.0.1", node.dstorePort(), "n1.p12", "n1.p12", "ca.crt"))
-          .contains("Convert it: openssl pkcs12 -in " + files.file("n1.p12"));
-    }
   }
 
   @ParameterizedTest

@@ -1,0 +1,244 @@
+package org.rale.pg;
+
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.rale.InstalledFiles;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Agent;
+import org.rale.pg.rules.Input;
+import org.rale.pg.rules.Policy;
+import org.rale.pg.rules.Report;
+import org.rale.pg.server.LocalServer;
+import org.rale.pg.server.Reloading;
+import org.rale.pg.server.Uptime;
+import org.rale.pg.store.StoreChannel;
+import org.rale.ralectrl.lock.SignalHandlers;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The command run: passes each input to the {@link Agent}, and hands its actions to the workers.
+ */
+final class AgentLoop {
+  /** Set by the launcher: the directory of the guard. */
+  private static final String SCRIPTS = "rale.pg.scripts";
+
+  /** Java's clock stops while the machine is suspended, so no wait relies on it for longer. */
+  private static final long MAX_WAIT_MS = 1000;
+
+  private final Inbox inbox;
+  private final Log log;
+  private final StoreThreads store;
+  private final LocalServer server;
+  private volatile Settings settings;
+
+  /** The inputs that wait for the loop. */
+  private static final class Inbox {
+    final BlockingQueue<Input> queue = new LinkedBlockingQueue<>();
+    final AtomicBoolean restart = new AtomicBoolean();
+
+    /** Adds an input without a result, unless an equal one is already waiting. */
+    void addOnce(Input input) {
+      if (!queue.contains(input)) {
+        queue.add(input);
+      }
+    }
+  }
+
+  private AgentLoop(Settings settings, Inbox inbox, Log log) throws Failure {
+    this.settings = settings;
+    this.inbox = inbox;
+    this.log = log;
+    store = new StoreThreads(settings, log);
+    Path scripts = Path.of(System.getProperty(SCRIPTS, "."));
+    server = LocalServer.open(settings, scripts, log, inbox.queue::add, this::cluster);
+  }
+
+  /**
+   * Runs the agent until it ends, and returns the exit code.
+   *
+   * @throws Failure if the settings are invalid
+   */
+  static int run(Path config, PrintStream out) throws Failure, InterruptedException {
+    Inbox inbox = new Inbox();
+    SignalHandlers signals = new SignalHandlers();
+    signals.on("TERM", () -> inbox.addOnce(new Input.StopRequested()));
+    signals.on("INT", () -> inbox.addOnce(new Input.StopRequested()));
+    signals.on("HUP", () -> inbox.addOnce(new Input.ReloadRequested()));
+    signals.on(
+        "USR1",
+        () -> {
+          inbox.restart.set(true);
+          inbox.addOnce(new Input.Tick());
+        });
+    Thread.setDefaultUncaughtExceptionHandler(AgentLoop::crash);
+    InstalledFiles.pin();
+    InstalledFiles.pinCryptography();
+    Settings settings = Settings.read(config);
+    Log log = new Log(out, settings.node());
+    Policy policy = settings.policy();
+    log.accept(
+        "runs for cluster "
+            + settings.cluster()
+            + ", ttl "
+            + policy.ttlMs() / 1000
+            + " s, synchronous_mode "
+            + policy.mode().name().toLowerCase(Locale.ROOT));
+    AgentLoop loop;
+    try {
+      loop = new AgentLoop(settings, inbox, log);
+    } catch (Failure e) {
+      log.accept(StoreChannel.sentence(e));
+      return e.exitCode();
+    }
+    int code = loop.loop();
+    loop.server.close();
+    return code;
+  }
+
+  /** The guard stops a primary at its deadline, unless the next agent takes over before. */
+  private static void crash(Thread thread, Throwable error) {
+    try {
+      System.err.println("rale-pg: internal error in thread " + thread.getName());
+      error.printStackTrace(System.err);
+    } finally {
+      Runtime.getRuntime().halt(ExitCode.FAILED);
+    }
+  }
+
+  private int loop() throws InterruptedException {
+    Agent agent = new Agent(settings.policy(), server.instance(), server.inheritance());
+    store.start(() -> inbox.addOnce(new Input.StoreChanged()));
+    boolean stopping = false;
+    Input input = new Input.Tick();
+    while (true) {
+      for (Action action : agent.step(input, Uptime.now(), System.currentTimeMillis())) {
+        if (action instanceof Action.Exit exit) {
+          if (exit.revoke() != 0) {
+            store.revoke(exit.revoke());
+          }
+          return exit.code();
+        }
+        perform(action);
+      }
+      input = next(agent.wakeAt());
+      if (input instanceof Input.Exchanged exchanged) {
+        server.rememberLease(exchanged.lease());
+        server.observe(exchanged.cluster());
+      }
+      stopping |= input instanceof Input.StopRequested;
+      if (inbox.restart.getAndSet(false) && !stopping) {
+        if (canRestart()) {
+          log.accept("the agent ends for a restart, and leaves PostgreSQL running");
+          return ExitCode.DONE;
+        }
+        inbox.addOnce(new Input.StopRequested());
+      }
+    }
+  }
+
+  private Input next(long wakeAt) throws InterruptedException {
+    while (true) {
+      long waitMs = wakeAt - Uptime.now();
+      Input input = inbox.queue.poll(Math.min(waitMs, MAX_WAIT_MS), TimeUnit.MILLISECONDS);
+      if (input instanceof Input.Visited visited) {
+        return new Input.Visited(withStoreWarnings(visited.report()));
+      } else if (input != null) {
+        return input;
+      } else if (waitMs <= 0) {
+        return new Input.Tick();
+      }
+    }
+  }
+
+  private Report withStoreWarnings(Report report) {
+    Report.Notes notes = report.notes();
+    List<String> warnings = new ArrayList<>(notes.warnings());
+    warnings.addAll(store.warnings());
+    return new Report(
+        report.server(),
+        report.data(),
+        report.reinit(),
+        report.scanningArchive(),
+        report.failure(),
+        new Report.Notes(
+            notes.pendingRestart(), notes.settings(), notes.archivedTimeline(), warnings));
+  }
+
+  private void perform(Action action) {
+    if (action instanceof Action.Exchange exchange) {
+      store.exchange(exchange, settings.policy().ttlMs(), inbox.queue::add);
+    } else if (action instanceof Action.Visit visit) {
+      server.visit(visit.commands(), this::reload);
+    } else if (action instanceof Action.Deadline deadline) {
+      server.deadline(deadline.at());
+    } else if (action instanceof Action.Fence) {
+      server.fence();
+    } else if (action instanceof Action.Run run) {
+      server.run(run.job());
+    } else if (action instanceof Action.Cancel) {
+      server.cancel();
+    } else if (action instanceof Action.Promoted promoted) {
+      server.promoted(promoted.token());
+    } else {
+      log.accept(((Action.Log) action).message());
+    }
+  }
+
+  /** Reads the cluster for the checks at the start; returns null if no raled answers. */
+  private @Nullable ClusterState cluster() {
+    try (StoreChannel channel = new StoreChannel(settings.store(), log)) {
+      return new ClusterStore(channel, settings.cluster()).read();
+    } catch (Failure e) {
+      return null;
+    }
+  }
+
+  /** A file with an error, or with a change that needs a restart, changes nothing. */
+  private Reloading reload() {
+    Settings old = settings;
+    String postgres = "PostgreSQL's configuration was reloaded, but ";
+    Settings read;
+    try {
+      read = Settings.read(old.file());
+    } catch (Failure e) {
+      return new Reloading(old, postgres + "not rale-pg's, which has a mistake: " + e.text());
+    }
+    if (!read.fixed().equals(old.fixed())) {
+      return new Reloading(
+          old,
+          postgres
+              + old.file()
+              + " needs a restart of rale-pg: a reload changes only rale and its files,"
+              + " synchronous_mode, the two timeouts, maximum_lag, passfile, may_lead,"
+              + " clone_command and the hooks");
+    }
+    settings = read;
+    store.configure(read.store());
+    return new Reloading(read, old.file() + " and PostgreSQL's configuration were reloaded");
+  }
+
+  /** Returns whether the next agent will be able to take over the running PostgreSQL. */
+  private boolean canRestart() {
+    try {
+      if (Settings.read(settings.file()).fixed().equals(settings.fixed())) {
+        return true;
+      }
+      log.accept(settings.file() + " has a change that needs a restart of PostgreSQL too");
+    } catch (Failure e) {
+      log.accept("the next agent would not start, so PostgreSQL is stopped too: " + e.text());
+    }
+    return false;
+  }
+}

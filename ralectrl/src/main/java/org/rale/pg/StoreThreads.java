@@ -1,0 +1,174 @@
+package org.rale.pg;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Update;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.StoreSettings;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Input;
+import org.rale.pg.store.EndpointCheck;
+import org.rale.pg.store.StoreChannel;
+import org.rale.pg.store.StoreWatch;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The agent's three threads that talk to raled: one makes the exchanges, one watches the keys, and
+ * one tries the spare endpoints. No method waits for raled, except {@link #revoke}.
+ */
+final class StoreThreads {
+  private static final Duration WATCH = Duration.ofSeconds(5);
+  private static final long CHECK_MS = 60_000;
+
+  /** The wait for the first check, and for the one that confirms a failure. */
+  private static final long RECHECK_MS = 5000;
+
+  private static final long REVOKE_MS = 5000;
+
+  private final String cluster;
+  private final Consumer<String> log;
+  private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+  private final Semaphore reconfigured = new Semaphore(0);
+  private volatile StoreChannel channel;
+  private volatile List<String> warnings = List.of();
+
+  /** Only the thread of the exchanges uses this. */
+  private final ClusterStore store;
+
+  private interface Work {
+    void run() throws InterruptedException;
+  }
+
+  StoreThreads(Settings settings, Consumer<String> log) {
+    this.cluster = settings.cluster();
+    this.log = log;
+    channel = new StoreChannel(settings.store(), log);
+    store = new ClusterStore(request -> channel.ask(request), cluster);
+  }
+
+  /**
+   * Starts the threads.
+   *
+   * @param changed is called when a key of the cluster may have changed
+   */
+  void start(Runnable changed) {
+    StoreWatch watch = new StoreWatch(() -> channel, cluster);
+    repeat("store", () -> tasks.take().run());
+    repeat(
+        "watch",
+        () -> {
+          if (watch.await(WATCH)) {
+            changed.run();
+          }
+        });
+    repeat("endpoints", this::checkEndpoints);
+  }
+
+  private static void repeat(String name, Work work) {
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                while (true) {
+                  work.run();
+                }
+              } catch (InterruptedException e) {
+                throw new IllegalStateException("nothing interrupts this thread", e);
+              }
+            },
+            name);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Begins an exchange. The result is passed on in the thread that made it. */
+  void exchange(Action.Exchange exchange, long ttlMs, Consumer<Input> result) {
+    tasks.add(() -> result.accept(exchange(store, exchange, ttlMs)));
+  }
+
+  static Input exchange(ClusterStore store, Action.Exchange exchange, long newTtlMs) {
+    Update update = exchange.update();
+    boolean written = false;
+    String writeError = "";
+    try {
+      written = update != null && store.write(update);
+    } catch (Failure e) {
+      writeError = StoreChannel.sentence(e);
+    }
+    try {
+      boolean isNew = exchange.lease() == 0;
+      long lease = isNew ? store.grant(newTtlMs) : exchange.lease();
+      long ttlMs = isNew ? newTtlMs : store.renew(lease);
+      return ttlMs == 0
+          ? new Input.LeaseEnded()
+          : new Input.Exchanged(lease, ttlMs, store.read(), written, writeError);
+    } catch (Failure e) {
+      return new Input.StoreFailed(StoreChannel.sentence(e));
+    }
+  }
+
+  /** Uses these endpoints and credentials from the next exchange on. */
+  void configure(StoreSettings settings) {
+    tasks.add(
+        () -> {
+          channel.close();
+          channel = new StoreChannel(settings, log);
+          reconfigured.release();
+        });
+  }
+
+  /** Ends a lease, and waits a few seconds at most. */
+  void revoke(long lease) throws InterruptedException {
+    FutureTask<Boolean> task =
+        new FutureTask<>(
+            () -> {
+              store.revoke(lease);
+              return true;
+            });
+    tasks.add(task);
+    try {
+      task.get(REVOKE_MS, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      log.accept("could not revoke the lease; the others take over when it has expired");
+    }
+  }
+
+  /** Returns what is wrong with the setting rale. */
+  List<String> warnings() {
+    return warnings;
+  }
+
+  /** A raled may be restarting, so an endpoint is reported only if it fails twice in a row. */
+  private void checkEndpoints() throws InterruptedException {
+    Set<String> failedBefore = Set.of();
+    long waitMs = RECHECK_MS;
+    while (true) {
+      reconfigured.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
+      Map<String, String> unusable = EndpointCheck.unusable(channel, cluster);
+      Set<String> failed = Set.copyOf(unusable.keySet());
+      waitMs = failedBefore.containsAll(failed) ? CHECK_MS : RECHECK_MS;
+      unusable.keySet().retainAll(failedBefore);
+      failedBefore = failed;
+      List<String> found = new ArrayList<>(unusable.values());
+      EndpointCheck.withoutSpare(channel).ifPresent(found::add);
+      for (String warning : found) {
+        if (!warnings.contains(warning)) {
+          log.accept(warning);
+        }
+      }
+      warnings = List.copyOf(found);
+    }
+  }
+}

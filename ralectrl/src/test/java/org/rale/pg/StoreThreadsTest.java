@@ -1,0 +1,79 @@
+package org.rale.pg;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnResult;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Update;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Input;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** The order of an exchange, and what each failure in it yields. */
+class StoreThreadsTest {
+  private static final Update UPDATE = Update.NONE.put(Key.LAST, "pg1");
+
+  private final List<String> steps = new ArrayList<>();
+
+  private Input exchange(long lease, String failingStep, ErrorCode code) {
+    ClusterStore.Channel channel =
+        request -> {
+          Response response = reply(request);
+          if (steps.get(steps.size() - 1).equals(failingStep)) {
+            throw Failure.of(ExitCode.FAILED, code, failingStep + " failed", List.of(), null);
+          }
+          return response;
+        };
+    return StoreThreads.exchange(
+        new ClusterStore(channel, "main"), new Action.Exchange(lease, UPDATE), 10_000);
+  }
+
+  private Response reply(Request request) {
+    if (request instanceof Request.Keys) {
+      return new Response.KeyList(List.of(), false, 1);
+    } else if (!(request instanceof Request.Change change)) {
+      steps.add("renew");
+      return new Response.LeaseKept(3, 8000);
+    } else if (change.command() instanceof StoreCommand.Txn) {
+      steps.add(request.isRead() ? "read" : "write");
+      TxnResult absent = new TxnResult.Got(0, 0, 0, null);
+      return new Response.Txn(true, 1, Collections.nCopies(Key.values().length, absent));
+    }
+    steps.add("grant");
+    return new Response.LeaseGranted(4, 10_000);
+  }
+
+  @Test
+  void writesThenRenewsThenReads() {
+    assertThat(exchange(3, "", ErrorCode.INTERNAL))
+        .extracting("lease", "ttlMs", "written", "writeError")
+        .containsExactly(3L, 8000L, true, "");
+    assertThat(steps).containsExactly("write", "renew", "read");
+  }
+
+  @Test
+  void aFailedWriteDoesNotCostTheLease() {
+    assertThat(exchange(0, "write", ErrorCode.STORE_FULL))
+        .extracting("lease", "ttlMs", "written", "writeError")
+        .containsExactly(4L, 10_000L, false, "write failed");
+  }
+
+  @Test
+  void onlyAMissingLeaseCountsAsEnded() {
+    assertThat(exchange(3, "renew", ErrorCode.LEASE_NOT_FOUND)).isEqualTo(new Input.LeaseEnded());
+    assertThat(exchange(3, "renew", ErrorCode.NO_LEADER))
+        .isEqualTo(new Input.StoreFailed("renew failed"));
+    assertThat(exchange(3, "read", ErrorCode.NO_LEADER))
+        .isEqualTo(new Input.StoreFailed("read failed"));
+  }
+}

@@ -1,0 +1,157 @@
+package org.rale.pg.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.pg.cli.States.STANDBY;
+import static org.rale.pg.cli.States.healthy;
+
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.PrimaryChange;
+import org.rale.pg.cluster.Text;
+
+class StatusTest {
+  private static Status status(ClusterState state) {
+    return new Status("main", state, Map.of());
+  }
+
+  @Test
+  void keepsTheTableAndTheJsonThatScriptsRead() {
+    Status status =
+        new Status(
+            "main",
+            healthy(STANDBY + " pending=port,wal_level"),
+            Map.of("pg1", Map.of("work_mem", "8MB", "jit", "off"), "pg2", Map.of("jit", "off")));
+
+    assertThat(status.text())
+        .isEqualTo(
+            """
+            cluster main: primary pg1, token 7, synchronous pg2
+            node             address                state      timeline             position streaming
+            pg1              db1:5432               primary           2             50331648 0
+            pg2              db2:5432               replica           2             50331648 1
+            LSN: pg1 at 0/3000000, pg2 at 0/3000000
+            pg2: sync standby, 648 bytes and 0 s behind
+            pg2: a restart is pending for port,wal_level: rale-pg restart --node pg2
+            work_mem differs: pg1 8MB, pg2 default
+            """);
+    assertThat(status.json())
+        .isEqualTo(
+            """
+            {"cluster":"main","healthy":true,"primary":"pg1","token":7,"synchronous":"pg2",\
+            "maintenance":false,"switchover":null,"nodes":[\
+            {"node":"pg1","address":"db1:5432","state":"primary","timeline":2,"position":50331648,\
+            "streaming":false,"lag_bytes":null,"lag_seconds":null,"sync_state":null,\
+            "replay_paused":false,"pending_restart":[],"says":null,"lsn":"0/3000000"},\
+            {"node":"pg2","address":"db2:5432","state":"replica","timeline":2,"position":50331648,\
+            "streaming":true,"lag_bytes":648,"lag_seconds":0,"sync_state":"sync",\
+            "replay_paused":false,"pending_restart":["port","wal_level"],"says":null,\
+            "lsn":"0/3000000"}],"differs":{"work_mem":{"pg1":"8MB","pg2":"default"}},\
+            "missing":[],"check":"OK","problems":[]}
+            """);
+  }
+
+  @Test
+  void withoutAPrimaryTheLagIsALowerBound() {
+    Status behind = status(healthy("primary", "node/pg1"));
+    Status level = status(healthy("primary", "node/pg1", "position=2 50331000"));
+
+    assertThat(behind.text()).contains("at least 648 bytes", "later writes are unknown");
+    assertThat(behind.json()).contains("\"healthy\":false", "\"lag_bytes\":648,");
+    assertThat(level.text()).contains("unknown amount").doesNotContain("0 bytes");
+    assertThat(level.json()).contains("\"lag_bytes\":null,\"lag_seconds\":null");
+  }
+
+  @Test
+  void aMissingServerIsShownButIsNoRowOfTheTable() {
+    Status status = status(healthy("node/pg2", "sync=pg1 -", "server/pg2=conn=db2:5432"));
+
+    assertThat(status.text())
+        .contains("no standby", "pg2: missing", "rale-pg forget --node pg2")
+        .doesNotContainPattern("(?m)^pg2 |pg2 .* primary |synchronous pg2");
+    assertThat(status.json())
+        .contains("\"healthy\":true", "\"missing\":[\"pg2\"],\"check\":\"WARNING\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          sync | OK | a primary accepts writes
+          primary | CRITICAL | no primary
+          node/pg1=state=replica | CRITICAL | pg1: holds the lock
+          node/pg1=state=primary says=writes~wait~because | CRITICAL | pg1: writes wait
+          node/pg1=state=primary says=the~disk~is~full | WARNING | pg1: the disk is full
+          node/pg1=state=primary warn0=archiving~fails | WARNING | pg1: archiving fails
+          sync=pg1 - | WARNING | no standby could take over
+          node/pg2=state=replica streaming=1 lead=off | WARNING | no standby could take over
+          node/pg3=state=replica streaming=0 | WARNING | pg3: does not stream
+          node/pg3=state=replica streaming=1 lag=10 | WARNING | pg3: lags by 10 s
+          node/pg3=state=replica streaming=1 lag=9 | OK | a primary accepts writes
+          node/pg3=state=replica streaming=1 paused=asked | WARNING | pg3: replay is paused
+          node/pg3=state=clone | WARNING | pg3: not a running standby
+          server/pg3=conn=db3:5432 | WARNING | pg3: missing
+          pause=pg1 | WARNING | maintenance
+          """)
+  void checkPutsTheWorstProblemInItsFirstLine(String change, String level, String problem) {
+    assertThat(Health.of(healthy(change)).text("main"))
+        .startsWith(level + ": cluster main: " + problem);
+  }
+
+  @Test
+  void anEndpointThatTheLocalAgentReportsIsListedOnce() {
+    ClusterState state = healthy(STANDBY + " warn0=unusable:~a:1:~refused");
+    Map<String, String> unusable = Map.of("a:1", "unusable: a:1: silent", "b:1", "unusable: b:1");
+
+    assertThat(Health.of(state).withEndpoints(unusable, state.member("pg2")).problems())
+        .containsExactly("pg2: unusable: a:1: refused", "unusable: b:1");
+  }
+
+  @Test
+  void historyHasALineForEachChange() {
+    List<PrimaryChange> changes =
+        List.of(
+            new PrimaryChange(0, 2, "", "pg1", Text.UNKNOWN, "first start"),
+            new PrimaryChange(60_000, 3, "pg1", "pg2", 11_250, "the lock expired"));
+
+    assertThat(History.text(changes, ZoneOffset.ofHours(2)))
+        .isEqualTo(
+            """
+            time                      from             to               timeline without primary  cause
+            1970-01-01 02:00:00+02:00 -                pg1                     2               -  first start
+            1970-01-01 02:01:00+02:00 pg1              pg2                     3          11.2 s  the lock expired
+            """);
+    assertThat(History.json("main", changes))
+        .contains(
+            "{\"time\":\"1970-01-01T00:00:00Z\",\"from\":null,\"to\":\"pg1\",\"timeline\":2,\"outage_ms\":null,");
+  }
+
+  @Test
+  void failoverSaysWhatWouldBeLost() {
+    ClusterState state =
+        States.of(
+            STANDBY,
+            "position=2 83886080",
+            "server/pg1=tl=2 acknowledged=67108864",
+            "node/pg3=state=replica tl=3 lsn=16");
+
+    assertThat(Failover.consequences(state, state.member("pg2")))
+        .containsExactly(
+            "pg2 has WAL up to 0/3000000 on timeline 2.",
+            "The last primary reported 0/5000000 on timeline 2: at least 32 MB of WAL would be"
+                + " lost.",
+            "It acknowledged commits up to 0/4000000 on timeline 2: at least 16 MB of WAL would be"
+                + " lost.",
+            "Writes after its last report are unknown, and may be lost too.",
+            "pg3 has more WAL, up to 0/10 on timeline 3.",
+            "pg1 is missing, and may have more WAL.");
+    ClusterState later = States.of(STANDBY, "position=3 16");
+    assertThat(Failover.consequences(later, later.member("pg2")).get(1))
+        .endsWith("all that was written on that timeline would be lost.");
+  }
+}

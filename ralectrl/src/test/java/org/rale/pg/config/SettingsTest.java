@@ -1,0 +1,161 @@
+package org.rale.pg.config;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.rules.Policy;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.AccessRequest;
+import org.rale.request.Secret;
+
+class SettingsTest {
+  @TempDir Path home;
+  private String least;
+
+  @BeforeEach
+  void installPostgres() throws IOException {
+    assertThat(Files.createFile(home.resolve("postgres")).toFile().setExecutable(true)).isTrue();
+    least = "node = pg1\ndata_directory = /srv/data\nbin_directory = " + home + "\n";
+  }
+
+  private Path file(String more) throws IOException {
+    return Files.writeString(home.resolve("conf"), least + more);
+  }
+
+  @Test
+  void hasDefaults() throws Exception {
+    Settings settings = Settings.read(file(""));
+
+    assertThat(settings.policy())
+        .isEqualTo(
+            new Policy(
+                "pg1",
+                new Address("127.0.0.1", 5432),
+                10_000,
+                1500,
+                Policy.Mode.OFF,
+                5000,
+                30_000,
+                1 << 20,
+                true));
+    assertThat(settings.fixed())
+        .isEqualTo(
+            "main pg1 /srv/data %s 127.0.0.1 5432 * /var/run/postgresql /srv/data.rale 10 1500 postgres replicator"
+                .formatted(home));
+    assertThat(settings.store())
+        .isEqualTo(new StoreSettings(List.of("unix:/tmp/rale_7400.sock"), null, null));
+  }
+
+  @Test
+  void keysHaveAnyCaseTheLastWinsAndNothingIsExpanded() throws Exception {
+    Settings settings =
+        Settings.read(file("TTL = 20\nTtl = '30' # s\non_promote = up ${HOME} \\\n  $(id)#1\n"));
+
+    assertThat(settings.policy().ttlMs()).isEqualTo(30_000);
+    assertThat(settings.policy().healthTimeoutMs()).isEqualTo(15_000);
+    assertThat(settings.onPromote()).isEqualTo("up ${HOME} $(id)#1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "ISO-8859-1"})
+  void readsTheFileAsEditorsSaveIt(String charset) throws Exception {
+    String text = (least + "# für später\nport = 6000\n").replace("\n", "\r\n");
+    Path file = Files.write(home.resolve("conf"), text.getBytes(charset));
+
+    assertThat(Settings.read(file).address().port()).isEqualTo(6000);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          colour = red | there is no setting "colour"
+          passfile = "/a | line 4: the quote " is not closed
+          node = Pg1 | lower-case
+          node = any | neither be any
+          cluster = a/b | cluster needs a value of letters
+          ttl = 4 | ttl is a number from 5 to 300
+          ttl = 010 | ttl is a number from 5 to 300
+          fence_margin = 7000 | raise ttl
+          maximum_lag = 1MB | maximum_lag is a number
+          synchronous_mode = yes | off, on or strict
+          may_lead = true | on or off
+          host = -h | host is an IPv4 address
+          data_directory = data | absolute path
+          data_directory = /srv/data/ | without a trailing /
+          data_directory = /srv/../data | without a trailing /
+          hba_file = /my files/hba | needs a path of letters
+          state_directory = /srv/data/state | lies in data_directory
+          rale = | at least one raled
+          rale = db1 | "db1" is neither
+          rale_ca_file = /nowhere | can't read /nowhere
+          """)
+  void everyCommandRefusesAMalformedSetting(String line, String message) throws Exception {
+    Path file = file(line);
+
+    assertThatThrownBy(() -> Settings.read(file))
+        .hasMessageStartingWith(file + ": ")
+        .hasMessageContaining(message)
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
+    assertThatThrownBy(() -> ClientSettings.read(file)).hasMessageContaining(message);
+  }
+
+  @Test
+  void thePackagedFileServesCommandsButNotTheAgent() throws Exception {
+    Path packaged = Path.of("../conf/package/rale-pg.conf");
+
+    ClientSettings settings = ClientSettings.read(packaged);
+
+    assertThat(settings.node()).isEmpty();
+    assertThat(settings.store().endpoints()).containsExactly("unix:/run/rale/raled.sock");
+    assertThatThrownBy(() -> Settings.read(packaged)).hasMessageContaining("node needs a value");
+  }
+
+  @Test
+  void onlyTheAgentNeedsPostgres() throws Exception {
+    Path file = file("bin_directory = /nowhere");
+
+    assertThat(ClientSettings.read(file).node()).isEqualTo("pg1");
+    assertThatThrownBy(() -> Settings.read(file)).hasMessageContaining("there is no PostgreSQL");
+  }
+
+  @Test
+  void readsTheLoginAsEditorsSaveIt() throws Exception {
+    String line = "bob:\"a\tb:\\";
+    AccessRequest.Login expected = new AccessRequest.Login("bob", new Secret("\"a\tb:\\"));
+
+    assertThat(login(line.getBytes(UTF_8), "rw-------")).isEqualTo(expected);
+    assertThat(login(("\uFEFF " + line + "\r\n\r\n").getBytes(UTF_8), "rw-------"))
+        .isEqualTo(expected);
+    assertThat(login((line + "\r\n").getBytes(UTF_16), "rw-------")).isEqualTo(expected);
+    assertThatThrownBy(() -> login("bob:grün".getBytes(ISO_8859_1), "rw-------"))
+        .hasMessageContaining("not UTF-8");
+    assertThatThrownBy(() -> login("bob:".getBytes(UTF_8), "rw-------"))
+        .hasMessageContaining("USER:PASSWORD");
+    assertThatThrownBy(() -> login(line.getBytes(UTF_8), "rw-r--r--"))
+        .hasMessageContaining("other users can read");
+  }
+
+  private AccessRequest.Login login(byte[] content, String permissions) throws Exception {
+    Path login = Files.write(home.resolve("login"), content);
+    Files.setPosixFilePermissions(login, PosixFilePermissions.fromString(permissions));
+    return Settings.read(file("rale_login_file = " + login)).store().login();
+  }
+}

@@ -1,0 +1,234 @@
+package org.rale.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands of rale-pg against a real raled. The test plays the part of the agents. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class AgentCommandsIT {
+  @TempDir static Path home;
+  private static Daemon node;
+  private static Client client;
+
+  private final List<RalePg> started = new ArrayList<>();
+  private String cluster;
+  private String settings;
+
+  @BeforeAll
+  static void startRaled() throws Exception {
+    node = new Daemon(Files.createTempDirectory(home, "d"), 1).start();
+    assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
+    client = node.connect();
+    assertThat(Files.createFile(home.resolve("postgres")).toFile().setExecutable(true)).isTrue();
+  }
+
+  @AfterAll
+  static void stopRaled() throws IOException {
+    client.close();
+    node.close();
+  }
+
+  @BeforeEach
+  void makeCluster(TestInfo test) throws IOException {
+    cluster = "c" + Math.abs(test.getDisplayName().hashCode());
+    settings = "cluster = %s\nrale = unix:%s\n".formatted(cluster, node.socket());
+    put("primary", "pg1 i 3");
+    put("sync", "pg1 pg2");
+    put("node/pg1", "state=primary tl=2 lsn=9000");
+    put("node/pg2", "state=replica tl=2 lsn=5000 replay=4000 streaming=1");
+  }
+
+  @AfterEach
+  void stopCommands() {
+    started.forEach(each -> each.process().destroyForcibly());
+  }
+
+  @Test
+  void aWitnessShowsChecksAndPauses() throws Exception {
+    assertThat(run("status").out()).startsWith("cluster " + cluster + ": primary pg1, token ");
+    assertThat(run("check").exitCode()).isZero();
+    assertThat(run("pause")).isEqualTo(new Cli.Ended(0, "", ""));
+    assertThat(run("check").exitCode()).isEqualTo(1);
+    assertThat(run("resume")).isEqualTo(new Cli.Ended(0, "", ""));
+    assertThat(run("restart").err()).contains("names no node");
+    assertThat(run("reinit").exitCode()).isEqualTo(2);
+
+    settings += "rale = unix:%s unix:%s/none\n".formatted(node.socket(), home);
+    assertThat(run("check").out()).startsWith("WARNING").contains("/none: no such socket");
+    delete("primary");
+    assertThat(run("status").exitCode()).isEqualTo(3);
+    settings += "rale = unix:%s/none\n".formatted(home);
+    assertThat(run("status").exitCode()).isEqualTo(1);
+    assertThat(run("check").exitCode()).isEqualTo(2);
+  }
+
+  @Test
+  void switchoverShowsProgressAndWaitsForThePromotion() throws Exception {
+    RalePg command = start("", "switchover", "--to", "pg2", "--force");
+    await("switchover", "to=pg2");
+    assertThat(get("switchover-force")).isNotEmpty();
+    put("node/pg1", "state=primary says=waiting~for~pg2");
+    Until.holds("progress", () -> Files.readString(command.err()).contains("pg1: waiting for pg2"));
+    put("primary", "pg2 i 4");
+    Until.holds("the request is withdrawn", () -> get("switchover").isEmpty());
+    assertThat(command.process().isAlive()).isTrue();
+    put("node/pg2", "state=promoted");
+
+    assertThat(command.end()).extracting("exitCode", "out").containsExactly(0, "primary is pg2\n");
+  }
+
+  @Test
+  void switchoverPrintsOnlyTheRefusalOfItsOwnRequest() throws Exception {
+    RalePg first = start("", "switchover");
+    await("switchover", "to=any");
+    put("switchover-refusal", "the~archive~is~slow");
+    delete("switchover");
+    assertThat(first.end().err()).contains("given the switchover up", "the archive is slow");
+
+    RalePg second = start("", "switchover");
+    await("switchover", "to=any");
+    delete("switchover");
+    assertThat(second.end().exitCode()).isEqualTo(1);
+    assertThat(second.end().err()).contains("its log says why").doesNotContain("archive");
+  }
+
+  @Test
+  void anInterruptedSwitchoverLeavesNoRequest() throws Exception {
+    RalePg command = start("", "switchover");
+    await("switchover", "to=any");
+    command.process().destroy();
+    command.end();
+
+    assertThat(get("switchover")).isEmpty();
+  }
+
+  @Test
+  void reloadAsksThePrimaryLastAndNamesAMissingServer() throws Exception {
+    put("server/pg3", "conn=db3:5432");
+    RalePg command = start("", "reload", "--all");
+    for (String name : List.of("pg2", "pg1")) {
+      await("request", "reload " + name);
+      put("request", "done " + name + " all~fine");
+    }
+
+    assertThat(command.end())
+        .isEqualTo(
+            new Cli.Ended(
+                0,
+                "pg2: all fine\npg1: all fine\n",
+                "rale-pg: pg3 is skipped, because its agent is not running\n"));
+    assertThat(run("forget", "--node", "pg2").exitCode()).isEqualTo(1);
+    assertThat(run("forget", "--node", "pg3").exitCode()).isZero();
+    assertThat(get("server/pg3")).isEmpty();
+  }
+
+  @Test
+  void restartFailsWhenTheAgentEnds() throws Exception {
+    RalePg command = start("", "restart", "--node", "pg2");
+    await("request", "restart pg2");
+    assertThat(run("reload", "--node", "pg1").err()).contains("another request is under way");
+    delete("node/pg2");
+
+    assertThat(command.end().exitCode()).isEqualTo(1);
+    assertThat(get("request")).isEmpty();
+  }
+
+  @Test
+  void failoverChangesNothingWithoutConfirmation() throws Exception {
+    assertThat(run("failover", "--to", "pg2", "--yes").err()).contains("use rale-pg switchover");
+    delete("primary");
+    put("position", "2 9000");
+    put("timeline", "3");
+    assertThat(run("failover", "--to", "pg1", "--yes").err()).contains("not a running standby");
+    for (String answer : List.of("", "y\n")) {
+      Cli.Ended refused = start(answer, "failover", "--to", "pg2").end();
+      assertThat(refused.exitCode()).isEqualTo(1);
+      assertThat(refused.out()).contains("at least 4000 bytes of WAL would be lost");
+    }
+    assertThat(get("position")).isEqualTo("2 9000");
+
+    RalePg command = start("yes\n", "failover", "--to", "pg2");
+    await("handover", "pg2");
+    assertThat(List.of(get("sync"), get("position"), get("abandoned")))
+        .containsExactly("pg2 -", "2 4000", "3");
+    put("primary", "pg2 i 4");
+    put("node/pg2", "state=primary");
+    assertThat(command.end().out()).endsWith("primary is pg2\n");
+  }
+
+  @Test
+  void adoptForgetsTheWalOfThePreviousDatabase() throws Exception {
+    Path global = Files.createDirectories(home.resolve("data/global"));
+    ByteBuffer control = ByteBuffer.allocate(16).order(ByteOrder.nativeOrder()).putLong(-2);
+    Files.write(global.resolve("pg_control"), control.array());
+    settings += "node = pg1\ndata_directory = %s/data\nbin_directory = %s\n".formatted(home, home);
+    put("system", "17");
+    put("server/pg2", "conn=db2:5432 tl=2 acknowledged=9000");
+    assertThat(run("adopt", "--yes").err()).contains("pg1 holds the lock");
+    delete("primary");
+    assertThat(run("adopt").exitCode()).isEqualTo(1);
+    assertThat(get("system")).isEqualTo("17");
+
+    assertThat(run("adopt", "--yes").out()).contains("rale-pg reinit");
+    assertThat(List.of(get("system"), get("sync"), get("server/pg2")))
+        .containsExactly("18446744073709551614", "", "conn=db2:5432 tl=0 acknowledged=0");
+    assertThat(run("adopt", "--yes").err()).contains("already has the cluster's database");
+  }
+
+  @Test
+  void reinitLeavesAMarkerOnlyOnAStandby() throws Exception {
+    Path marker = Files.createDirectory(home.resolve("standby.rale")).resolve("reinit");
+    settings +=
+        "node = pg1\ndata_directory = %s/standby\nbin_directory = %s\n".formatted(home, home);
+    assertThat(run("reinit").exitCode()).isEqualTo(1);
+    assertThat(marker).doesNotExist();
+
+    settings += "node = pg2\n";
+    assertThat(run("reinit").err()).contains("pg2 will be cloned");
+    assertThat(marker).exists();
+  }
+
+  private RalePg start(String input, String... words) throws IOException {
+    RalePg command = RalePg.start(home, settings, input, words);
+    started.add(command);
+    return command;
+  }
+
+  private Cli.Ended run(String... words) throws Exception {
+    return start("", words).end();
+  }
+
+  private void await(String key, String beginning) {
+    Until.holds(key + " is " + beginning, () -> get(key).startsWith(beginning));
+  }
+
+  private String get(String key) throws IOException {
+    String reply = client.ask("GET pg/" + cluster + "/" + key);
+    return reply.startsWith("ERROR: key not found") ? "" : reply.substring("OK: ".length());
+  }
+
+  private void put(String key, String value) throws IOException {
+    assertThat(client.ask("PUT pg/" + cluster + "/" + key + " " + value)).startsWith("OK");
+  }
+
+  private void delete(String key) throws IOException {
+    assertThat(client.ask("DELETE pg/" + cluster + "/" + key)).startsWith("OK");
+  }
+}
