@@ -103,6 +103,10 @@ final class Holder {
         && !c.paused()
         && !(server instanceof Server.Primary && isAlone())) {
       release("PostgreSQL failed " + c.health.failures() + " times in a row; its log says why");
+    } else if (server instanceof Server.Primary
+        && reserved != 0
+        && c.position().timeline() != reserved) {
+      c.fence("it was promoted by hand, to a timeline that another server may have used");
     } else if (server instanceof Server.Primary primary) {
       candidate.unusedShutdown = Position.ZERO;
       leading.step(primary);
