@@ -124,6 +124,8 @@ final class AgentProcess {
         jobs.begin(run.job());
       } else if (action instanceof Action.Cancel) {
         jobs.cancel();
+      } else if (action instanceof Action.Promoted && machine.postgres != null) {
+        machine.postgres.announced();
       } else if (action instanceof Action.Exit exit) {
         exit(exit.revoke());
       }

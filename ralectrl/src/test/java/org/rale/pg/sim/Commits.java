@@ -41,7 +41,7 @@ final class Commits {
   }
 
   void acknowledged(Machine primary, Stint stint, boolean waited) {
-    if (!stint.managed) {
+    if (!stint.managed || stint.acknowledged <= stint.destroyed) {
       return;
     }
     if (!waited && modes.size() == 1 && modes.contains(Policy.Mode.STRICT)) {
@@ -98,6 +98,7 @@ final class Commits {
   void destroyed(Log before, @Nullable Log after) {
     switchedTo = "";
     for (Stint stint : world.stints) {
+      stint.destroyed = Math.max(stint.destroyed, before.shared(stint.upTo(stint.end)));
       Log promised = stint.upTo(stint.promised);
       long left = after == null ? 0 : after.shared(promised);
       if (stint.promised != 0 && before.shared(promised) > left) {

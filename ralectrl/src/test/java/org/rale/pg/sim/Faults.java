@@ -254,6 +254,8 @@ final class Faults {
     Machine primary = world.primary();
     if (primary == null
         || !world.plan.archive()
+        || world.now() - world.scannedAt < 3000
+        || world.store.state().has(Key.SWITCHOVER)
         || world.store.state().get(Key.TIMELINE).number() != primary.disk.log.timeline()
         || !world.store.state().holder().equals(primary.name)
         || world.machines.stream()

@@ -136,7 +136,8 @@ final class Jobs {
       boolean sameNumber =
           machine.disk.role == Data.Role.UNMANAGED && theirs.endOn(own.timeline()) != 0;
       commits =
-          own.hasCommitAfter(sameNumber ? own.stint().start() : own.wal().forkFrom(theirs).lsn());
+          own.hasCommitAfter(own.wal().forkFrom(theirs).lsn())
+              || (sameNumber && own.hasCommitAfter(own.stint().start()));
     }
     finish(new Job.Result.Inspected(theirs, source.disk.oldest, commits));
   }

@@ -32,6 +32,7 @@ final class KeptData {
       requireKept(machine, primary.log, job.fork());
     }
     if (disk.isUsable()
+        && disk.role != Data.Role.UNMANAGED
         && Startup.canStream(disk, primary)
         && !machine.lacksWal
         && !machine.reinit

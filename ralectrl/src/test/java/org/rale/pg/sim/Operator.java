@@ -87,7 +87,7 @@ final class Operator {
         long allowed = lossless ? 0 : world.plan.maximumLag();
         boolean current =
             known == null
-                || (own.timeline() >= known.timeline()
+                || (own.timeline() >= state.position().timeline()
                     && known.end() - own.shared(known) <= allowed);
         if (current && own.stint().managed) {
           return true;
@@ -111,7 +111,7 @@ final class Operator {
         || hasCandidate()) {
       return;
     }
-    Position position = new Position(member.timeline(), member.replayed());
+    Position position = new Position(member.timeline(), Math.min(member.lsn(), member.replayed()));
     Update update =
         Update.NONE
             .put(Key.POSITION, position.encode())

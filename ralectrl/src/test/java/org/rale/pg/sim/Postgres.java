@@ -176,11 +176,7 @@ final class Postgres {
     world.trace(machine, resumed ? "RESUMES" : "IS PROMOTED to " + stint + " from", base);
     OneWriter.check(world, machine);
     if (managed) {
-      world.timelines.opened(stint);
-      world.commits.opened(machine, stint);
-      if (world.plan.archive() && !resumed) {
-        world.archivedHistories.add(timeline);
-      }
+      judgeStint();
     }
     world.stints.add(stint);
     disk.role = managed ? disk.role : Data.Role.UNMANAGED;
@@ -192,6 +188,22 @@ final class Postgres {
     if (managed) {
       world.saw(resumed ? Seen.RESUMED : Seen.PROMOTED);
       world.faults.aim(resumed ? Faults.Moment.RESUMED : Faults.Moment.PROMOTED, machine);
+    }
+  }
+
+  private void judgeStint() {
+    world.timelines.opened(stint);
+    world.commits.opened(machine, stint);
+    if (world.plan.archive()) {
+      world.archivedHistories.add(stint.timeline);
+    }
+  }
+
+  /** An agent has announced the server, so it answers for a promotion by hand as for its own. */
+  void announced() {
+    if (isPromotedByHand()) {
+      stint.managed = true;
+      judgeStint();
     }
   }
 

@@ -22,8 +22,8 @@ final class Stint {
   /** The content of the timeline's history file. */
   final List<Position> forks;
 
-  /** False if the server was promoted by hand. */
-  final boolean managed;
+  /** False if the server was promoted by hand, and its agent has not taken it as its own. */
+  boolean managed;
 
   long end;
 
@@ -35,6 +35,9 @@ final class Stint {
 
   /** The end of the last acknowledged commit that the store could know of; 0 if there is none. */
   long reported;
+
+  /** Up to where a replaced disk had this WAL. Its confirmation may still be on the way. */
+  long destroyed;
 
   /** For each position that the agent has seen, the last commit that it could see acknowledged. */
   final Map<Long, Long> seen = new HashMap<>();

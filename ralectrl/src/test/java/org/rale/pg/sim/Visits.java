@@ -73,6 +73,7 @@ final class Visits {
       agent.deliver(new Input.Reloaded(machine.policy, "reloaded"));
     } else if (command instanceof Command.ScanArchive scan) {
       scanFrom = scan.from();
+      world.scannedAt = world.now();
       scanEndsAt = world.in(0, 100);
     } else if (command instanceof Command.Confirm confirm) {
       if (!confirm.standby()) {

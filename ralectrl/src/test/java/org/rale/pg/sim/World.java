@@ -38,6 +38,9 @@ final class World {
   /** The events so far; null if the run is not traced. */
   final @Nullable List<String> events;
 
+  /** When an agent last began to look for history files in the archive. */
+  long scannedAt;
+
   /** Whether clients commit in every tick, so that the first acknowledgment shows at once. */
   boolean clientsAreBusy;
 
