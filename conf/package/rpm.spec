@@ -4,8 +4,8 @@ Version: %{rale_version}
 Release: 1
 Summary: Consensus and key-value store for PostgreSQL high availability
 License: MIT
-Requires: glibc >= %{glibc}, libgcc, libstdc++, zlib, shadow-utils, systemd, findutils
-Recommends: nmap-ncat, openssl
+Requires: glibc >= %{glibc}, libgcc, libstdc++, zlib, shadow-utils, systemd, findutils, bash, util-linux
+Recommends: openssl
 # The libraries of the Java runtime are its own.
 AutoReqProv: no
 
