@@ -234,10 +234,10 @@ final class Guard {
    * Returns the two words of the file "armed". The guard may be writing, so two reads must agree.
    */
   private String[] report() {
-    String text = Disk.read(host.state("armed"));
-    for (String again; !(again = Disk.read(host.state("armed"))).equals(text); ) {
-      text = again;
-    }
+    String text;
+    do {
+      text = Disk.read(host.state("armed"));
+    } while (!text.equals(Disk.read(host.state("armed"))));
     int blank = Math.max(0, text.indexOf(' '));
     return new String[] {text.substring(0, blank), text.substring(blank).strip()};
   }

@@ -1,5 +1,6 @@
 package org.rale.pg.server;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -283,7 +284,7 @@ final class Monitor {
     boolean restarting =
         state.equals(CANNOT_CONNECT_NOW)
             || state.startsWith(SHUTDOWN_CLASS)
-            || e.getCause() instanceof java.io.EOFException;
+            || e.getCause() instanceof EOFException;
     return restarting ? Server.Cause.STARTING : Server.Cause.REFUSING;
   }
 

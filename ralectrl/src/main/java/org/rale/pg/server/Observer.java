@@ -118,7 +118,8 @@ final class Observer {
       return Data.NONE;
     }
     if (end == null) {
-      return data(known, scanWal(known), directory.wasWritten(known));
+      // Recovery changes the control file and backup_label, so they prove nothing while it runs.
+      return data(known, scanWal(known), false);
     }
     diagnosis = null;
     boolean primary = sight.server() instanceof Server.Primary;

@@ -1,5 +1,7 @@
 package org.rale.pg.server.host;
 
+import java.io.ByteArrayOutputStream;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -7,6 +9,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -28,8 +31,8 @@ public final class Disk {
 
   /** Returns the first 4 MiB of a text file; empty if it can't be read. */
   public static String read(Path file) {
-    try (InputStream in = new java.io.FileInputStream(file.toFile())) {
-      java.io.ByteArrayOutputStream text = new java.io.ByteArrayOutputStream(256);
+    try (InputStream in = new FileInputStream(file.toFile())) {
+      ByteArrayOutputStream text = new ByteArrayOutputStream(256);
       byte[] buffer = new byte[512];
       for (int count; text.size() < MAX_TEXT_BYTES && (count = in.read(buffer)) > 0; ) {
         text.write(buffer, 0, count);
@@ -190,8 +193,6 @@ public final class Disk {
 
   /** The error of a write does not name the file. */
   private static IOException naming(Path file, IOException e) {
-    return e instanceof java.nio.file.FileSystemException
-        ? e
-        : new IOException(file + ": " + e.getMessage(), e);
+    return e instanceof FileSystemException ? e : new IOException(file + ": " + e.getMessage(), e);
   }
 }

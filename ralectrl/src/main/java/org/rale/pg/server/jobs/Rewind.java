@@ -1,6 +1,7 @@
 package org.rale.pg.server.jobs;
 
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -70,8 +71,8 @@ final class Rewind {
     }
     Disk.mark(data.beside(".rewinding"));
     // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
-    try (java.io.PrintStream log =
-        new java.io.PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {
+    try (PrintStream log =
+        new PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {
       // pg_rewind recovers in single-user mode, which refuses to run as a standby.
       Files.deleteIfExists(data.file("standby.signal"));
       Runner.Output output =
