@@ -119,12 +119,12 @@ final class Observer {
     }
     if (end == null) {
       // Recovery changes the control file and backup_label, so they prove nothing while it runs.
-      return data(known, scanWal(known), false);
+      return data(known, scanWal(known), directory.role(false));
     }
     diagnosis = null;
     boolean primary = sight.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timeline(known);
-    return data(known, wal.endingAt(timeline, end.lsn()), primary);
+    return data(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
   }
 
   private Finding stopped(boolean paused) throws IOException, Problem {
@@ -157,7 +157,7 @@ final class Observer {
         data(
             known,
             clean ? wal.endingAt(known.timeline(), known.checkpoint()) : scanWal(known),
-            written);
+            directory.role(known));
     if (first && data.role() == Data.Role.UNMANAGED) {
       unlogged = directory.hasUnloggedRelations();
     }
@@ -173,9 +173,9 @@ final class Observer {
     return wal.endingAt(timeline, Math.max(known.checkpoint(), wal.lastPage(timeline, known)));
   }
 
-  private Data data(ControlFile known, Wal found, boolean written) {
+  private Data data(ControlFile known, Wal found, Data.Role role) {
     long highest = Math.max(wal.highestTimeline(), archive.highestTimeline());
-    return new Data(known.system(), found, highest, directory.role(written));
+    return new Data(known.system(), found, highest, role);
   }
 
   private boolean archives() throws IOException {

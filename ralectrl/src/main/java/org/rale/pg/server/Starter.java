@@ -11,7 +11,6 @@ import org.rale.pg.cluster.Address;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Command;
-import org.rale.pg.rules.Data;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
@@ -58,10 +57,7 @@ final class Starter {
 
   void start(Command.Start start, long fencesSeen) throws IOException, Problem {
     ControlFile control = prepare(start.source(), start.syncNames());
-    if (data.role(data.wasWritten(control)) == Data.Role.UNMANAGED) {
-      Disk.mark(data.beside(".unmanaged"));
-    }
-    data.leaveStandbySignal();
+    data.markStarting(control);
     List<String> overrides = new ArrayList<>();
     // Replay needs at least the values with which the WAL was written.
     for (Map.Entry<String, Long> required : control.required().entrySet()) {

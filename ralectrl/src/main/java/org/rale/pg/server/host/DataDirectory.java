@@ -1,5 +1,6 @@
 package org.rale.pg.server.host;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -116,21 +117,27 @@ public final class DataDirectory {
         || Disk.read(beside(".copied")).equals(identify(control));
   }
 
+  /** Returns the role of stopped data. */
+  public Data.Role role(ControlFile control) {
+    return role(wasWritten(control) && !Disk.read(beside(".promoted")).equals(identify(control)));
+  }
+
   /**
    * Returns the role of the data. {@link Data.Role#UNMANAGED} is recorded, because a start as a
    * standby removes the evidence from the control file.
    *
-   * @param written whether the control file or a session shows that they are a primary's
+   * @param written whether they are known to have accepted writes since they were last a standby
    */
   public Data.Role role(boolean written) {
     if (beside(".rewinding").toFile().exists()) {
       return Data.Role.HALF_REWOUND;
     }
-    if (beside(".promoted").toFile().exists()) {
-      return Data.Role.PRIMARY;
-    }
     if (beside(".unmanaged").toFile().exists()) {
       return Data.Role.UNMANAGED;
+    }
+    File promoted = beside(".promoted").toFile();
+    if (promoted.exists() && (!written || promoted.length() == 0)) {
+      return Data.Role.PRIMARY;
     }
     if (!written) {
       return Data.Role.STANDBY;
@@ -143,6 +150,20 @@ public final class DataDirectory {
     return Data.Role.UNMANAGED;
   }
 
+  /**
+   * Prepares a start as a standby. A former primary's last checkpoint is noted in DATA.promoted, so
+   * that later writes are known to have been made without an agent.
+   */
+  public void markStarting(ControlFile control) throws IOException {
+    Data.Role role = role(control);
+    if (role == Data.Role.UNMANAGED) {
+      Disk.mark(beside(".unmanaged"));
+    } else if (role == Data.Role.PRIMARY) {
+      Disk.replace(beside(".promoted"), wasWritten(control) ? identify(control) : "standby\n");
+    }
+    leaveStandbySignal();
+  }
+
   /** Returns whether the control file was last written by a primary in this directory. */
   public boolean wasWritten(ControlFile control) {
     return !control.state().isStandby() && !isFreshCopy(control);
@@ -150,7 +171,9 @@ public final class DataDirectory {
 
   /** Records that the data are about to accept writes. */
   public void markPrimary() throws IOException {
-    Disk.mark(beside(".promoted"));
+    Disk.overwrite(beside(".promoted"), "");
+    Disk.sync(beside(".promoted"));
+    Disk.sync(Disk.parent(path));
     Disk.unmark(beside(".unmanaged"));
     Disk.unmark(beside(".copied"));
   }

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
@@ -68,6 +69,10 @@ final class Rewind {
     ControlFile control = data.control();
     if (!data.wasWritten(control)) {
       command.add("--no-ensure-shutdown");
+    }
+    if (data.role(control) == Data.Role.PRIMARY) {
+      // The checkpoint of that recovery must not look like a promotion by hand.
+      data.markPrimary();
     }
     Disk.mark(data.beside(".rewinding"));
     // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
