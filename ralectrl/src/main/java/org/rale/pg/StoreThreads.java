@@ -32,8 +32,8 @@ final class StoreThreads {
   private static final Duration WATCH = Duration.ofSeconds(5);
   private static final long CHECK_MS = 60_000;
 
-  /** The wait for the first check, and for the one that confirms a failure. */
-  private static final long RECHECK_MS = 5000;
+  /** The wait for the first check, and while an endpoint fails. */
+  private static final long RECHECK_MS = 8000;
 
   private static final long REVOKE_MS = 5000;
 
@@ -158,7 +158,7 @@ final class StoreThreads {
       reconfigured.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
       Map<String, String> unusable = EndpointCheck.unusable(channel, cluster);
       Set<String> failed = Set.copyOf(unusable.keySet());
-      waitMs = failedBefore.containsAll(failed) ? CHECK_MS : RECHECK_MS;
+      waitMs = failed.isEmpty() ? CHECK_MS : RECHECK_MS;
       unusable.keySet().retainAll(failedBefore);
       failedBefore = failed;
       List<String> found = new ArrayList<>(unusable.values());

@@ -42,7 +42,7 @@ final class Failover {
     if (target == null
         || target.state() != Member.State.REPLICA
         || target.timeline() <= 0
-        || target.replayed() <= 0) {
+        || Math.min(target.lsn(), target.replayed()) <= 0) {
       throw Session.failure(name + " is not a running standby; see rale-pg status");
     }
     if (!target.mayLead()) {
@@ -92,10 +92,12 @@ final class Failover {
   /** Removes every record that keeps the target from being promoted, and lets it go first. */
   static Update update(ClusterState state, Member target) {
     long abandoned = Math.max(state.get(Key.TIMELINE).number(), state.position().timeline());
+    // A standby that was promoted by hand has replayed WAL beyond the position that it reports.
+    long reached = Math.min(target.lsn(), target.replayed());
     Update update =
         Update.NONE
             .ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYNC, Key.POSITION, Key.PAUSE)
-            .put(Key.POSITION, new Position(target.timeline(), target.replayed()).encode())
+            .put(Key.POSITION, new Position(target.timeline(), reached).encode())
             .put(Key.ABANDONED, Long.toString(abandoned))
             .putFor(Key.HANDOVER, target.name(), HANDOVER_MS);
     return state.has(Key.SYNC) ? update.put(Key.SYNC, target.name() + " -") : update;

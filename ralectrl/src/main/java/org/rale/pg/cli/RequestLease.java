@@ -26,7 +26,10 @@ final class RequestLease implements AutoCloseable {
     onSignal =
         new ShutdownAction(
             () -> {
-              // The main thread is still using the session's connection.
+              // The main thread would take the end of the request for the agent's refusal.
+              session.terminal.note("interrupted; what the agent has begun is not undone");
+              session.terminal.err().close();
+              // It is also still using the session's connection.
               try (Session own = new Session(session.settings, session.terminal)) {
                 revoke(own.store, lease);
               }
