@@ -137,8 +137,8 @@ lab_full() {
 lab_room() { mount -o remount,size=4g "$lab_work/n$1/pg"; }
 
 lab_raled() {
-  (RALE_JAVA_OPTS=-Xmx96m lab_as "$1" setsid "$lab_root/scripts/raled" --config "$lab_work/n$1/raled.conf") \
-    >>"$lab_work/n$1/raled.log" 2>&1 3>&- </dev/null &
+  (RALE_JAVA_OPTS=-Xmx96m lab_as "$1" setsid "$lab_root/scripts/raled" --config "$lab_work/n$1/raled.conf" \
+    --pid-file "$lab_work/n$1/raled.pid") >>"$lab_work/n$1/raled.log" 2>&1 3>&- </dev/null &
   raled_pid[$1]=$!
   disown
 }
