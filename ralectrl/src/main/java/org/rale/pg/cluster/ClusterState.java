@@ -29,6 +29,8 @@ public final class ClusterState {
   private final SortedMap<String, KnownServer> servers = new TreeMap<>();
   private final String holder;
   private final Position position;
+  private final Quorum quorum;
+  private final long term;
 
   /**
    * @param entries the existing keys, by their names below {@code pg/CLUSTER/}
@@ -53,6 +55,13 @@ public final class ClusterState {
     }
     holder = get(Key.PRIMARY).word(0);
     position = position(Key.POSITION);
+    Entry sync = get(Key.SYNC);
+    quorum = Quorum.parse(sync.word(1));
+    String third = sync.word(2);
+    term =
+        !quorum.isEmpty() && third.startsWith("term=")
+            ? Math.max(0, Text.number(third.substring("term=".length())))
+            : 0;
   }
 
   public Entry get(Key key) {
@@ -119,16 +128,25 @@ public final class ClusterState {
     return null;
   }
 
-  /** Returns the name of the synchronous standby on record; empty if there is none. */
+  /** Returns the synchronous standbys on record. */
+  public Quorum quorum() {
+    return quorum;
+  }
+
+  /** Returns the token of the primary if fast failover is in effect for it, and otherwise 0. */
+  public long term() {
+    return term;
+  }
+
+  /** Returns the names of the synchronous standbys on record, with commas between them. */
   public String synchronousStandby() {
-    String standby = get(Key.SYNC).word(1);
-    return standby.equals("-") ? "" : standby;
+    return String.join(",", quorum.standbys());
   }
 
   /** Returns whether {@link Key#SYNC} is absent or names the server. */
   public boolean syncAllows(String name) {
     Entry sync = get(Key.SYNC);
-    return !sync.exists() || sync.word(0).equals(name) || sync.word(1).equals(name);
+    return !sync.exists() || sync.word(0).equals(name) || quorum.contains(name);
   }
 
   /** Returns the target of the requested switchover, which may be "any"; empty if there is none. */

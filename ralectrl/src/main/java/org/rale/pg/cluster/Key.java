@@ -18,8 +18,10 @@ public enum Key {
   SWITCHOVER_REFUSAL("switchover-refusal"),
   /** The only server that may take the lock, while this key lasts. */
   HANDOVER("handover"),
-  /** The servers that have all acknowledged WAL: {@code PRIMARY STANDBY} or {@code PRIMARY -}. */
+  /** The primary, and the {@link Quorum} of standbys that has all acknowledged WAL. */
   SYNC("sync"),
+  /** A standby's challenge to a silent primary, which objects by deleting it: {@code STANDBY}. */
+  SUSPECT("suspect"),
   /** The highest timeline that was reserved. */
   TIMELINE("timeline"),
   /** The last position that the primary reported: {@code TIMELINE LSN}. */

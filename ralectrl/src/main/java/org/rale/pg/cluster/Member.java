@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param pendingRestart the settings that wait for a restart
  * @param lagSeconds how long a standby has been behind the primary's reported position
  * @param yields whether the server has released the lock, and lets the others go first
+ * @param fast whether the agent takes part in fast failover
+ * @param revoked the revision of {@link Key#SUSPECT} for which the standby has stopped receiving
+ *     WAL, otherwise 0. The position is then final, and on the last primary's timeline
  * @param problem what the agent waits for; empty if nothing
  * @param warnings conditions that need attention, but don't hold the agent up
  */
@@ -36,6 +39,8 @@ public record Member(
     long lagSeconds,
     boolean mayLead,
     boolean yields,
+    boolean fast,
+    long revoked,
     String problem,
     List<String> warnings) {
 
@@ -120,6 +125,8 @@ public record Member(
         Text.number(fields.getOrDefault("lag", "")),
         !"off".equals(fields.get("lead")),
         "1".equals(fields.get("yields")),
+        "1".equals(fields.get("fast")),
+        Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
         Text.fromWord(fields.getOrDefault("says", "")),
         List.copyOf(warnings));
   }
@@ -136,6 +143,12 @@ public record Member(
     text.append(" lag=").append(lagSeconds).append(" lead=").append(mayLead ? "on" : "off");
     if (yields) {
       text.append(" yields=1");
+    }
+    if (fast) {
+      text.append(" fast=1");
+    }
+    if (revoked != 0) {
+      text.append(" revoked=").append(revoked);
     }
     if (!problem.isEmpty()) {
       text.append(" says=").append(Text.toWord(problem));

@@ -104,6 +104,13 @@ public record Settings(
     if (!List.of("on", "off").contains(file.text("may_lead"))) {
       throw file.wrong("may_lead", "is on or off");
     }
+    boolean fast = file.text("failover").equals("fast");
+    if (!fast && !file.text("failover").equals("lease")) {
+      throw file.wrong("failover", "is lease or fast");
+    }
+    if (fast && mode == Policy.Mode.OFF) {
+      throw file.wrong("failover", "must be lease unless synchronous_mode is on or strict");
+    }
     SettingsFile filled = file.orElse("health_timeout", Long.toString(ttl / 2));
     return new Policy(
         node,
@@ -114,7 +121,8 @@ public record Settings(
         filled.number("health_timeout", 2, 300) * 1000,
         file.number("primary_start_timeout", 5, 3600) * 1000,
         file.number("maximum_lag", 0, 99_999_999_999L),
-        file.text("may_lead").equals("on"));
+        file.text("may_lead").equals("on"),
+        fast);
   }
 
   private static String node(SettingsFile file) throws Failure {

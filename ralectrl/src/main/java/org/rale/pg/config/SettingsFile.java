@@ -53,6 +53,7 @@ final class SettingsFile {
           Map.entry("on_promote", ""),
           Map.entry("on_demote", ""),
           Map.entry("may_lead", "on"),
+          Map.entry("failover", "lease"),
           Map.entry("clone_command", ""));
 
   private final Path file;

@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
 import org.rale.pg.cluster.Update;
 
 /** What an {@link Agent} wants done. Actions are begun in order, and none is waited for. */
@@ -29,6 +30,26 @@ public sealed interface Action {
    */
   record Deadline(long at) implements Action {
     public static final long NONE = -1;
+  }
+
+  /**
+   * Puts the present or next guard on a short lease, in place of its {@link Deadline}. It takes
+   * effect before later actions.
+   *
+   * <p>The lease lasts until {@code until}, or for {@link #LENGTH_MS} after the guard sent the
+   * questions that {@code required} of the grantors answered with {@code term}, whichever is later.
+   * The guard asks each ten times a second. While the lease has run out, it keeps all processes of
+   * PostgreSQL frozen, and after {@link #FROZEN_MS} of that it kills them.
+   *
+   * @param until by the clock of {@link Agent#step}
+   * @param grantors the standbys to ask; answers of any other count for nothing from now on
+   */
+  record ShortLease(long until, long term, List<Address> grantors, int required) implements Action {
+    public static final long LENGTH_MS = 400;
+    public static final long FROZEN_MS = 2000;
+
+    /** Makes the deadline apply again. */
+    public static final ShortLease NONE = new ShortLease(-1, 0, List.of(), 0);
   }
 
   /**

@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
 
 /**
@@ -27,8 +28,9 @@ public final class Agent {
    *
    * @param lease the predecessor's lease; 0 if unknown
    * @param deadline the last {@link Action.Deadline}
+   * @param shortLease whether the guard is on an {@link Action.ShortLease}
    */
-  public record Inheritance(long lease, long deadline) {}
+  public record Inheritance(long lease, long deadline, boolean shortLease) {}
 
   private final Context c;
   private final Lock lock;
@@ -76,6 +78,7 @@ public final class Agent {
       decide();
     }
     if (!c.exited) {
+      c.shortLease.publish();
       visit();
       exchange();
     }
@@ -84,7 +87,10 @@ public final class Agent {
 
   /** Returns when the next {@link Input.Tick} is due. It may change with each step. */
   public long wakeAt() {
-    long at = Math.min(c.now + ROUND_MS, lock.held() ? lock.validUntil() : Long.MAX_VALUE);
+    long at = c.now + ROUND_MS;
+    if (lock.held() && lock.validUntil() > c.now) {
+      at = Math.min(at, lock.validUntil());
+    }
     if (!exchanging) {
       at = Math.min(at, nextExchange());
     }
@@ -92,6 +98,25 @@ public final class Agent {
       at = Math.min(at, nextVisit());
     }
     return at;
+  }
+
+  /** Returns the role of the server as of the last step. */
+  public Standing standing() {
+    Server.Standby standby =
+        c.server() instanceof Server.Standby each && !c.replacingData() && !c.fencing()
+            ? each
+            : null;
+    long replayed = standby == null ? 0 : standby.replayed();
+    return new Standing(
+        roles.serving()
+            && !c.fencing()
+            && (c.server() instanceof Server.Primary || c.isUnavailable(Server.Cause.REFUSING)),
+        standby != null,
+        standby != null && standby.streaming(),
+        c.cluster.quorum().contains(c.node()),
+        c.position(),
+        replayed,
+        standby == null ? 0 : Math.max(0, c.cluster.position().lsn() - replayed));
   }
 
   private void accept(Input input) {
@@ -131,6 +156,7 @@ public final class Agent {
     exchanging = false;
     c.observe(reply.cluster());
     lock.renewed(reply, exchangedAt);
+    c.shortLease.renewed(exchangedAt);
     storeProblem = "";
     if (!reply.writeError().isEmpty()) {
       writeError = reply.writeError();
@@ -217,12 +243,19 @@ public final class Agent {
     if (serverChanged || c.reportOutdated) {
       pause = 0;
     }
-    return Math.max(visitBegan + pause, visitEnded + FASTEST_VISITS_MS);
+    return Math.max(Math.min(visitBegan + pause, c.lookAt), visitEnded + FASTEST_VISITS_MS);
   }
 
   private void exchange() {
     if (!exchanging && (c.update != null || c.now >= nextExchange())) {
       exchanging = true;
+      if (c.update == null && c.shortLease.isChallenged()) {
+        // This can't wait for a decision, because a frozen server does not answer visits.
+        c.log(
+            c.cluster.get(Key.SUSPECT).value()
+                + " does not hear this primary, which objects to a failover");
+        c.write(c.asHolder().ifUnchanged(c.cluster, Key.SUSPECT).delete(Key.SUSPECT));
+      }
       writing = c.update != null;
       storeChanged = false;
       exchangedAt = c.now;
@@ -235,8 +268,11 @@ public final class Agent {
     if (!storeProblem.isEmpty()) {
       return exchangedAt + STORE_RETRY_MS;
     }
-    if (storeChanged) {
+    if (storeChanged || (c.shortLease.isChallenged() && writeErrorAt < exchangedAt)) {
       return exchangedAt;
+    }
+    if (c.shortLease.wanted()) {
+      return exchangedAt + ShortLease.RENEWAL_MS;
     }
     boolean recent = c.hurried && c.now - c.eventAt < 5 * ROUND_MS;
     return exchangedAt + (recent ? HURRIED_READS_MS : ROUND_MS);

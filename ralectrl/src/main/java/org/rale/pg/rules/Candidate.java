@@ -20,6 +20,7 @@ final class Candidate {
   private final Context c;
   private final Recovery recovery;
   private final Shutdown shutdown;
+  private final Takeover takeover;
 
   /** The revision of {@link Key#LAST} during this vacancy; -1 while the lock is held. */
   private long vacancy = -1;
@@ -31,8 +32,9 @@ final class Candidate {
   /** See {@link Eligibility#mayResume}. */
   Position unusedShutdown = Position.ZERO;
 
-  Candidate(Context c, Recovery recovery, Shutdown shutdown) {
+  Candidate(Context c, Recovery recovery, Shutdown shutdown, Takeover takeover) {
     this.c = c;
+    this.takeover = takeover;
     this.recovery = recovery;
     this.shutdown = shutdown;
   }
@@ -91,6 +93,17 @@ final class Candidate {
       stand(standby);
     } else {
       awaitSession();
+    }
+  }
+
+  /** Takes the lock from a primary that has not objected to a challenge. */
+  void preempt() {
+    String obstacle =
+        Eligibility.isOtherSystem(c) ? Eligibility.otherSystem(c) : Eligibility.obstacle(c);
+    if (obstacle.isEmpty()) {
+      acquire();
+    } else {
+      c.tell(obstacle);
     }
   }
 
@@ -160,12 +173,14 @@ final class Candidate {
 
   private void stand(Server.Standby standby) {
     boolean handedOver = c.cluster.has(Key.HANDOVER);
-    if (c.reportedAt < vacantSince || (!handedOver && defers())) {
+    boolean fast = takeover.applies() && !handedOver;
+    boolean free = fast ? takeover.step(standby) : takeover.hasWithdrawn(standby);
+    if (c.acted() || c.reportedAt < vacantSince || (!handedOver && defers())) {
       return;
     }
     String obstacle = Eligibility.obstacle(c);
     if (obstacle.isEmpty()) {
-      if (handedOver || isFirst()) {
+      if (free && (fast || handedOver || isFirst())) {
         acquire();
       }
       return;
@@ -177,7 +192,7 @@ final class Candidate {
     c.tell(obstacle);
     // After a restart, the WAL that it has received counts only once it is replayed.
     if (standby.replay() == Server.Replay.IDLE) {
-      recovery.useArchive(true);
+      recovery.useArchive(!fast);
     } else if (c.policy.mayLead() && c.cluster.syncAllows(c.node())) {
       recovery.endReaders();
       if (c.health.stalledMs(vacantSince) >= STALL_MS) {
@@ -188,7 +203,10 @@ final class Candidate {
 
   private boolean defers() {
     for (Member member : c.cluster.members()) {
-      if (yields() && isRival(member) && member.state() == Member.State.REPLICA) {
+      if (yields()
+          && isRival(member)
+          && member.state() == Member.State.REPLICA
+          && Takeover.isPossible(c.cluster, c.node())) {
         c.tell("this server has failed as the primary, and lets the others go first");
         return true;
       }
@@ -240,7 +258,7 @@ final class Candidate {
         take(
             Update.NONE
                 .ifUnchanged(c.cluster, Key.PRIMARY, Key.PAUSE, Key.LAST, Key.HANDOVER)
-                .ifUnchanged(c.cluster, Key.SYNC, Key.POSITION, Key.SYSTEM)
+                .ifUnchanged(c.cluster, Key.SYNC, Key.SUSPECT, Key.POSITION, Key.SYSTEM)
                 .ifUnchanged(c.cluster, ClusterState.NODE + c.node())));
   }
 
@@ -248,6 +266,7 @@ final class Candidate {
     return conditions
         .put(Key.PRIMARY.path(), c.lock.value(), c.lock.lease())
         .put(Key.LAST, c.node())
+        .delete(Key.SUSPECT)
         .delete(Key.HANDOVER);
   }
 }

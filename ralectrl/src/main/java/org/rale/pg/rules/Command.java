@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Quorum;
 
 /** A short operation on the local server. */
 public sealed interface Command {
@@ -10,7 +11,8 @@ public sealed interface Command {
   String NOBODY = "rale_nobody";
 
   /**
-   * Starts PostgreSQL as a standby, below a new guard, with restore_command in use.
+   * Starts PostgreSQL as a standby, below a new guard, with restore_command in use, and without a
+   * {@link Grant}.
    *
    * @param source the server to stream from; null for none
    * @param syncNames synchronous_standby_names, for the time after a promotion
@@ -33,7 +35,13 @@ public sealed interface Command {
   /** Makes a running standby stream from this server, and try to connect at once. */
   record Follow(Address source) implements Command {}
 
-  /** Sets synchronous_standby_names to one name, or to none if it is empty. */
+  /** Sets the term that a standby tells a primary's guard when asked; 0 for none. */
+  record Grant(long term) implements Command {}
+
+  /** Empties primary_conninfo, and ends the WAL receiver if there is one. */
+  record Detach() implements Command {}
+
+  /** Sets synchronous_standby_names to {@link #NOBODY} or to {@link Quorum#names}. */
   record SetSyncNames(String name) implements Command {}
 
   /** Ends the sessions whose queries may block replay. */

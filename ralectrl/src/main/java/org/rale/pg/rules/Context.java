@@ -21,6 +21,7 @@ final class Context {
 
   final String instance;
   final Lock lock;
+  final ShortLease shortLease;
   final Health health;
   Policy policy;
   long now;
@@ -45,6 +46,9 @@ final class Context {
   /** Whether the last decision waits for something that should come soon. */
   boolean hurried;
 
+  /** When the last decision wants the next visit at the latest. */
+  long lookAt = Long.MAX_VALUE;
+
   /** When the server or the lock last changed. */
   long eventAt;
 
@@ -68,6 +72,7 @@ final class Context {
     this.policy = policy;
     this.instance = instance;
     this.lock = new Lock(this, inheritance);
+    this.shortLease = new ShortLease(this, inheritance != null && inheritance.shortLease());
     this.health = new Health(this);
   }
 
@@ -79,6 +84,7 @@ final class Context {
   void beginDecision() {
     problem = "";
     hurried = false;
+    lookAt = Long.MAX_VALUE;
   }
 
   List<Action> actions() {
@@ -93,6 +99,7 @@ final class Context {
   void observe(ClusterState next) {
     if (next.get(Key.PRIMARY).revision() != cluster.get(Key.PRIMARY).revision()
         || next.get(Key.SWITCHOVER).revision() != cluster.get(Key.SWITCHOVER).revision()
+        || next.get(Key.SUSPECT).revision() != cluster.get(Key.SUSPECT).revision()
         || stateOf(next.leader()) != stateOf(cluster.leader())) {
       eventAt = now;
     }
@@ -182,6 +189,14 @@ final class Context {
     hurried = true;
   }
 
+  void lookEvery(long ms) {
+    lookAt(reportedAt + ms);
+  }
+
+  void lookAt(long at) {
+    lookAt = Math.min(lookAt, at);
+  }
+
   void command(Command command) {
     commands.add(command);
     outdateReport();
@@ -194,6 +209,7 @@ final class Context {
   void visit() {
     emit(new Action.Visit(List.copyOf(commands)));
     commands.clear();
+    lookAt = Long.MAX_VALUE;
   }
 
   /** Kills PostgreSQL. Call it until the server is reported as stopped. */

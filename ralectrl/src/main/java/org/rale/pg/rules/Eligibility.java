@@ -48,7 +48,7 @@ final class Eligibility {
   private static String lack(Context c) {
     ClusterState cluster = c.cluster;
     if (!cluster.syncAllows(c.node())) {
-      String standby = cluster.synchronousStandby();
+      String standby = String.join(", ", cluster.quorum().standbys());
       return "this server may not be promoted: all acknowledged WAL is known to be only on "
           + cluster.get(Key.SYNC).word(0)
           + (standby.isEmpty() ? "" : " and " + standby);

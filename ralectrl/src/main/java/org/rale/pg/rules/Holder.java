@@ -2,7 +2,6 @@ package org.rale.pg.rules;
 
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
 import org.rale.pg.cluster.Position;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.cluster.Update;
@@ -107,6 +106,15 @@ final class Holder {
         && reserved != 0
         && c.position().timeline() != reserved) {
       c.fence("it was promoted by hand, to a timeline that another server may have used");
+    } else if (c.health.failures() > 0
+        && c.cluster.term() == token
+        && !(server instanceof Server.Primary)
+        && !c.isUnavailable(Server.Cause.SILENT)
+        && !c.isUnavailable(Server.Cause.REFUSING)
+        && !c.paused()
+        && !isAlone()) {
+      // A standby takes over sooner than crash recovery ends.
+      release("PostgreSQL has crashed; its log says why");
     } else if (server instanceof Server.Primary primary) {
       candidate.unusedShutdown = Position.ZERO;
       leading.step(primary);
@@ -122,15 +130,7 @@ final class Holder {
 
   /** Returns whether no other server could take the lock. */
   private boolean isAlone() {
-    for (Member member : c.cluster.members()) {
-      if (!member.name().equals(c.node())
-          && member.mayLead()
-          && member.state() == Member.State.REPLICA
-          && c.cluster.syncAllows(member.name())) {
-        return false;
-      }
-    }
-    return true;
+    return !Takeover.isPossible(c.cluster, c.node());
   }
 
   private void initdb() {

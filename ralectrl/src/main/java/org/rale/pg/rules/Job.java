@@ -12,7 +12,7 @@ public sealed interface Job {
   /**
    * Runs checkpoints, and yields {@link Result.Checkpointed}.
    *
-   * @param count how many, one after the other
+   * @param count how many, one after the other; with 0 it only reads the position
    */
   record Checkpoint(int count) implements Job {}
 

@@ -82,7 +82,8 @@ final class Lock {
 
   void expire() {
     if (c.now >= validUntil) {
-      held = false;
+      // On a short lease the standbys keep the primary alive, and the guard stops it if they don't.
+      held &= armed && c.shortLease.active();
       c.fresh = false;
     }
   }

@@ -7,6 +7,7 @@ import org.rale.pg.cluster.Address;
  *
  * @param address where the other servers reach this one
  * @param maximumLag in bytes
+ * @param fast whether failover is fast; never in mode off
  */
 public record Policy(
     String node,
@@ -17,7 +18,8 @@ public record Policy(
     long healthTimeoutMs,
     long startTimeoutMs,
     long maximumLag,
-    boolean mayLead) {
+    boolean mayLead,
+    boolean fast) {
 
   /** The values of synchronous_mode. */
   public enum Mode {

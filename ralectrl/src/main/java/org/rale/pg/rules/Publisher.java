@@ -1,12 +1,15 @@
 package org.rale.pg.rules;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
 import org.rale.pg.cluster.Member;
 import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Quorum;
 import org.rale.pg.cluster.Update;
 
 /** Tells the store what the other agents and {@code rale-pg status} need to know of this server. */
@@ -47,10 +50,10 @@ final class Publisher {
   /**
    * @param serving whether the server runs as the primary
    */
-  void step(boolean serving, long after, boolean yields) {
+  void step(boolean serving, long after, boolean yields, long revoked) {
     ClusterState cluster = c.cluster;
     String path = ClusterState.NODE + c.node();
-    Member member = member(serving, after, yields);
+    Member member = member(serving, after, yields, revoked);
     Member stored = cluster.member(c.node());
     long current = c.lock.lease();
     boolean reports = serving && mayHaveAcknowledged();
@@ -92,6 +95,7 @@ final class Publisher {
     boolean urgent =
         member.state() != stored.state()
             || member.after() != stored.after()
+            || member.revoked() != stored.revoked()
             || (member.lsn() != stored.lsn() && !isLeaderServing());
     // Texts are cut and cleaned in the store, so only the encoded forms can be compared.
     return (urgent || c.now - publishedAt >= POSITIONS_MS)
@@ -151,26 +155,42 @@ final class Publisher {
   }
 
   private long acknowledged() {
-    if (!(c.server() instanceof Server.Primary primary)) {
-      return recorded();
-    }
-    String standby = c.cluster.synchronousStandby();
-    if (standby.isEmpty()) {
-      return acknowledgedAlone();
-    }
-    Server.Sender sender = SyncStandby.sender(primary, standby);
-    return sender == null ? recorded() : Math.max(recorded(), endOfRecords(sender));
+    return c.server() instanceof Server.Primary primary
+        ? acknowledged(primary, c.cluster.quorum())
+        : recorded();
   }
 
-  /** Returns how far the primary may have acknowledged commits if it waits for no standby. */
-  long acknowledgedAlone() {
-    return Math.max(recorded(), ifEndOfRecord(c.position().lsn()));
+  /** Returns how far commits may have been acknowledged, if this quorum covers all earlier ones. */
+  long acknowledged(Server.Primary primary, Quorum quorum) {
+    return Math.max(
+        recorded(),
+        quorum.isEmpty()
+            ? ifEndOfRecord(c.position().lsn())
+            : reachedBy(primary, quorum, Publisher::endOfRecords));
   }
 
-  /** Returns the same for a standby that is about to be named, having flushed the barrier. */
-  long acknowledgedBy(Server.Sender sender, long barrier) {
-    long earlier = recorded() <= sender.flushed() ? recorded() : 0;
-    return Math.max(Math.max(earlier, ifEndOfRecord(barrier)), endOfRecords(sender));
+  /** Returns the same for a quorum that is about to be named, having flushed the barrier. */
+  long acknowledgedBy(Server.Primary primary, Quorum quorum, long barrier) {
+    long earlier = recorded() <= flushedBy(primary, quorum) ? recorded() : 0;
+    return Math.max(
+        Math.max(earlier, ifEndOfRecord(barrier)),
+        reachedBy(primary, quorum, Publisher::endOfRecords));
+  }
+
+  /** Returns the LSN that the required number of standbys have flushed. */
+  static long flushedBy(Server.Primary primary, Quorum quorum) {
+    return reachedBy(primary, quorum, Server.Sender::flushed);
+  }
+
+  private static long reachedBy(
+      Server.Primary primary, Quorum quorum, ToLongFunction<Server.Sender> position) {
+    long[] reached = new long[quorum.standbys().size()];
+    for (int index = 0; index < reached.length; index++) {
+      Server.Sender sender = SyncStandby.sender(primary, quorum.standbys().get(index));
+      reached[index] = sender == null ? 0 : position.applyAsLong(sender);
+    }
+    Arrays.sort(reached);
+    return reached[reached.length - quorum.required()];
   }
 
   private long recorded() {
@@ -192,8 +212,10 @@ final class Publisher {
     return flushed % SMALLEST_PAGE == 0 ? 0 : flushed;
   }
 
-  private Member member(boolean serving, long after, boolean yields) {
-    Position position = comparablePosition(c);
+  private Member member(boolean serving, long after, boolean yields, long revoked) {
+    long last = c.cluster.position().timeline();
+    Position position =
+        revoked == 0 ? comparablePosition(c) : new Position(last, c.data().wal().endOn(last));
     Server.Standby standby =
         c.server() instanceof Server.Standby each && !c.replacingData() ? each : null;
     Server.Replay replay = standby == null ? Server.Replay.IDLE : standby.replay();
@@ -218,6 +240,8 @@ final class Publisher {
         lagSeconds(standby),
         c.policy.mayLead(),
         yields,
+        c.policy.fast(),
+        revoked,
         c.problem,
         c.report.notes().warnings());
   }

@@ -10,6 +10,7 @@ final class Roles {
   private final Recovery recovery;
   private final Succession succession;
   private final Publisher publisher;
+  private final Takeover takeover;
   private final Candidate candidate;
   private final Holder holder;
   private final Follower follower;
@@ -26,7 +27,8 @@ final class Roles {
     recovery = new Recovery(c);
     succession = new Succession(c);
     publisher = new Publisher(c);
-    candidate = new Candidate(c, recovery, shutdown);
+    takeover = new Takeover(c, recovery);
+    candidate = new Candidate(c, recovery, shutdown, takeover);
     holder = new Holder(c, recovery, shutdown, candidate, publisher, succession, inherited);
     follower = new Follower(c, recovery, shutdown);
     requests = new Requests(c, shutdown);
@@ -35,6 +37,10 @@ final class Roles {
 
   void leave(int exitCode) {
     departure.begin(exitCode);
+  }
+
+  boolean serving() {
+    return holder.serving();
   }
 
   boolean leaving() {
@@ -54,6 +60,7 @@ final class Roles {
       succession.observe();
       holder.observe();
       candidate.observe();
+      takeover.observe();
     }
     if (!c.replacingData() && attendToServer()) {
       c.hurry();
@@ -67,7 +74,7 @@ final class Roles {
       takeRole();
     }
     if (c.fresh && !c.acted() && !hasTwin()) {
-      publisher.step(holder.serving(), candidate.after(), candidate.yields());
+      publisher.step(holder.serving(), candidate.after(), candidate.yields(), takeover.revoked());
     }
   }
 
@@ -129,7 +136,13 @@ final class Roles {
     } else if (!c.cluster.has(Key.PRIMARY) || c.lock.leftBehind()) {
       follower.reset();
       candidate.step();
-    } else {
+    } else if (c.server() instanceof Server.Standby standby
+        && !c.replacingData()
+        && takeover.step(standby)) {
+      candidate.preempt();
+    } else if (c.cluster.has(Key.SUSPECT) && c.lock.token() == c.cluster.term()) {
+      c.hurry();
+    } else if (!c.acted()) {
       follower.step(holder.lastFlushed());
     }
   }

@@ -82,8 +82,21 @@ public sealed interface Server {
    * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
    */
   record Standby(
-      Vitals vitals, long replayed, boolean streaming, long sourceSilentMs, Replay replay)
+      Vitals vitals, long replayed, boolean streaming, long sourceSilentMs, Replay replay, Tie tie)
       implements Running {}
+
+  /**
+   * What ties a standby to its primary in a fast failover.
+   *
+   * @param grant the term of the last {@link Command.Grant}, as the standby's sessions see it
+   * @param callSilentMs the time since a primary's guard last asked for the grant, whatever the
+   *     answer was; negative if no such connection exists
+   * @param detached whether it has no primary_conninfo and no WAL receiver, has replayed all its
+   *     WAL, and waits to look for more
+   */
+  record Tie(long grant, long callSilentMs, boolean detached) {
+    public static final Tie NONE = new Tie(0, -1, false);
+  }
 
   /** What the startup process of a standby is doing. */
   enum Replay {

@@ -19,6 +19,7 @@ final class Succession {
 
   private long token;
   private boolean handedOver;
+  private boolean preempted;
 
   /** When a primary was last known to serve, and when this standby last heard from it. */
   private long servedAt = Context.LONG_AGO;
@@ -61,6 +62,7 @@ final class Succession {
       holder = cluster.get(Key.LAST).value();
       token = cluster.get(Key.LAST).revision();
       handedOver = cluster.has(Key.HANDOVER);
+      preempted = cluster.has(Key.PRIMARY);
     }
   }
 
@@ -85,7 +87,9 @@ final class Succession {
     }
     return holder.isEmpty() || holder.equals(c.node())
         ? "PostgreSQL was restarted after a failure"
-        : "the lock of " + holder + " ended: its machine, agent or network failed";
+        : preempted
+            ? holder + " fell silent: its machine or network failed"
+            : "the lock of " + holder + " ended: its machine, agent or network failed";
   }
 
   /** Notes that the server has begun to accept writes. */

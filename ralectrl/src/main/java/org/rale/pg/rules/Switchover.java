@@ -143,7 +143,7 @@ final class Switchover {
               : target + " does not stream, or may not lead";
       return new Obstacle(Check.STREAMING, 0, subject + ": see rale-pg status");
     }
-    if (c.policy.mode() != Policy.Mode.OFF && !c.cluster.synchronousStandby().equals(target)) {
+    if (c.policy.mode() != Policy.Mode.OFF && !c.cluster.quorum().contains(target)) {
       return new Obstacle(
           Check.SYNCHRONOUS,
           c.position().lsn() - sender.flushed(),

@@ -7,12 +7,20 @@ import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Quorum;
 import org.rale.pg.cluster.Update;
 
 /**
  * Keeps {@link Key#SYNC} and synchronous_standby_names in step. The key never promises more than
- * PostgreSQL enforces: it names a standby only after commits wait for it and it has all earlier
- * WAL, and it stops naming it before commits stop waiting.
+ * PostgreSQL enforces, so every change takes the same steps:
+ *
+ * <ol>
+ *   <li>The key is weakened to a promise that holds under both the old and the new setting. Without
+ *       fast failover that is none: the primary is alone.
+ *   <li>PostgreSQL gets the new setting.
+ *   <li>The new standbys catch up with all that was committed before.
+ *   <li>The key names them.
+ * </ol>
  */
 final class SyncStandby {
   private static final long BARRIER_AGAIN_MS = 1000;
@@ -24,22 +32,22 @@ final class SyncStandby {
   private final Publisher publisher;
 
   /**
-   * The revision at which this agent wrote that the primary is alone; 0 once it has tried to name a
-   * standby on top of that, because such a write may still arrive.
+   * The revision at which this agent weakened the key; 0 once it has tried to strengthen it on top
+   * of that, because such a write may still arrive.
    */
-  private long aloneAt;
+  private long weakenedAt;
 
   private @Nullable Barrier barrier;
   private long barrierFailedAt = Context.LONG_AGO;
 
-  /** The WAL that a standby must have before it is named. */
+  /** The WAL that a quorum must have before it is named. */
   private static final class Barrier {
-    final String standby;
+    final Quorum quorum;
     final int start;
     long lsn = Long.MAX_VALUE;
 
-    Barrier(String standby, int start) {
-      this.standby = standby;
+    Barrier(Quorum quorum, int start) {
+      this.quorum = quorum;
       this.start = start;
     }
   }
@@ -70,7 +78,8 @@ final class SyncStandby {
       if (member != null
           && member.state() == Member.State.REPLICA
           && member.mayLead()
-          && member.pause() != Member.Pause.SETTING) {
+          && member.pause() != Member.Pause.SETTING
+          && !names.contains(member.name())) {
         names.add(member.name());
       }
     }
@@ -80,97 +89,153 @@ final class SyncStandby {
   /** Returns whether both are as they should be, so that other duties may follow. */
   boolean step(Server.Primary primary) {
     if (c.policy.mode() == Policy.Mode.OFF) {
-      barrier = null;
-      if (c.cluster.has(Key.SYNC)) {
-        c.write(unchanged().delete(Key.SYNC));
-        return false;
-      }
-      return waitFor(primary, "");
+      return waitForNone(primary);
     }
     Entry sync = c.cluster.get(Key.SYNC);
     boolean own = sync.word(0).equals(c.node());
-    String recorded = own ? c.cluster.synchronousStandby() : "";
+    Quorum recorded = own ? c.cluster.quorum() : Quorum.NONE;
     String names = primary.syncNames();
-    String picked = pick(primary, recorded);
-    if (!recorded.isEmpty() && (names.equals(recorded) || names.equals(Command.NOBODY))) {
-      barrier = null;
-      if (picked.equals(recorded)) {
-        return waitFor(primary, picked);
-      }
-      if (isReconnecting(recorded)) {
-        c.hurry();
-        return false;
-      }
-    }
-    boolean reported = c.cluster.position().timeline() == c.position().timeline();
-    if (!own || !reported || !recorded.isEmpty() || sync.revision() != aloneAt) {
-      standAlone(recorded);
+    boolean enforced = names.equals(Command.NOBODY) || Quorum.parseNames(names).implies(recorded);
+    boolean fast = isFast();
+    Quorum wanted = pick(primary, recorded, fast);
+    if (enforced
+        && (wanted.isEmpty() || !(fast || wanted.equals(recorded)))
+        && isReconnecting(recorded)) {
+      c.hurry();
       return false;
     }
-    if (!picked.isEmpty()) {
-      return waitFor(primary, picked) && establish(primary, picked);
+
+    boolean keeps =
+        enforced
+            && (fast ? c.cluster.term() != 0 : c.cluster.term() == 0 && wanted.equals(recorded));
+    Quorum bridge = keeps ? recorded.union(wanted) : Quorum.NONE;
+    long term = fast ? c.lock.token() : 0;
+    boolean strict = wanted.isEmpty() && c.policy.mode() == Policy.Mode.STRICT;
+    String wantedNames = strict ? Command.NOBODY : wanted.names();
+    if (!sync.value().equals(bridge.encode(c.node(), term))
+        || c.cluster.position().timeline() != c.position().timeline()
+        || (sync.revision() != weakenedAt
+            && (!names.equals(wantedNames)
+                || (c.shortLease.active() && bridge.isEmpty() && !(fast && !wanted.isEmpty()))))) {
+      weaken(primary, recorded, bridge, term);
+      return false;
     }
-    barrier = null;
-    if (c.policy.mode() == Policy.Mode.STRICT) {
+    if (strict) {
       c.tell(
           "writes wait because no standby streams, and synchronous_mode is strict: start a"
               + " standby");
-      return waitFor(primary, Command.NOBODY);
     }
-    return waitFor(primary, "");
+    if (wanted.equals(bridge)) {
+      barrier = null;
+    }
+    return waitFor(primary, wantedNames)
+        && (wanted.equals(bridge) || establish(primary, bridge, wanted, term));
+  }
+
+  private boolean waitForNone(Server.Primary primary) {
+    barrier = null;
+    if (c.shortLease.active()) {
+      // Without the key any standby could be promoted, while another still grants the lease.
+      weaken(primary, Quorum.NONE, Quorum.NONE, 0);
+    } else if (c.cluster.has(Key.SYNC)) {
+      c.write(unchanged().delete(Key.SYNC));
+    }
+    return c.update == null && waitFor(primary, "");
+  }
+
+  /** Returns whether every running agent takes part in fast failover. */
+  private boolean isFast() {
+    if (!c.policy.fast()) {
+      return false;
+    }
+    for (Member member : c.cluster.members()) {
+      if (!member.fast() && !member.name().equals(c.node())) {
+        c.tell(
+            "fast failover is not in effect: set failover to fast on "
+                + member.name()
+                + ", or upgrade its agent");
+        return false;
+      }
+    }
+    return true;
   }
 
   /** A primary that went on alone after each crash could never be replaced. */
-  private boolean isReconnecting(String standby) {
-    Member member = c.cluster.member(standby);
-    return c.health.primaryMs() < RECONNECT_MS
-        && member != null
-        && member.state() == Member.State.REPLICA;
+  private boolean isReconnecting(Quorum recorded) {
+    for (String standby : recorded.standbys()) {
+      Member member = c.cluster.member(standby);
+      if (c.health.primaryMs() < RECONNECT_MS
+          && member != null
+          && member.state() == Member.State.REPLICA) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  /** Prefers a switchover's target, then the present standby, then the most advanced one. */
-  private String pick(Server.Primary primary, String recorded) {
+  /**
+   * With fast failover all standbys take part. Otherwise one does: a switchover's target, the
+   * present one, or else the most advanced.
+   */
+  private Quorum pick(Server.Primary primary, Quorum recorded, boolean fast) {
     List<String> standbys = standbys(c.cluster, primary);
-    if (c.cluster.has(Key.SWITCHOVER) && standbys.contains(c.cluster.switchoverTarget())) {
-      return c.cluster.switchoverTarget();
+    if (standbys.isEmpty()) {
+      // A standby whose agent is silent still gives a second copy.
+      for (String name : recorded.standbys()) {
+        Member member = c.cluster.member(name);
+        if (sender(primary, name) != null && (member == null || member.mayLead())) {
+          return Quorum.of(List.of(name));
+        }
+      }
+      return Quorum.NONE;
     }
-    if (standbys.contains(primary.syncNames())) {
-      return primary.syncNames();
+    if (fast) {
+      return Quorum.of(standbys);
     }
-    if (!standbys.isEmpty()) {
-      return standbys.get(0);
-    }
-    // A standby whose agent is silent still gives a second copy.
-    Member member = c.cluster.member(recorded);
-    return sender(primary, recorded) != null && (member == null || member.mayLead())
-        ? recorded
-        : "";
+    String target = c.cluster.switchoverTarget();
+    String present = primary.syncNames();
+    return Quorum.of(
+        List.of(
+            standbys.contains(target)
+                ? target
+                : standbys.contains(present) ? present : standbys.get(0)));
   }
 
   private Update unchanged() {
     return c.asHolder().ifUnchanged(c.cluster, Key.SYNC);
   }
 
-  private void standAlone(String recorded) {
+  private void weaken(Server.Primary primary, Quorum recorded, Quorum bridge, long term) {
+    String value = bridge.encode(c.node(), term);
     c.write(
         publisher.withPosition(
-            unchanged().put(Key.SYNC, c.node() + " -"), publisher.acknowledgedAlone()),
+            unchanged().put(Key.SYNC, value), publisher.acknowledged(primary, bridge)),
         () -> {
-          aloneAt = c.cluster.get(Key.SYNC).revision();
-          if (!recorded.isEmpty()) {
-            c.log(recorded + " is no longer the synchronous standby");
+          weakenedAt = c.cluster.get(Key.SYNC).revision();
+          if (bridge.isEmpty() && c.cluster.term() == 0) {
+            c.shortLease.end();
+          }
+          if (!recorded.equals(bridge)) {
+            announce(bridge);
           }
         });
   }
 
+  private void announce(Quorum quorum) {
+    c.log(
+        quorum.isEmpty()
+            ? "no standby is synchronous"
+            : quorum + (quorum.required() == 1 ? " is" : " are") + " synchronous");
+  }
+
   /** Sets synchronous_standby_names, and returns whether it had this value already. */
-  private boolean waitFor(Server.Primary primary, String name) {
-    if (primary.syncNames().equals(name)) {
+  private boolean waitFor(Server.Primary primary, String names) {
+    if (primary.syncNames().equals(names)) {
       return true;
     }
     barrier = null;
     if (c.report.failure().isEmpty()) {
-      c.command(new Command.SetSyncNames(name));
+      c.command(new Command.SetSyncNames(names));
     } else {
       // The next report has no failure, so this is tried again in a moment.
       c.tell(c.report.failure());
@@ -178,51 +243,53 @@ final class SyncStandby {
     return false;
   }
 
-  private boolean establish(Server.Primary primary, String standby) {
+  private boolean establish(Server.Primary primary, Quorum recorded, Quorum wanted, long term) {
     c.hurry();
-    Server.Sender sender = sender(primary, standby);
     for (Server.Sender each : primary.senders()) {
       // A WAL sender that has not read the setting yet may still release commits.
-      if (each.synchronous() != each.name().equals(standby)) {
+      if (each.synchronous() != wanted.contains(each.name())) {
         return true;
       }
     }
     Barrier present = barrier;
-    if (present == null || !present.standby.equals(standby) || present.start != c.health.starts()) {
-      raiseBarrier(standby);
+    if (present == null || !present.quorum.equals(wanted) || present.start != c.health.starts()) {
+      raiseBarrier(wanted, wanted.required() > recorded.required());
       return true;
     }
-    if (sender == null || sender.flushed() < present.lsn) {
+    if (Publisher.flushedBy(primary, wanted) < present.lsn
+        || (term != 0 && !c.shortLease.begin())) {
       return true;
     }
-    aloneAt = 0;
+    weakenedAt = 0;
     c.write(
         publisher.withPosition(
-            unchanged().put(Key.SYNC, c.node() + " " + standby),
-            publisher.acknowledgedBy(sender, present.lsn)),
-        () -> c.log(standby + " is the synchronous standby"));
+            unchanged().put(Key.SYNC, wanted.encode(c.node(), term)),
+            publisher.acknowledgedBy(primary, wanted, present.lsn)),
+        () -> announce(wanted));
     return false;
   }
 
   /**
    * The checkpointer tells backends to wait. After two checkpoints it has read the setting, so all
    * commits that did not wait lie before the position at that time.
+   *
+   * @param stricter whether commits wait for more standbys than before
    */
-  private void raiseBarrier(String standby) {
+  private void raiseBarrier(Quorum quorum, boolean stricter) {
     if (c.job() != null || c.now - barrierFailedAt < BARRIER_AGAIN_MS) {
       return;
     }
-    Barrier raised = new Barrier(standby, c.health.starts());
+    Barrier raised = new Barrier(quorum, c.health.starts());
     barrier = raised;
     c.run(
-        new Job.Checkpoint(2),
+        new Job.Checkpoint(stricter ? 2 : 0),
         result -> {
           if (result instanceof Job.Result.Checkpointed done) {
             raised.lsn = done.flushed();
           } else {
             barrier = null;
             barrierFailedAt = c.now;
-            c.tell(standby + " can't become the synchronous standby: " + Repair.problemOf(result));
+            c.tell(quorum + " can't become synchronous: " + Repair.problemOf(result));
           }
         });
   }

@@ -74,7 +74,8 @@ final class Guard {
       deadline = Disk.readNumber(host.state("deadline"));
       armed = deadline != Action.Deadline.NONE;
       watch(previous, 0);
-      return new Agent.Inheritance(Math.max(0, Disk.readNumber(host.state("lease"))), deadline);
+      return new Agent.Inheritance(
+          Math.max(0, Disk.readNumber(host.state("lease"))), deadline, false);
     }
     if (ours || Processes.commandLine(previous).contains(host.settings().file() + " _guard")) {
       Processes.kill(previous);

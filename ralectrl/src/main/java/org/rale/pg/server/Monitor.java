@@ -232,7 +232,8 @@ final class Monitor {
       replay = Server.Replay.BUSY;
     }
     return new Sight(
-        new Server.Standby(vitals(row.text(2)), replayed, streaming, row.number(7), replay),
+        new Server.Standby(
+            vitals(row.text(2)), replayed, streaming, row.number(7), replay, Server.Tie.NONE),
         new Position(0, Math.max(row.number(3), replayed)));
   }
 

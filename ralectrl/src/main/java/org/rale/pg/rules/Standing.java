@@ -1,0 +1,22 @@
+package org.rale.pg.rules;
+
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Position;
+
+/**
+ * What a load balancer may know of the local server.
+ *
+ * @param primary whether it accepts writes under the lock
+ * @param standby whether it answers queries in recovery
+ * @param synchronous whether {@link Key#SYNC} names it as a standby
+ * @param replayed the end of a standby's replayed WAL, in bytes
+ * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed
+ */
+public record Standing(
+    boolean primary,
+    boolean standby,
+    boolean streaming,
+    boolean synchronous,
+    Position position,
+    long replayed,
+    long lagBytes) {}
