@@ -138,6 +138,10 @@ final class Postmaster {
     }
     measure("tenths of CPU seconds", process.cpuTicks() / 10);
     measure("bytes read", Processes.io(startup, "read_bytes"));
+    // Syncing the data directory, which precedes replay, shows only as waits for the disk that end.
+    if (process.state() == 'D' || (process.state() == 'R' && furthestSegment.isEmpty())) {
+      measure("context switches", Processes.contextSwitches(startup));
+    }
   }
 
   /** Looks for progress of the checkpoint that ends a recovery or a shutdown. */

@@ -36,6 +36,7 @@ class GuardScriptTest {
     write("lock", ProcessHandle.current().pid());
     write("on_demote", "echo \"$RALE_PG_NODE\" >'" + root.resolve("demoted") + "'");
     write("deadline", "none");
+    write("armed", "");
     assertThat(new ProcessBuilder("mkfifo", state + "/wake").start().waitFor()).isZero();
   }
 

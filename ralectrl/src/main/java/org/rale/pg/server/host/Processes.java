@@ -50,9 +50,18 @@ public final class Processes {
 
   /** Returns a counter of /proc/PID/io, such as {@code read_bytes}, or {@link Text#UNKNOWN}. */
   public static long io(long pid, String counter) {
-    for (String line : read(pid, "io").split("\n")) {
-      if (line.startsWith(counter + ": ")) {
-        return Text.number(line.substring(counter.length() + 2));
+    return counter(read(pid, "io"), counter);
+  }
+
+  /** Returns how often the process has waited for something, or {@link Text#UNKNOWN}. */
+  public static long contextSwitches(long pid) {
+    return counter(read(pid, "status"), "voluntary_ctxt_switches");
+  }
+
+  private static long counter(String text, String name) {
+    for (String line : text.split("\n")) {
+      if (line.startsWith(name + ":")) {
+        return Text.number(line.substring(name.length() + 1).strip());
       }
     }
     return Text.UNKNOWN;
