@@ -36,10 +36,10 @@ record Configuration(
       """
           .formatted(LOADED_AT);
 
-  /** set_config returns the canonical spelling, and its effect ends with the statement. */
+  /** set_config returns the spelling that reset_val has, and its effect ends with the statement. */
   private static final String FROM_FILES =
       """
-      select name, case when name = 'restore_command' then setting
+      select name, case when name in ('restore_command', 'TimeZone') then setting
           else set_config(name, setting, true) end, boot_val
         from (select distinct on (s.name) s.name, f.setting, s.boot_val
           from pg_file_settings f join pg_settings s on lower(s.name) = lower(f.name)

@@ -44,7 +44,7 @@ final class Rewind {
     own.save();
     host.log("rewind of " + job.source() + " begins");
     Runner.Output output = rewind();
-    output.lines().forEach(host::log);
+
     if (!output.succeeded()) {
       if (!changing) {
         // If the primary has gone away, the data are not to blame.
@@ -88,6 +88,7 @@ final class Rewind {
                 // pg_rewind prints this before it changes any file.
                 changing |= line.contains("rewinding from");
                 log.println(line);
+                host.log(line);
                 return true;
               });
       changing |= output.succeeded();

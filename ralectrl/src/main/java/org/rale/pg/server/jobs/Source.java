@@ -151,7 +151,7 @@ public final class Source {
     } else {
       advice = "check that server and the network";
     }
-    throw new Problem("%s can't log in to %s: %s (%s)".formatted(user, address, advice, error));
+    throw new Problem("%s can't connect to %s: %s (%s)".formatted(user, address, advice, error));
   }
 
   private Problem unexpected() {
