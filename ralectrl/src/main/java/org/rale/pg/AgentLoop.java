@@ -23,6 +23,7 @@ import org.rale.pg.server.LocalServer;
 import org.rale.pg.server.Reloading;
 import org.rale.pg.server.Uptime;
 import org.rale.pg.store.StoreChannel;
+import org.rale.ralectrl.Preloader;
 import org.rale.ralectrl.lock.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -85,6 +86,8 @@ final class AgentLoop {
     Thread.setDefaultUncaughtExceptionHandler(AgentLoop::crash);
     InstalledFiles.pin();
     InstalledFiles.pinCryptography();
+    // Loads the native libraries for sockets now, even if no raled is there to connect to.
+    Preloader.SOCKETS.run();
     Settings settings = Settings.read(config);
     Log log = new Log(out, settings.node());
     Policy policy = settings.policy();

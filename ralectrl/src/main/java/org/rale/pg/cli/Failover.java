@@ -29,6 +29,7 @@ final class Failover {
       target(session.store.read(), target.name());
     }
     session.write(update(state, target));
+    session.hide(target);
     Switchover.announce(session, Switchover.awaitPrimary(session, session.next()), target.name());
   }
 
@@ -62,7 +63,9 @@ final class Failover {
             ? "No position of the last primary is on record."
             : compare(has, state.position(), "The last primary reported"));
     KnownServer reporter = state.reporter();
-    if (reporter != null && reporter.acknowledged().isAfter(has)) {
+    if (reporter != null
+        && reporter.acknowledged().isAfter(has)
+        && !reporter.acknowledged().equals(state.position())) {
       lines.add(compare(has, reporter.acknowledged(), "It acknowledged commits up to"));
     }
     lines.add("Writes after its last report are unknown, and may be lost too.");

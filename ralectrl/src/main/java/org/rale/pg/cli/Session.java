@@ -81,6 +81,11 @@ final class Session implements AutoCloseable {
     }
   }
 
+  /** Keeps {@link #progress} from showing a problem that the command has just solved. */
+  void hide(Member member) {
+    progress = member.name() + ": " + member.problem();
+  }
+
   private void progress(String text) {
     if (!text.equals(progress)) {
       progress = text;

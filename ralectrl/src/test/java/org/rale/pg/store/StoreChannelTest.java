@@ -126,6 +126,20 @@ class StoreChannelTest {
   }
 
   @Test
+  void theCheckWantsASpareOnlyIfRaledHasAnotherMember() throws Exception {
+    String node =
+        "{\"id\":1,\"name\":\"n\",\"ip\":\"h\",\"rale_port\":1,\"dstore_port\":2,\"role\":\"leader\",\"online\":true}";
+    String list = "{\"status\":\"ok\",\"nodes\":[%s]}";
+    try (FakeServer raled =
+            FakeServer.tcp(
+                replying(list.formatted(node)), replying(list.formatted(node + "," + node)));
+        StoreChannel channel = channel(raled.address())) {
+      assertThat(EndpointCheck.withoutSpare(channel)).isEmpty();
+      assertThat(EndpointCheck.withoutSpare(channel)).get().asString().contains("one of 2 members");
+    }
+  }
+
+  @Test
   void theCheckFindsAnUnusableSpare() throws Exception {
     String closed = FakeServer.closedAddress();
     try (FakeServer raled = FakeServer.tcp(failing("KEY_NOT_FOUND", "key not found"));
