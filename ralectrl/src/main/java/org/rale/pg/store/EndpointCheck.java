@@ -31,7 +31,7 @@ public final class EndpointCheck {
           problem = each.name() + ": raled refuses: " + failed.text();
         }
       } catch (Endpoint.Unusable e) {
-        problem = e.getMessage() + (e.misconfigured ? "" : "; start that raled, or correct rale");
+        problem = e.getMessage() + (e.misconfigured ? "" : "; check that raled, or correct rale");
       }
       if (!problem.isEmpty()) {
         warnings.put(each.name(), "an address in rale is unusable: " + problem);

@@ -64,7 +64,10 @@ public final class SingleServerClient implements Closeable {
    */
   @Nullable ServerReply attempt(Request request, Deadline deadline, AttemptLog log) throws Failure {
     try {
-      connect(deadline);
+      // A closed connection counts as a failed attempt, so that a watch moves to the next server.
+      if (connection == null) {
+        connect(deadline);
+      }
     } catch (IOException e) {
       log.unreached(
           server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);

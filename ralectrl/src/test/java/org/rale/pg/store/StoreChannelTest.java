@@ -128,7 +128,7 @@ class StoreChannelTest {
   @Test
   void theCheckWantsASpareOnlyIfRaledHasAnotherMember() throws Exception {
     String node =
-        "{\"id\":1,\"name\":\"n\",\"ip\":\"h\",\"rale_port\":1,\"dstore_port\":2,\"role\":\"leader\",\"online\":true}";
+        "{\"id\":1,\"name\":\"n\",\"ip\":\"h\",\"rale_port\":1,\"dstore_port\":2,\"role\":\"leader\",\"state\":\"online\"}";
     String list = "{\"status\":\"ok\",\"nodes\":[%s]}";
     try (FakeServer raled =
             FakeServer.tcp(
