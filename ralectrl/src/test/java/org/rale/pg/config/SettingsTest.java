@@ -52,7 +52,8 @@ class SettingsTest {
                 5000,
                 30_000,
                 1 << 20,
-                true));
+                true,
+                false));
     assertThat(settings.fixed())
         .isEqualTo(
             "main pg1 /srv/data %s 127.0.0.1 5432 * /var/run/postgresql /srv/data.rale 10 1500 postgres replicator"

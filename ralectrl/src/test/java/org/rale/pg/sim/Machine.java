@@ -123,7 +123,8 @@ final class Machine {
       world.after(100, 100, this::start);
       return;
     }
-    Agent.Inheritance inheritance = guard == null ? null : new Agent.Inheritance(lease, deadline);
+    Agent.Inheritance inheritance =
+        guard == null ? null : new Agent.Inheritance(lease, deadline, false);
     if (inheritance == null) {
       deadline = Action.Deadline.NONE;
     } else {

@@ -63,6 +63,7 @@ record Plan(
         HEALTH_TIMEOUT_MS,
         START_TIMEOUT_MS,
         maximumLag,
-        mayLead);
+        mayLead,
+        false);
   }
 }

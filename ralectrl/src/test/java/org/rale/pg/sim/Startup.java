@@ -245,6 +245,11 @@ final class Startup {
       replay = world.now() < blockedUntil ? Server.Replay.BLOCKED : Server.Replay.BUSY;
     }
     return new Server.Standby(
-        vitals, replayed, link != null, link == null ? 0 : link.silentMs(), replay);
+        vitals,
+        replayed,
+        link != null,
+        link == null ? 0 : link.silentMs(),
+        replay,
+        Server.Tie.NONE);
   }
 }
