@@ -186,8 +186,8 @@ final class AgentLoop {
       server.visit(visit.commands(), this::reload);
     } else if (action instanceof Action.Deadline deadline) {
       server.deadline(deadline.at());
-    } else if (action instanceof Action.ShortLease) {
-      return;
+    } else if (action instanceof Action.ShortLease lease) {
+      server.shortLease(lease);
     } else if (action instanceof Action.Fence) {
       server.fence();
     } else if (action instanceof Action.Run run) {

@@ -25,8 +25,8 @@ import org.rale.pg.store.StoreWatch;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * The agent's three threads that talk to raled: one makes the exchanges, one watches the keys, and
- * one tries the spare endpoints. No method waits for raled, except {@link #revoke}.
+ * The agent's threads that talk to raled: one makes the exchanges, one watches the keys, and two
+ * try the endpoints that are not in use. No method waits for raled, except {@link #revoke}.
  */
 final class StoreThreads {
   private static final Duration WATCH = Duration.ofSeconds(5);
@@ -35,6 +35,7 @@ final class StoreThreads {
   /** The wait for the first check, and while an endpoint fails. */
   private static final long RECHECK_MS = 8000;
 
+  private static final long RETURN_MS = 1000;
   private static final long REVOKE_MS = 5000;
 
   private final String cluster;
@@ -74,6 +75,12 @@ final class StoreThreads {
           }
         });
     repeat("endpoints", this::checkEndpoints);
+    repeat(
+        "first-endpoint",
+        () -> {
+          Thread.sleep(RETURN_MS);
+          channel.tryFirst(cluster);
+        });
   }
 
   private static void repeat(String name, Work work) {

@@ -29,6 +29,7 @@ public record Settings(
     String replicationUser,
     @Nullable Path passfile,
     @Nullable Path hbaFile,
+    @Nullable Path watchdog,
     String onPromote,
     String onDemote,
     String cloneCommand,
@@ -75,6 +76,7 @@ public record Settings(
         file.name("replication_user"),
         file.optionalPath("passfile"),
         file.optionalPath("hba_file"),
+        file.text("watchdog").equals("off") ? null : file.optionalPath("watchdog"),
         file.text("on_promote"),
         file.text("on_demote"),
         file.text("clone_command"),
@@ -163,6 +165,7 @@ public record Settings(
         Long.toString(policy.ttlMs() / 1000),
         Long.toString(policy.fenceMarginMs()),
         superuser,
+        watchdog == null ? "off" : watchdog.toString(),
         replicationUser);
   }
 }

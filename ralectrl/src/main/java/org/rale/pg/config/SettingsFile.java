@@ -50,6 +50,7 @@ final class SettingsFile {
           Map.entry("replication_user", "replicator"),
           Map.entry("passfile", ""),
           Map.entry("hba_file", ""),
+          Map.entry("watchdog", "off"),
           Map.entry("on_promote", ""),
           Map.entry("on_demote", ""),
           Map.entry("may_lead", "on"),

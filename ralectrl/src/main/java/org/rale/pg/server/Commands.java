@@ -11,6 +11,9 @@ import org.rale.pg.server.session.Session;
 
 /** Carries out the commands that act on a running server. Only the visit thread uses it. */
 final class Commands {
+  /** The setting that a primary's guard asks a standby for. */
+  static final String GRANT = "rale.term";
+
   private static final long RELOAD_MS = 500;
 
   private final Host host;
@@ -42,6 +45,28 @@ final class Commands {
     host.data().autoConf().set(name, value);
     monitor.postmaster().reload();
     await(isSet(name, value));
+  }
+
+  /** Once the session shows a grant as withdrawn, no WAL sender may still give it. */
+  void grant(long term) throws IOException {
+    Postmaster postmaster = monitor.postmaster();
+    setFirstIn(term == 0 ? postmaster.walSenders() : List.of(), GRANT, Long.toString(term));
+  }
+
+  /** The startup process would end the WAL receiver only after it has replayed everything. */
+  void detach() throws IOException {
+    Postmaster postmaster = monitor.postmaster();
+    setFirstIn(postmaster.titled("startup"), "primary_conninfo", "");
+    Processes.signal("TERM", postmaster.titled("walreceiver"));
+  }
+
+  /** Like {@link #set}, but these processes are signalled before the session is. */
+  private void setFirstIn(List<Long> pids, String name, String value) throws IOException {
+    host.data().autoConf().set(name, value);
+    if (!Processes.signal("HUP", pids)) {
+      throw new IOException("no process can be started to signal PostgreSQL");
+    }
+    set(name, value);
   }
 
   /** Reloads PostgreSQL's configuration, and returns the errors in it. */
@@ -96,6 +121,6 @@ final class Commands {
   }
 
   private static String isSet(String name, String value) {
-    return "current_setting('" + name + "') = " + Session.literal(value);
+    return "current_setting('" + name + "', true) = " + Session.literal(value);
   }
 }

@@ -6,7 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.config.Settings;
@@ -33,6 +35,7 @@ final class Guard {
   private final Runnable onExit;
   private final AtomicLong fences = new AtomicLong();
   private final RandomAccessFile wake;
+  private final LeaseFiles leaseFiles;
   private volatile long deadline = Action.Deadline.NONE;
   private volatile boolean armed;
   private volatile long pid;
@@ -46,6 +49,7 @@ final class Guard {
     this.script = script;
     this.hooks = hooks;
     this.onExit = onExit;
+    this.leaseFiles = new LeaseFiles(host);
     Path fifo = host.state("wake");
     if (!Files.exists(fifo) || Files.isRegularFile(fifo)) {
       Files.deleteIfExists(fifo);
@@ -75,18 +79,21 @@ final class Guard {
       armed = deadline != Action.Deadline.NONE;
       watch(previous, 0);
       return new Agent.Inheritance(
-          Math.max(0, Disk.readNumber(host.state("lease"))), deadline, false);
+          Math.max(0, Disk.readNumber(host.state("lease"))), deadline, leaseFiles.isOn());
     }
     if (ours || Processes.commandLine(previous).contains(host.settings().file() + " _guard")) {
       Processes.kill(previous);
       Processes.killPostgres(host.data().path());
       host.data().leaveStandbySignal();
     }
-    Processes.killPostgres(host.data().path());
+    if (Processes.killPostgres(host.data().path()) && Text.number(report()[0]) > 0) {
+      disarmWatchdog();
+    }
     // The files get their disk blocks now, while there is room.
     write("deadline", pad("none"));
     write("armed", pad("none") + " " + pad("0"));
     write("lease", "0");
+    leaseFiles.reset();
     hooks.demoted();
     return null;
   }
@@ -112,9 +119,10 @@ final class Guard {
     Settings settings = host.settings();
     Disk.overwrite(host.state("settings"), settings.fixed());
     write("armed", pad("starting") + " " + pad(Long.toString(Uptime.now())));
-    if (Disk.readNumber(host.state("deadline")) != deadline) {
+    if (Disk.readNumber(host.state("deadline")) != deadline || !leaseFiles.isCurrent()) {
       throw unwritable();
     }
+    leaseFiles.clearFrozen();
     List<String> command = new ArrayList<>(List.of("setsid", "bash", script.toString()));
     command.add(settings.stateDirectory().toString());
     command.add(settings.dataDirectory().toString());
@@ -123,7 +131,12 @@ final class Guard {
     command.addAll(postgres);
     armed = deadline != Action.Deadline.NONE;
     failed = false;
-    watch(host.userProcess(command).start().pid(), fencesSeen);
+    ProcessBuilder builder = host.userProcess(command);
+    builder.environment().put("RALE_PG_WATCHDOG", Objects.toString(settings.watchdog(), ""));
+    builder
+        .environment()
+        .put("RALE_PG_MARGIN_MS", Long.toString(settings.policy().fenceMarginMs()));
+    watch(builder.start().pid(), fencesSeen);
     write("guard", Long.toString(pid));
   }
 
@@ -142,10 +155,42 @@ final class Guard {
     }
   }
 
+  /** Writes the short lease. Returns false if the guard is left with terms that are unsafe. */
+  boolean setShortLease(Action.ShortLease lease) {
+    try {
+      if (leaseFiles.write(lease) && pid != 0) {
+        wake.write('\n');
+      }
+      return true;
+    } catch (IOException e) {
+      host.log("the guard's short lease can't be written: " + Problem.of(e).text());
+      return leaseFiles.isCurrent() || lease.equals(Action.ShortLease.NONE);
+    }
+  }
+
+  boolean isFrozen() {
+    return pid != 0 && leaseFiles.isFrozen();
+  }
+
+  /**
+   * Returns a warning for each standby that the guard can't ask. Only the visit thread calls it.
+   */
+  List<String> warnings() {
+    return leaseFiles.warnings();
+  }
+
   /** Waits until the guard confirms that it enforces a deadline that has not passed. */
   void awaitArmed(long fencesSeen) throws Problem {
-    if (!Processes.await(CONFIRM_MS, 1, () -> Text.number(report()[0]) > Uptime.now())) {
-      throw Disk.readNumber(host.state("deadline")) != deadline
+    BooleanSupplier confirmed = () -> Text.number(report()[0]) > Uptime.now();
+    Processes.await(CONFIRM_MS, 1, () -> confirmed.getAsBoolean() || report()[0].equals("ended"));
+    if (report()[1].equals("watchdog")) {
+      throw new Problem(
+          ("the watchdog %s can't be armed: check that %s may open it, that no other program uses"
+                  + " it, and that it accepts a timeout of half of ttl")
+              .formatted(host.settings().watchdog(), Host.user()));
+    }
+    if (!confirmed.getAsBoolean() || !leaseFiles.isCurrent()) {
+      throw Disk.readNumber(host.state("deadline")) != deadline || !leaseFiles.isCurrent()
           ? unwritable()
           : new Problem("the guard has not confirmed the deadline: check the load of this machine");
     }
@@ -181,6 +226,7 @@ final class Guard {
       host.log(Problem.of(e).text());
     }
     if (armed) {
+      disarmWatchdog();
       hooks.demoted();
     }
     return false;
@@ -211,6 +257,20 @@ final class Guard {
       Processes.await(EXIT_MS, 5, () -> !isAlive());
     }
     isRunning();
+  }
+
+  /**
+   * A guard that was killed has left the watchdog running. No process of PostgreSQL may be left.
+   */
+  private void disarmWatchdog() {
+    Path device = host.settings().watchdog();
+    if (device != null && Files.exists(device)) {
+      try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
+        file.write('V');
+      } catch (IOException e) {
+        host.log("the watchdog can't be disarmed, and may reset this machine: " + e.getMessage());
+      }
+    }
   }
 
   private void watch(long guard, long fencesSeen) {

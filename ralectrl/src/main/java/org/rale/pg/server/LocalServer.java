@@ -178,6 +178,18 @@ public final class LocalServer implements AutoCloseable {
     guard.setDeadline(at);
   }
 
+  /** See {@link Action.ShortLease}. The guard can read it when this method returns. */
+  public void shortLease(Action.ShortLease shortLease) {
+    if (!guard.setShortLease(shortLease)) {
+      fence();
+    }
+  }
+
+  /** Returns whether the guard keeps PostgreSQL frozen. Any thread may call it. */
+  public boolean frozen() {
+    return guard.isFrozen();
+  }
+
   /** See {@link Action.Fence}. */
   public void fence() {
     long number = guard.requestFence();

@@ -29,6 +29,15 @@ final class Monitor {
   private static final String SHUTDOWN_CLASS = "57";
   private static final Pattern SOURCE = Pattern.compile("host=(\\S+) port=(\\d+) ");
 
+  private static final String IS_CALLER =
+      "backend_type = 'walsender' and application_name = '" + LeaseFiles.CALLER + "'";
+
+  /** The connection of a lost machine would occupy a WAL sender until TCP gives up. */
+  private static final String CALLER_GONE = "clock_timestamp() - interval '5 s'";
+
+  private static final String END_CALLERS =
+      "select pg_terminate_backend(pid) from pg_stat_get_activity(null) where " + IS_CALLER;
+
   private static final String PREPARE =
       """
       prepare standby as select pg_is_in_recovery(), %1$s, current_setting('primary_conninfo'),
@@ -36,9 +45,16 @@ final class Monitor {
           case when pg_is_in_recovery() then pg_get_wal_replay_pause_state() end,
           r.status = 'streaming',
           (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint,
-          a.wait_event_type, a.wait_event
-        from (select) one left join pg_stat_wal_receiver r on true
-          left join pg_stat_get_activity(null) a on a.backend_type = 'startup';
+          a.wait_type, a.wait, current_setting('%2$s', true), a.receivers,
+          (extract(epoch from clock_timestamp() - a.last_call) * 1000)::bigint,
+          a.first_call < %4$s
+        from (select min(wait_event_type) filter (where backend_type = 'startup') as wait_type,
+              min(wait_event) filter (where backend_type = 'startup') as wait,
+              count(*) filter (where backend_type = 'walreceiver') as receivers,
+              max(state_change) filter (where %3$s) as last_call,
+              min(state_change) filter (where %3$s) as first_call
+            from pg_stat_get_activity(null)) a
+          left join pg_stat_wal_receiver r on true;
       prepare leader as select pg_walfile_name(lsn), %1$s, current_setting('primary_conninfo'),
           lsn - '0/0', (pg_control_checkpoint()).timeline_id,
           current_setting('synchronous_standby_names'),
@@ -48,7 +64,7 @@ final class Monitor {
         from pg_current_wal_flush_lsn() lsn;
       select current_setting('cluster_name')
       """
-          .formatted(Configuration.LOADED_AT);
+          .formatted(Configuration.LOADED_AT, Commands.GRANT, IS_CALLER, CALLER_GONE);
 
   private final Host host;
   private final Guard guard;
@@ -151,6 +167,7 @@ final class Monitor {
           return standby(row);
         }
         promoted = true;
+        query(END_CALLERS);
       }
       return primary(query("execute leader").get(0));
     } catch (SQLException e) {
@@ -231,9 +248,18 @@ final class Monitor {
     } else {
       replay = Server.Replay.BUSY;
     }
+    if (row.isTrue(13)) {
+      query(END_CALLERS + " and state_change < " + CALLER_GONE);
+    }
+    Server.Tie tie =
+        new Server.Tie(
+            row.number(10),
+            row.text(12).isEmpty() ? -1 : row.number(12),
+            row.text(2).isEmpty()
+                && row.number(11) == 0
+                && event.equals("recoveryretrieveretryinterval"));
     return new Sight(
-        new Server.Standby(
-            vitals(row.text(2)), replayed, streaming, row.number(7), replay, Server.Tie.NONE),
+        new Server.Standby(vitals(row.text(2)), replayed, streaming, row.number(7), replay, tie),
         new Position(0, Math.max(row.number(3), replayed)));
   }
 

@@ -95,9 +95,14 @@ final class Postmaster {
 
   /** Returns the process IDs of all WAL senders. */
   List<Long> walSenders() {
-    List<Long> senders = new ArrayList<>(Processes.children(pid));
-    senders.removeIf(child -> !title(child).startsWith("walsender "));
-    return senders;
+    return titled("walsender ");
+  }
+
+  /** Returns the process IDs of the children whose title begins with this text. */
+  List<Long> titled(String prefix) {
+    List<Long> children = new ArrayList<>(Processes.children(pid));
+    children.removeIf(child -> !title(child).startsWith(prefix));
+    return children;
   }
 
   /** Finds the startup process and the checkpointer. If either was replaced, that was a crash. */

@@ -50,9 +50,11 @@ final class Starter {
     this.log = log;
   }
 
-  /** Returns the value of synchronous_standby_names for a name, which may be empty. */
+  /** Returns the value of synchronous_standby_names for a name, a quorum or the empty string. */
   static String syncNames(String name) {
-    return name.isEmpty() || name.equals(Command.NOBODY) ? name : '"' + name + '"';
+    return name.isEmpty() || name.equals(Command.NOBODY) || name.startsWith("ANY ")
+        ? name
+        : '"' + name + '"';
   }
 
   void start(Command.Start start, long fencesSeen) throws IOException, Problem {
@@ -82,6 +84,9 @@ final class Starter {
     try {
       Files.deleteIfExists(data.file("standby.signal"));
       launch(List.of(), fencesSeen);
+      if (host.settings().watchdog() != null) {
+        guard.awaitArmed(fencesSeen);
+      }
     } finally {
       if (guard.pid() == 0) {
         data.leaveStandbySignal();
@@ -111,6 +116,9 @@ final class Starter {
     conf.set("full_page_writes", "on");
     conf.set("primary_conninfo", host.primaryConninfo(source));
     conf.set("synchronous_standby_names", syncNames(syncNames));
+    if (conf.get(Commands.GRANT) != null) {
+      conf.set(Commands.GRANT, "0");
+    }
     archive.setCommand(host.configured("restore_command", ""));
     archive.use(true);
     return control;
@@ -158,6 +166,10 @@ final class Starter {
     }
     for (String suffix : List.of("", "_lsn", "_name", "_time", "_xid")) {
       options.add("recovery_target" + suffix + "=");
+    }
+    // A standby learns from pg_stat_activity when the primary's guard last called.
+    if (settings.policy().fast()) {
+      options.add("track_activities=on");
     }
     String ttl = settings.policy().ttlMs() + "ms";
     options.addAll(

@@ -101,7 +101,8 @@ final class Upkeep {
   void run(Report report, ClusterState cluster) {
     Configuration configuration = monitor.configuration();
     boolean primary = report.server() instanceof Server.Primary;
-    boolean promoting = !primary && cluster.holder().equals(host.settings().node());
+    boolean promoting =
+        !primary && (cluster.holder().equals(host.settings().node()) || cluster.has(Key.SUSPECT));
     if (configuration == null || promoting || report.server() instanceof Server.Unavailable) {
       return;
     }

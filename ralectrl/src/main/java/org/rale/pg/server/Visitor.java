@@ -85,6 +85,7 @@ final class Visitor {
       upkeep = new Upkeep(host, monitor, wal);
     }
     List<String> warnings = new ArrayList<>(chores.warnings());
+    warnings.addAll(guard.warnings());
     if (!observer.failure().isEmpty()) {
       warnings.add(0, observer.failure());
     }
@@ -174,6 +175,10 @@ final class Visitor {
       monitor.endSenders(end.except());
     } else if (command instanceof Command.Follow follow) {
       commands.set("primary_conninfo", host.primaryConninfo(follow.source()));
+    } else if (command instanceof Command.Grant grant) {
+      commands.grant(grant.term());
+    } else if (command instanceof Command.Detach) {
+      commands.detach();
     } else if (command instanceof Command.SetSyncNames names) {
       commands.setSyncNames(Starter.syncNames(names.name()));
     } else if (command instanceof Command.EndReaders) {

@@ -20,24 +20,30 @@ public final class EndpointCheck {
    * @return a warning for each endpoint that failed, by endpoint
    */
   public static Map<String, String> unusable(StoreChannel channel, String cluster) {
-    Request read =
-        new Request.Get(Bytes.utf8(ClusterStore.prefix(cluster) + Key.PRIMARY.path()), false);
     Map<String, String> warnings = new LinkedHashMap<>();
     for (Endpoint each : channel.endpoints()) {
-      String problem = "";
-      try (Endpoint endpoint = each.copy()) {
-        if (endpoint.ask(read, Endpoint.TIMEOUT) instanceof Response.Failed failed
-            && failed.code() != ErrorCode.KEY_NOT_FOUND) {
-          problem = each.name() + ": raled refuses: " + failed.text();
-        }
-      } catch (Endpoint.Unusable e) {
-        problem = e.getMessage() + (e.misconfigured ? "" : "; check that raled, or correct rale");
-      }
+      String problem = problem(each, cluster);
       if (!problem.isEmpty()) {
         warnings.put(each.name(), "an address in rale is unusable: " + problem);
       }
     }
     return warnings;
+  }
+
+  /** Returns why a read through the endpoint fails; empty if it succeeds. */
+  static String problem(Endpoint each, String cluster) {
+    Request read =
+        new Request.Get(Bytes.utf8(ClusterStore.prefix(cluster) + Key.PRIMARY.path()), false);
+    String problem = "";
+    try (Endpoint endpoint = each.copy()) {
+      if (endpoint.ask(read, Endpoint.TIMEOUT) instanceof Response.Failed failed
+          && failed.code() != ErrorCode.KEY_NOT_FOUND) {
+        problem = each.name() + ": raled refuses: " + failed.text();
+      }
+    } catch (Endpoint.Unusable e) {
+      problem = e.getMessage() + (e.misconfigured ? "" : "; check that raled, or correct rale");
+    }
+    return problem;
   }
 
   /** Returns a warning if there is only one endpoint, although raled has more members. */

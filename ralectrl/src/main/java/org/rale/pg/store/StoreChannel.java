@@ -21,6 +21,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
   private final List<Endpoint> endpoints = new ArrayList<>();
   private final Consumer<String> warnings;
   private volatile int current;
+  private volatile boolean firstWorks;
 
   /**
    * @param warnings is told of each misconfigured endpoint that was passed over for a working one
@@ -36,6 +37,13 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
 
   @Override
   public Response ask(Request request) throws Failure {
+    if (firstWorks) {
+      firstWorks = false;
+      if (current != 0) {
+        inUse().close();
+        current = 0;
+      }
+    }
     List<String> silent = new ArrayList<>();
     List<String> misconfigured = new ArrayList<>();
     for (int left = endpoints.size(); left > 0; left--) {
@@ -72,6 +80,16 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
                 + String.join("; ", silent)
                 + ")"
             : misconfigured.get(0));
+  }
+
+  /**
+   * Makes the next request return to the first endpoint, if that works again. Another endpoint may
+   * be on the primary's machine, and would delay a failover. Any thread may call this.
+   */
+  public void tryFirst(String cluster) {
+    if (current != 0 && EndpointCheck.problem(endpoints.get(0), cluster).isEmpty()) {
+      firstWorks = true;
+    }
   }
 
   /** Returns a failure's message, details and hint in one line. */

@@ -118,9 +118,13 @@ public final class Host {
 
   /** Returns a connection string for the replication role, with these further parameters. */
   public String conninfo(Address source, String parameters) {
+    return "host=" + source.host() + " port=" + source.port() + " " + login(parameters);
+  }
+
+  /** Like {@link #conninfo}, but without host and port. */
+  public String login(String parameters) {
     Path passfile = settings.passfile();
-    return ("host=" + source.host() + " port=" + source.port())
-        + (" user=" + settings.replicationUser() + " " + parameters)
+    return ("user=" + settings.replicationUser() + " " + parameters)
         + (passfile == null ? "" : " passfile=" + passfile);
   }
 

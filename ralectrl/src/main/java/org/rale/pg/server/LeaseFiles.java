@@ -1,0 +1,133 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.rules.Action;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+
+/** The files that the agent shares with scripts/postgresql/guard-lease, which documents them. */
+final class LeaseFiles {
+  /** The application_name of the guard's connections. No node can have this name. */
+  static final String CALLER = "rale-pg lease";
+
+  private static final String PARAMETERS =
+      "replication=true dbname=replication application_name='%s' connect_timeout=2 tcp_user_timeout=1500"
+          .formatted(CALLER);
+
+  private static final String OFF = "off";
+  private static final int WIDTH = 256;
+  private static final long UNANSWERED_MS = 10_000;
+
+  private final Host host;
+  private final Path file;
+  private final Interval checkInterval = new Interval(1000);
+
+  /** The lease without its time, as last written; null if an earlier agent wrote it. */
+  private @Nullable String terms;
+
+  private volatile boolean current = true;
+  private volatile List<Address> grantors = List.of();
+  private Map<Address, Long> askedSince = Map.of();
+  private Map<Address, String> warnings = Map.of();
+
+  LeaseFiles(Host host) {
+    this.host = host;
+    this.file = host.state("short_lease");
+  }
+
+  /** Returns whether the file puts the guard on a short lease. */
+  boolean isOn() {
+    return Text.number(Disk.read(file).split(" ", 2)[0]) >= 0;
+  }
+
+  /** Returns whether the file has the last lease that was to be written, apart from its time. */
+  boolean isCurrent() {
+    return current;
+  }
+
+  boolean isFrozen() {
+    return Disk.read(host.state("frozen")).startsWith("1");
+  }
+
+  void clearFrozen() throws IOException {
+    Disk.overwrite(host.state("frozen"), "0\n");
+  }
+
+  /** Removes what an earlier guard has left. */
+  void reset() throws IOException {
+    write(Action.ShortLease.NONE);
+    clearFrozen();
+    for (Path entry : Disk.list(host.settings().stateDirectory())) {
+      if (Disk.name(entry).startsWith("grant.")) {
+        Files.deleteIfExists(entry);
+      }
+    }
+  }
+
+  /** Writes the lease in place, and returns whether more than its time has changed. */
+  boolean write(Action.ShortLease lease) throws IOException {
+    boolean off = lease.equals(Action.ShortLease.NONE);
+    String next = off ? OFF : termsOf(lease);
+    boolean changed = !next.equals(terms);
+    String line = off ? OFF : lease.until() + " " + next;
+    try {
+      Disk.overwrite(file, line + " ".repeat(WIDTH - 1 - line.length() % WIDTH) + "\n");
+    } catch (IOException e) {
+      current = !changed;
+      throw e;
+    }
+    terms = next;
+    current = true;
+    grantors = lease.grantors();
+    return changed;
+  }
+
+  private String termsOf(Action.ShortLease lease) {
+    StringBuilder list = new StringBuilder();
+    for (Address address : lease.grantors()) {
+      list.append(list.isEmpty() ? "" : ",").append(address);
+    }
+    return String.join(
+        " ",
+        Long.toString(lease.term()),
+        Integer.toString(lease.required()),
+        list.isEmpty() ? "-" : list,
+        host.login(PARAMETERS));
+  }
+
+  /** Returns a warning for each standby that has not answered for long. One thread may call it. */
+  List<String> warnings() {
+    if (checkInterval.due()) {
+      long now = Uptime.now();
+      Map<Address, Long> asked = new HashMap<>();
+      Map<Address, String> found = new LinkedHashMap<>();
+      for (Address address : grantors) {
+        long since = askedSince.getOrDefault(address, now);
+        asked.put(address, since);
+        String[] words = Disk.read(host.state("grant." + address)).strip().split(" ", 3);
+        if (now - Math.max(since, Text.number(words[0])) >= UNANSWERED_MS) {
+          String warning =
+              ("fast failover needs a replication connection to the standby at %s: check its"
+                      + " pg_hba.conf and max_wal_senders (%s)")
+                  .formatted(address, words.length > 2 ? words[2] : "no answer");
+          found.put(address, warning);
+          if (!warnings.containsKey(address)) {
+            host.log(warning);
+          }
+        }
+      }
+      askedSince = asked;
+      warnings = found;
+    }
+    return List.copyOf(warnings.values());
+  }
+}
