@@ -161,4 +161,5 @@ fault_settings_file() {
     cat "$lab_work/status"
     return 1
   fi
+  began=$(now)
 }
