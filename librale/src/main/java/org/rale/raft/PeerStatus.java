@@ -18,4 +18,12 @@ public record PeerStatus(int id, long match, long acknowledgedTicks, long heardT
   public boolean lost() {
     return mode.equals("lost");
   }
+
+  /**
+   * Whether {@link #match} tells how much the peer lacks. A new leader assumes 0 until the peer
+   * acknowledges something. A peer that answers and is sent a snapshot does need everything.
+   */
+  public boolean isLagKnown() {
+    return match > 0 || (mode.equals("snapshot") && heardTicks < Integer.MAX_VALUE);
+  }
 }

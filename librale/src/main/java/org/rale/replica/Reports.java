@@ -180,7 +180,9 @@ final class Reports {
               peer.map(PeerStatus::lost).orElse(false),
               other ? context.out.path(member.id()) : PathInfo.NOTHING,
               peer.map(PeerStatus::match).orElse(NodeInfo.UNKNOWN),
-              peer.map(it -> raft.lastIndex() - it.match()).orElse(NodeInfo.UNKNOWN)));
+              peer.filter(PeerStatus::isLagKnown)
+                  .map(it -> raft.lastIndex() - it.match())
+                  .orElse(NodeInfo.UNKNOWN)));
     }
     return new Response.Nodes(nodes);
   }

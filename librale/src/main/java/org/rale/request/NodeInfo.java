@@ -16,7 +16,8 @@ import org.rale.request.Response.Field;
  * @param path what this node has measured of the network path to the member
  * @param matchIndex the last log entry that the member is known to have, -1 if this node does not
  *     lead
- * @param lag how many entries the member lacks, -1 if this node does not lead
+ * @param lag how many entries the member lacks, -1 if this node does not lead or has not learnt
+ *     that in its term
  */
 public record NodeInfo(
     int id,

@@ -39,7 +39,8 @@ final class ReportsTest {
     assertThat(two.lag()).isEqualTo(1);
     assertThat(node(one, 1).measured()).isEmpty();
     assertThat(node(one, 3).measured())
-        .containsExactly(Field.of("match_index", 0), Field.of("lag", 12));
+        .as("a peer that has not answered this leader may have the whole log")
+        .containsExactly(Field.of("match_index", 0));
   }
 
   @Test
@@ -67,8 +68,7 @@ final class ReportsTest {
             "peer_2_match_index",
             "peer_2_lag",
             "peer_3_path",
-            "peer_3_match_index",
-            "peer_3_lag");
+            "peer_3_match_index");
     assertThat(status(one))
         .containsEntry("peer_2_path", "udp")
         .containsEntry("peer_2_rtt_ms", "0.213")

@@ -148,8 +148,12 @@ class MonitoringIT {
       Until.holds(
           "the new leader misses a voter",
           () -> get(second, "/metrics").body().contains("rale_voters_online 2.0\n"));
+      Until.holds(
+          "the follower has answered",
+          () -> get(second, "/metrics").body().contains("rale_peer_lag_entries{peer="));
       assertThat(get(second, "/metrics").body())
-          .contains("rale_is_leader 1.0\n", "rale_peer_lag_entries{peer=");
+          .contains("rale_is_leader 1.0\n")
+          .doesNotContain("rale_peer_lag_entries{peer=\"" + first.id + "\"}");
       assertThat(get(second, "/ready").body()).isEqualTo("ready\n");
     }
   }

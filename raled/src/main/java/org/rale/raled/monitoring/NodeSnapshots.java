@@ -21,6 +21,7 @@ import java.util.function.Function;
 import org.rale.NodeMetrics;
 import org.rale.loop.Durations;
 import org.rale.raft.Member;
+import org.rale.raft.PeerStatus;
 import org.rale.raft.RaftStatus;
 import org.rale.raled.auth.AccessCounters;
 import org.rale.raled.security.CertificateUsage;
@@ -127,6 +128,7 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
         "rale_peer_lag_entries",
         "At the leader: how many log entries another member lacks.",
         raft.peers().stream()
+            .filter(PeerStatus::isLagKnown)
             .map(each -> point((double) (raft.lastIndex() - each.match()), peer(each.id())))
             .toList());
   }
