@@ -91,3 +91,78 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left"
           runbook: "Renew it (rale-certificates renew), and copy it over the old one."
+
+  # Every node reports the same PostgreSQL clusters, so these rules drop the label "instance".
+  - name: rale-postgresql
+    rules:
+      - alert: RalePgNoPrimary
+        expr: max by (job, agent, pg_cluster) (rale_pg_has_primary) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "PostgreSQL {{ $labels.pg_cluster }} has no primary"
+          runbook: "rale-pg status or patronictl list says why. If the cluster was retired, delete its keys."
+
+      - alert: RalePgWritesWait
+        expr: max by (job, agent, pg_cluster) (rale_pg_writes_waiting) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "commits on PostgreSQL {{ $labels.pg_cluster }} wait for a synchronous standby"
+          runbook: "synchronous_mode is strict, and no standby streams. Start a standby."
+
+      - alert: RalePgNoFailoverCandidate
+        expr: max by (job, agent, pg_cluster) (rale_pg_failover_candidates and rale_pg_has_primary == 1) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "PostgreSQL {{ $labels.pg_cluster }} has no standby that could take over"
+          runbook: "The page of any node shows which standby is missing or does not stream. Start it, or read its log."
+
+      - alert: RalePgStandbyLags
+        # Patroni reports no lag in seconds. Raise the 16 MB if it writes that much WAL within its loop_wait.
+        expr: >-
+          max by (job, agent, pg_cluster, server) (rale_pg_standby_lag_seconds >= 10
+          or (rale_pg_standby_lag_bytes > 16 * 1024 * 1024 unless rale_pg_standby_lag_seconds))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "standby {{ $labels.server }} of PostgreSQL {{ $labels.pg_cluster }} is far behind"
+          runbook: "Check its disk and network, and whether a long query or a pause holds up its replay."
+
+      - alert: RalePgArchiveFailing
+        expr: max by (job, agent, pg_cluster) (rale_pg_archive_failing) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "archive_command of PostgreSQL {{ $labels.pg_cluster }} fails"
+          runbook: "The primary's log has the error. Fix it before pg_wal fills the disk."
+
+      - alert: RalePgFailover
+        # The timeline needs no synchronised clocks, and every agent reports it.
+        expr: >-
+          max by (job, agent, pg_cluster) (rale_pg_timeline)
+          > min by (job, agent, pg_cluster) (min_over_time(rale_pg_timeline[15m]))
+          unless max by (job, agent, pg_cluster) (rale_pg_last_promotion_planned) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "PostgreSQL {{ $labels.pg_cluster }} has failed over, and is on timeline {{ $value }}"
+          runbook: "The page of any node has the history. Find out why the old primary failed, and check that it is back as a standby."
+
+      - alert: RalePgNotMonitored
+        expr: >-
+          max by (job, state) (rale_pg_view{state=~"forbidden|partial"})
+          unless on (job) rale_pg_view{state="current"}
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the alerts may miss PostgreSQL clusters: the view is {{ $labels.state }}"
+          runbook: "forbidden: grant Prometheus's user read on all keys, or remove this rule if there is no PostgreSQL. partial: see the limits in docs/MONITORING.md."

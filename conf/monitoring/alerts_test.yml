@@ -100,3 +100,100 @@ tests:
         eval_time: 30m
         exp_samples:
           - {labels: '{}', value: 1}
+
+  - name: a healthy PostgreSQL raises no alert under load, or at a switchover
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_has_primary{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "1x9 0 1x20"}
+      - {series: 'rale_pg_failover_candidates{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "1x9 0 0 1x20"}
+      - {series: 'rale_pg_writes_waiting{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x30"}
+      - {series: 'rale_pg_archive_failing{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x30"}
+      - {series: 'rale_pg_standby_lag_seconds{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2"}', values: "1x30"}
+      - {series: 'rale_pg_standby_lag_bytes{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2"}', values: "90000000x30"}
+      - {series: 'rale_pg_timeline{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "2x10 3x20"}
+      - {series: 'rale_pg_last_promotion_planned{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x10 _ 1x19"}
+      - {series: 'rale_pg_view{job="rale",instance="a",state="current"}', values: "1x30"}
+      - {series: 'rale_pg_view{job="rale",instance="b",state="partial"}', values: "1x30"}
+    promql_expr_test:
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 11m
+        exp_samples: []
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: three nodes that see no primary raise one alert, which outlasts a node
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_has_primary{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x5 stale"}
+      - {series: 'rale_pg_has_primary{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "0x20"}
+      - {series: 'rale_pg_has_primary{job="rale",instance="c",agent="rale-pg",pg_cluster="main"}', values: "0x20"}
+      - {series: 'rale_pg_failover_candidates{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "0x20"}
+    promql_expr_test:
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 0m
+        exp_samples: []
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="RalePgNoPrimary",pg_cluster="main"}', value: 1}
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RalePgNoPrimary",pg_cluster="main"}', value: 1}
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RalePgNoPrimary",pg_cluster="main"}', value: 1}
+
+  - name: each fault of PostgreSQL raises its alert once
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_has_primary{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "1x20"}
+      - {series: 'rale_pg_failover_candidates{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "0x20"}
+      - {series: 'rale_pg_writes_waiting{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "1x20"}
+      - {series: 'rale_pg_archive_failing{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "1x20"}
+      - {series: 'rale_pg_standby_lag_seconds{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2"}', values: "10x20"}
+      - {series: 'rale_pg_standby_lag_bytes{job="rale",instance="a",agent="patroni",pg_cluster="lab",server="pg2"}', values: "20000000x20"}
+      - {series: 'rale_pg_view{job="rale",instance="a",state="forbidden"}', values: "1x20"}
+      - {series: 'rale_pg_has_primary{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "1x20"}
+      - {series: 'rale_pg_failover_candidates{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "0x20"}
+      - {series: 'rale_pg_writes_waiting{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "1x20"}
+      - {series: 'rale_pg_archive_failing{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "1x20"}
+      - {series: 'rale_pg_standby_lag_seconds{job="rale",instance="b",agent="rale-pg",pg_cluster="main",server="pg2"}', values: "10x20"}
+      - {series: 'rale_pg_standby_lag_bytes{job="rale",instance="b",agent="patroni",pg_cluster="lab",server="pg2"}', values: "20000000x20"}
+      - {series: 'rale_pg_view{job="rale",instance="b",state="forbidden"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RalePgNoFailoverCandidate",pg_cluster="main"}', value: 1}
+          - {labels: '{alertname="RalePgWritesWait",pg_cluster="main"}', value: 1}
+          - {labels: '{alertname="RalePgArchiveFailing",pg_cluster="main"}', value: 1}
+          - {labels: '{alertname="RalePgStandbyLags",pg_cluster="main"}', value: 1}
+          - {labels: '{alertname="RalePgStandbyLags",pg_cluster="lab"}', value: 1}
+          - {labels: '{alertname="RalePgNotMonitored"}', value: 1}
+
+  - name: a failover raises one alert for a while, even if its cause is not known
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_timeline{job="rale",instance="a",agent="rale-pg",pg_cluster="main"}', values: "2x9 stale"}
+      - {series: 'rale_pg_timeline{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "2x9 3x30"}
+      - {series: 'rale_pg_timeline{job="rale",instance="c",agent="rale-pg",pg_cluster="main"}', values: "2x9 3x30"}
+      - {series: 'rale_pg_last_promotion_planned{job="rale",instance="b",agent="rale-pg",pg_cluster="main"}', values: "1x9 0x30"}
+      - {series: 'rale_pg_timeline{job="rale",instance="b",agent="patroni",pg_cluster="lab"}', values: "7x9 8x30"}
+    promql_expr_test:
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="RalePgFailover",pg_cluster="main"}', value: 1}
+          - {labels: '{alertname="RalePgFailover",pg_cluster="lab"}', value: 1}
+      - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []

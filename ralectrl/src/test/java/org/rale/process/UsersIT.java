@@ -83,7 +83,16 @@ class UsersIT {
       assertThat(refused.statusCode()).isEqualTo(401);
       assertThat(refused.headers().firstValue("www-authenticate")).isPresent();
       assertThat(get(node, "/metrics", BOB).body())
-          .contains("rale_requests_without_login_total", "rale_logins_failed_total");
+          .contains(
+              "rale_requests_without_login_total",
+              "rale_logins_failed_total",
+              "rale_pg_view{state=\"forbidden\"}");
+      String alice =
+          "Basic "
+              + Base64.getEncoder().encodeToString("alice:a1".getBytes(StandardCharsets.UTF_8));
+      Until.holds(
+          "an administrator gets the metrics of PostgreSQL",
+          () -> get(node, "/metrics", alice).body().contains("rale_pg_view{state=\"current\"}"));
       assertThat(get(node, "/api/v1/status", BOB).statusCode()).isEqualTo(200);
       assertThat(get(node, "/", BOB).statusCode()).isEqualTo(403);
     }

@@ -28,7 +28,7 @@ import org.rale.request.AccessRight;
 
 /** The services of {@code http_port}. */
 final class HttpServices {
-  /** The page shows what is in the store. */
+  /** The page and the metrics of PostgreSQL show what is in the store. */
   private static final Need READS_ALL =
       new Need.Keys(List.of(new Need.Part(AccessRight.Kind.READ, KeyRange.ALL)));
 
@@ -55,10 +55,13 @@ final class HttpServices {
     etcd =
         new EtcdServer(
             requests, access, node::view, node::appliedIndex, net.loops().clientLoop(), urls);
+    HttpGate checks = new HttpGate(access);
+    gate = checks;
     monitoring =
-        new Monitoring(new RunningNode(requests, access.counters(), node, net, config, security));
+        new Monitoring(
+            new RunningNode(requests, access.counters(), node, net, config, security),
+            caller -> checks.allows(caller, READS_ALL));
     page = new Page(requests, node::view, config, members);
-    gate = new HttpGate(access);
     port = new HttpPort(this::route, names::contains, EtcdServer.JSON_LIMIT, etcd::acceptGrpc);
   }
 

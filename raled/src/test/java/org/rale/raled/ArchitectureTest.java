@@ -36,6 +36,7 @@ final class ArchitectureTest {
           List.of("config", "auth", "members", "peer.udp"),
           List.of("log", "hooks", "process", "session"),
           List.of("text", "http", "peer"),
+          List.of("postgres"),
           List.of("etcd.service", "monitoring", "page", "listen"),
           List.of("etcd.grpc", "etcd.json", "startup.rejoin"),
           List.of("etcd", "startup"));

@@ -63,6 +63,14 @@ public final class HttpGate {
     return new Route(route.methods(), (request, answer) -> identify(request, answer, checked));
   }
 
+  /**
+   * Returns whether the caller has a right that adds to an answer. A lack of it is not counted as a
+   * forbidden request.
+   */
+  public boolean allows(Caller caller, Need need) {
+    return !access.isRequired() || Permissions.refusal(caller, need, access.users()) == null;
+  }
+
   private boolean isAdministrator(Caller caller) {
     return access.isRequired()
         && Permissions.refusal(caller, new Need.Admin(), access.users()) == null;

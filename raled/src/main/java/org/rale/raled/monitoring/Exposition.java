@@ -17,11 +17,15 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 import org.rale.NodeMetrics;
 
-/** Writes the metrics of the node and of its virtual machine in the formats of Prometheus. */
+/**
+ * Writes the metrics of the node, of PostgreSQL and of the virtual machine in the formats of
+ * Prometheus.
+ */
 final class Exposition {
   private final ExpositionFormats formats = ExpositionFormats.init();
   private final PrometheusRegistry machine = new PrometheusRegistry();
   private final MonitoredNode node;
+  private final PostgresSnapshots postgres;
 
   /**
    * @param type the content type
@@ -30,6 +34,7 @@ final class Exposition {
 
   Exposition(MonitoredNode node) {
     this.node = node;
+    this.postgres = new PostgresSnapshots(node);
     JvmMemoryMetrics.builder().register(machine);
     JvmGarbageCollectorMetrics.builder().register(machine);
     JvmThreadsMetrics.builder().register(machine);
@@ -38,11 +43,13 @@ final class Exposition {
   }
 
   /**
+   * @param withKeys whether the caller may see the metrics that come from keys in the store
    * @param accept the header of the request, which chooses the format
    */
-  Page write(NodeMetrics metrics, @Nullable String accept) {
+  Page write(NodeMetrics metrics, boolean withKeys, @Nullable String accept) {
     MetricSnapshots.Builder all = MetricSnapshots.builder();
     new NodeSnapshots(all).add(node, metrics);
+    postgres.add(all, withKeys);
     machine.scrape().forEach(all::metricSnapshot);
     ExpositionFormatWriter writer = writer(accept);
     ByteBuf text = Unpooled.buffer(32 << 10);

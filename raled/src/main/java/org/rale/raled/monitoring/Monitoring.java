@@ -1,6 +1,8 @@
 package org.rale.raled.monitoring;
 
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.http.Route;
 
 /** The routes of the probes, the metrics and the REST API. */
@@ -10,10 +12,13 @@ public final class Monitoring implements AutoCloseable {
 
   private final Scrapes scrapes;
 
-  public Monitoring(MonitoredNode node) {
+  /**
+   * @param readsKeys whether a caller may see the metrics that come from keys in the store
+   */
+  public Monitoring(MonitoredNode node, Predicate<Caller> readsKeys) {
     this.probes = new Probes(node);
     this.api = new RestApi(node, probes);
-    this.scrapes = new Scrapes(node);
+    this.scrapes = new Scrapes(node, readsKeys);
   }
 
   /** The route of a path, or null. */

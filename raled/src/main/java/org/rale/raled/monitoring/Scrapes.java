@@ -6,8 +6,10 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.NodeMetrics;
+import org.rale.raled.auth.Caller;
 import org.rale.raled.http.Answer;
 import org.rale.raled.io.Workers;
 import org.slf4j.Logger;
@@ -23,13 +25,15 @@ final class Scrapes implements AutoCloseable {
   private static final int MAX_WAITING = 16;
 
   private final MonitoredNode node;
+  private final Predicate<Caller> readsKeys;
 
   private final ThreadPoolExecutor writer = Workers.pool("rale-metrics", 1, MAX_WAITING);
 
   /** Used by the writer's thread alone. */
   private @Nullable Exposition exposition;
 
-  Scrapes(MonitoredNode node) {
+  Scrapes(MonitoredNode node, Predicate<Caller> readsKeys) {
+    this.readsKeys = readsKeys;
     this.node = node;
   }
 
@@ -49,20 +53,22 @@ final class Scrapes implements AutoCloseable {
   }
 
   private void write(NodeMetrics metrics, @Nullable String accept, Answer answer) {
+    boolean withKeys = readsKeys.test(answer.caller());
     try {
-      writer.execute(() -> writeNow(metrics, accept, answer));
+      writer.execute(() -> writeNow(metrics, withKeys, accept, answer));
     } catch (RejectedExecutionException e) {
       Probes.answer(answer, false, "too many concurrent requests for metrics");
     }
   }
 
-  private void writeNow(NodeMetrics metrics, @Nullable String accept, Answer answer) {
+  private void writeNow(
+      NodeMetrics metrics, boolean withKeys, @Nullable String accept, Answer answer) {
     Exposition.Page page;
     try {
       if (exposition == null) {
         exposition = new Exposition(node);
       }
-      page = exposition.write(metrics, accept);
+      page = exposition.write(metrics, withKeys, accept);
     } catch (RuntimeException | LinkageError e) {
       // A class is missing if an upgrade has replaced the jars of this process. It serves clients
       // until it is restarted, and must not end for want of metrics.

@@ -5,17 +5,15 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.raled.config.NodeConfig;
+import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.members.MemberStatuses;
 import org.rale.raled.members.NodeReport;
+import org.rale.raled.postgres.PostgresKeys;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -57,16 +55,16 @@ final class Collector {
     if (own == null) {
       return null;
     }
-    await(others.refresh(), OTHERS_MS);
+    Blocking.await(others.refresh(), OTHERS_MS);
     RaleCluster cluster =
         new Members(known, own, others.current(), others::latest)
             .cluster(committed -> writes.at(System.nanoTime(), committed));
     boolean inCluster = known.self().inCluster();
+    boolean old = own.leaderId() < 0 || !PostgresKeys.confirmCurrent(requests);
     PostgresKeys.Found postgres =
         inCluster
             ? PostgresKeys.find(requests)
             : new PostgresKeys.Found(List.of(), PostgresKeys.Extent.ALL);
-    boolean old = own.leaderId() < 0;
     List<Finding> findings =
         new ArrayList<>(
             Diagnosis.of(
@@ -74,6 +72,8 @@ final class Collector {
     findings.addAll(StoreDiagnosis.of(cluster.bytes(), config.maxSizeBytes(), postgres.extent()));
     if (!old) {
       postgres.clusters().forEach(each -> findings.addAll(PostgresDiagnosis.of(each)));
+    } else if (cluster.leaderId() >= 0 && !postgres.clusters().isEmpty()) {
+      findings.add(PostgresDiagnosis.outdated(config.nodeName()));
     }
     return new Overview(
         ZonedDateTime.now(ZoneId.systemDefault()),
@@ -108,25 +108,6 @@ final class Collector {
   }
 
   private @Nullable Response ask(Request request) {
-    return ask(requests, request, OWN_MS);
-  }
-
-  /** Waits for this node's reply. Returns null if the node is overloaded or stopping. */
-  static @Nullable Response ask(RequestHandler requests, Request request, int timeoutMs) {
-    CompletableFuture<Response> reply = new CompletableFuture<>();
-    requests.submit(request, timeoutMs, reply::complete);
-    return await(reply, timeoutMs);
-  }
-
-  /** Returns null if the time runs out. */
-  private static <T> @Nullable T await(CompletableFuture<T> result, int timeoutMs) {
-    try {
-      return result.get(timeoutMs, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return null;
-    } catch (ExecutionException | TimeoutException e) {
-      return null;
-    }
+    return Blocking.ask(requests, request, OWN_MS);
   }
 }

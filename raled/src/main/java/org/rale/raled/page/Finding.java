@@ -28,12 +28,17 @@ record Finding(Level level, String what, String advice, String command) {
     this(level, what, advice, "");
   }
 
-  /** Capitalises a program's message and ends it with a full stop. */
+  /**
+   * Ends a program's message with a full stop, and capitalises it unless it names a setting first.
+   */
   static String sentence(String words) {
     if (words.isEmpty()) {
       return "";
     }
-    String begun = words.substring(0, 1).toUpperCase(Locale.ROOT) + words.substring(1);
+    String begun =
+        words.split(" ", 2)[0].contains("_")
+            ? words
+            : words.substring(0, 1).toUpperCase(Locale.ROOT) + words.substring(1);
     return begun.endsWith(".") || begun.endsWith("…") ? begun : begun + ".";
   }
 }

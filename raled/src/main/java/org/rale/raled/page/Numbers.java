@@ -1,20 +1,12 @@
 package org.rale.raled.page;
 
 import java.util.Locale;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
-/** Parses the agents' numbers, and formats numbers for the page. */
+/** Formats numbers for the page. */
 final class Numbers {
-  private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
   private static final String[] BYTE_UNITS = {"kB", "MB", "GB", "TB", "PB", "EB"};
 
   private Numbers() {}
-
-  /** Returns a number that is not negative; -1 in place of any other text. */
-  static long parse(@Nullable String text) {
-    return text != null && DIGITS.matcher(text).matches() ? Long.parseLong(text) : -1;
-  }
 
   /** Such as {@code 12,345}. */
   static String count(long count) {

@@ -2,6 +2,7 @@ package org.rale.raled.page;
 
 import java.time.ZonedDateTime;
 import java.util.List;
+import org.rale.raled.postgres.PostgresCluster;
 
 /**
  * A snapshot of the page's data.
@@ -10,7 +11,7 @@ import java.util.List;
  * @param findings the worst first; empty if all is well
  * @param raleCluster as far as the node knows it
  * @param postgres the PostgreSQL clusters whose keys are in the store, by name
- * @param postgresIsOld whether the node has no leader, so that their keys may have changed
+ * @param postgresIsOld whether no leader has confirmed that their keys are current
  */
 record Overview(
     ZonedDateTime at,

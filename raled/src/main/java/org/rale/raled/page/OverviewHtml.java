@@ -1,18 +1,24 @@
 package org.rale.raled.page;
 
+import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.rale.raled.page.Finding.Level;
-import org.rale.raled.page.PostgresCluster.Server;
 import org.rale.raled.page.RaleCluster.Member;
+import org.rale.raled.postgres.PostgresCluster;
+import org.rale.raled.postgres.PostgresCluster.Promotion;
+import org.rale.raled.postgres.PostgresCluster.Server;
 
 /** Renders an {@link Overview}. */
 final class OverviewHtml {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss zzz", Locale.ROOT);
+
+  private static final DateTimeFormatter DATE_AND_TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss zzz", Locale.ROOT);
 
   /** With more PostgreSQL clusters, only those with findings show their servers at first. */
   private static final int FEW = 4;
@@ -213,7 +219,7 @@ final class OverviewHtml {
     }
     html.add("<section><h2>PostgreSQL</h2>");
     if (overview.postgresIsOld()) {
-      html.add("<p class=\"note\">As it was when this node last had a leader.</p>");
+      html.add("<p class=\"note\">As it was when this node last heard from a leader.</p>");
     }
     int more = overview.postgres().size();
     for (PostgresCluster cluster : overview.postgres()) {
@@ -229,6 +235,7 @@ final class OverviewHtml {
       summary(cluster);
       html.add("</summary>");
       servers(cluster);
+      history(cluster);
       html.add("</details>");
     }
     if (more > 0) {
@@ -265,13 +272,13 @@ final class OverviewHtml {
   }
 
   private void servers(PostgresCluster cluster) {
-    if (cluster.servers().isEmpty()) {
+    if (cluster.servers().isEmpty() && cluster.missing().isEmpty()) {
       return;
     }
     html.add(
         "<table><thead><tr><th scope=\"col\">Server</th><th scope=\"col\">State</th>"
             + "<th scope=\"col\" class=\"number\">Behind</th></tr></thead><tbody>\n");
-    int more = cluster.leftOut() + cluster.servers().size();
+    int more = cluster.leftOut() + cluster.servers().size() + cluster.missing().size();
     for (Server server : cluster.servers()) {
       if (html.length() > MAX_CHARS) {
         break;
@@ -291,10 +298,47 @@ final class OverviewHtml {
         html.add("<tr class=\"note\"><td colspan=\"3\">{}</td></tr>\n", Finding.sentence(note));
       }
     }
+    for (String name : cluster.missing()) {
+      if (html.length() > MAX_CHARS) {
+        break;
+      }
+      more--;
+      html.add("<tr><th scope=\"row\">{}</th><td class=\"wrong\">missing</td>", name);
+      number("–");
+      html.add("</tr>\n");
+    }
     html.add("</tbody></table>");
     if (more > 0) {
       html.add("<p class=\"note\">And {} more.</p>", more);
     }
+  }
+
+  private void history(PostgresCluster cluster) {
+    if (cluster.history().isEmpty() || html.length() > MAX_CHARS) {
+      return;
+    }
+    html.add(
+        "<table class=\"history\"><thead><tr><th scope=\"col\">Promoted</th><th"
+            + " scope=\"col\">Primary</th><th scope=\"col\" class=\"number\">Without"
+            + " writes</th></tr></thead><tbody>\n");
+    for (Promotion each : cluster.history()) {
+      html.add(
+          "<tr><th scope=\"row\">{} <small>timeline {}</small></th><td>{}{}</td>",
+          each.epochMs() < 0
+              ? "–"
+              : DATE_AND_TIME.format(
+                  Instant.ofEpochMilli(each.epochMs()).atZone(overview.at().getZone())),
+          each.timeline(),
+          each.from().isEmpty() || each.from().equals(each.to()) ? "" : each.from() + " → ",
+          each.to().isEmpty() ? "–" : each.to());
+      number(each.outageMs() < 0 ? "–" : Numbers.duration(each.outageMs() + 999));
+      html.add("</tr>\n");
+      if (!each.cause().isEmpty()) {
+        html.add(
+            "<tr class=\"note\"><td colspan=\"3\">{}</td></tr>\n", Finding.sentence(each.cause()));
+      }
+    }
+    html.add("</tbody></table>");
   }
 
   private static String state(Server server, String chosen) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.Recent;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.io.Workers;
 import org.rale.raled.members.MemberStatuses;

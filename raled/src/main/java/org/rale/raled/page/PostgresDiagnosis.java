@@ -1,16 +1,20 @@
 package org.rale.raled.page;
 
 import static org.rale.raled.page.Finding.Level.BROKEN;
-import static org.rale.raled.page.Finding.Level.HINT;
 import static org.rale.raled.page.Finding.Level.WARNING;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.raled.page.PostgresCluster.Server;
+import org.rale.raled.postgres.PostgresCluster;
+import org.rale.raled.postgres.PostgresCluster.Server;
+import org.rale.raled.postgres.PostgresCluster.Trouble;
 
 /** Says what is wrong with a PostgreSQL cluster, and what to do about it. */
 final class PostgresDiagnosis {
-  /** A segment of WAL. A standby that streams is that far behind only if it can't keep up. */
+  /**
+   * A segment of WAL. It counts only if the lag in seconds is not known, because the servers report
+   * their positions at different times.
+   */
   private static final long MUCH_LAG_BYTES = 16 << 20;
 
   private static final int MUCH_LAG_S = 10;
@@ -27,9 +31,11 @@ final class PostgresDiagnosis {
       if (server.primary() && !server.well()) {
         findings.add(
             new Finding(
-                WARNING,
+                BROKEN,
                 name + ": " + server.name() + " answers slowly",
-                "Its agent gives it up if that goes on."));
+                notes(server) + "If it does not recover, its agent gives up the lock."));
+      } else if (server.primary() && cluster.troubles().contains(Trouble.WRITES_WAIT)) {
+        findings.add(new Finding(BROKEN, name + ": writes wait for a standby", notes(server)));
       } else if (!server.well() && !server.name().equals(cluster.chosen())) {
         findings.add(
             new Finding(
@@ -37,34 +43,67 @@ final class PostgresDiagnosis {
                 name + ": " + server.name() + " does not follow the primary",
                 notes(server) + "Its log says more.",
                 cluster.agent().log));
-      } else if (server.lagBytes() > MUCH_LAG_BYTES || server.lagSeconds() >= MUCH_LAG_S) {
+      } else if (cluster.hasPrimary() && lags(server)) {
         findings.add(
             new Finding(
                 WARNING,
                 name + ": " + server.name() + " is far behind",
-                notes(server) + "It could not take over without a loss."));
+                notes(server) + "A failover to it would take longer, and may lose writes."));
       } else if (!server.notes().isEmpty()) {
         findings.add(
             new Finding(WARNING, name + ": " + server.name() + " needs care", notes(server)));
       }
     }
-    if (cluster.servers().size() == 1 && cluster.primary().isPresent()) {
+    for (String server : cluster.missing()) {
       findings.add(
           new Finding(
               WARNING,
-              name + " has no standby",
-              "If %s fails, no other server can take over. Start %s on another server."
-                  .formatted(cluster.chosen(), cluster.agent().title)));
+              name + ": " + server + " is missing",
+              "Start its agent or, if the server was removed, run rale-pg forget --node with its"
+                  + " name."));
+    }
+    if (cluster.hasPrimary() && cluster.candidates() == 0 && cluster.leftOut() == 0) {
+      findings.add(noCandidate(cluster, name));
     }
     if (cluster.paused()) {
       findings.add(
           new Finding(
-              HINT,
+              WARNING,
               name + " is paused for maintenance",
               "If the primary fails, no other server takes over. To end the pause, run this.",
               cluster.agent().resume));
     }
     return findings;
+  }
+
+  /** The finding of a node that can't tell whether its copy of the keys is current. */
+  static Finding outdated(String node) {
+    return new Finding(
+        WARNING,
+        node + " may show an outdated state of PostgreSQL",
+        "It is catching up, or does not reach the leader. Look at the page of another node.");
+  }
+
+  private static boolean lags(Server server) {
+    return server.lagSeconds() < 0
+        ? server.lagBytes() > MUCH_LAG_BYTES
+        : server.lagSeconds() >= MUCH_LAG_S;
+  }
+
+  private static Finding noCandidate(PostgresCluster cluster, String name) {
+    if (cluster.servers().size() == 1) {
+      return new Finding(
+          WARNING,
+          name + " has no standby",
+          "If %s fails, no other server can take over. Start %s on another server."
+              .formatted(cluster.chosen(), cluster.agent().title));
+    }
+    return new Finding(
+        WARNING,
+        name + " has no standby that could take over",
+        "A standby must stream, be allowed to lead and, with synchronous replication, be"
+            + " synchronous.",
+        cluster.agent().status);
   }
 
   private static Finding noPrimary(PostgresCluster cluster, String name) {

@@ -6,7 +6,7 @@ import static org.rale.raled.page.Finding.Level.WARNING;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.raled.page.PostgresKeys.Extent;
+import org.rale.raled.postgres.PostgresKeys.Extent;
 
 /** Says whether the store has room, and whether the page knows all that is in it. */
 final class StoreDiagnosis {

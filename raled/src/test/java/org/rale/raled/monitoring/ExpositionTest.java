@@ -6,14 +6,20 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.raled.postgres.FakeTable;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
 
 class ExpositionTest {
   private static final Pattern NAME = Pattern.compile("\\b(?:rale|jvm|process)_[a-z_]+");
@@ -21,8 +27,28 @@ class ExpositionTest {
   private final FakeNode node = new FakeNode();
   private final Exposition exposition = new Exposition(node);
 
+  private final FakeTable table = new FakeTable();
+
+  @BeforeEach
+  void storeACluster() throws Exception {
+    table.healthy();
+    node.answers = table::read;
+  }
+
+  /** The series about PostgreSQL, without the prefix and the labels of the cluster "main". */
+  private List<String> postgres(boolean allowed) {
+    return exposition
+        .write(node.metrics(), allowed, null)
+        .text()
+        .toString(StandardCharsets.UTF_8)
+        .lines()
+        .filter(line -> line.startsWith("rale_pg_"))
+        .map(line -> line.replaceAll("rale_pg_|agent=\"rale-pg\",pg_cluster=\"main\",?", ""))
+        .toList();
+  }
+
   private String write(String accept) {
-    return exposition.write(node.metrics(), accept).text().toString(StandardCharsets.UTF_8);
+    return exposition.write(node.metrics(), true, accept).text().toString(StandardCharsets.UTF_8);
   }
 
   /** The names of all series. */
@@ -66,15 +92,15 @@ class ExpositionTest {
 
   @Test
   void theFormatIsWhatTheClientAccepts() {
-    assertThat(exposition.write(node.metrics(), "text/plain").type())
+    assertThat(exposition.write(node.metrics(), true, "text/plain").type())
         .startsWith("text/plain; version=0.0.4");
-    assertThat(exposition.write(node.metrics(), "application/openmetrics-text").type())
+    assertThat(exposition.write(node.metrics(), true, "application/openmetrics-text").type())
         .startsWith("application/openmetrics-text; version=1.0.0");
     assertThat(write("application/openmetrics-text")).endsWith("# EOF\n");
     String prometheus3 =
         "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited"
             + ";q=0.6,application/openmetrics-text;version=1.0.0;q=0.5,*/*;q=0.1";
-    assertThat(exposition.write(node.metrics(), prometheus3).type())
+    assertThat(exposition.write(node.metrics(), true, prometheus3).type())
         .startsWith("application/openmetrics-text; version=1.0.0");
   }
 
@@ -96,5 +122,83 @@ class ExpositionTest {
     // It has no series before a user has used a former password.
     own.add("rale_requests_former_password_total");
     assertThat(documented).isEqualTo(own);
+  }
+
+  @Test
+  void aPostgresClusterHasItsFigures() throws Exception {
+    table
+        .put("pg/main/server/pg3", "")
+        .put("pg/main/node/pg1", "state=primary tl=3 lsn=5000 warn0=x warn1=archive_command~fails");
+    assertThat(postgres(true))
+        .containsExactlyInAnyOrder(
+            "view{state=\"current\"} 1.0",
+            "has_primary{} 1.0",
+            "failover_candidates{} 1.0",
+            "servers_missing{} 1.0",
+            "maintenance{} 0.0",
+            "archive_failing{} 1.0",
+            "writes_waiting{} 0.0",
+            "timeline{} 3.0",
+            "last_promotion_timestamp_seconds{} 1.7E9",
+            "last_promotion_planned{} 0.0",
+            "standby_streaming{server=\"pg2\"} 1.0",
+            "standby_lag_bytes{server=\"pg2\"} 1000.0",
+            "standby_lag_seconds{server=\"pg2\"} 2.0");
+  }
+
+  @Test
+  void withoutAPrimaryTheTimelineStaysAndTheLagIsNotKnown() throws Exception {
+    table.put("pg/main/node/pg1", "state=dead tl=0");
+    assertThat(postgres(true))
+        .contains("has_primary{} 0.0", "timeline{} 3.0")
+        .noneMatch(line -> line.matches("(standby|archive).*"));
+  }
+
+  @Test
+  void anEarlierSwitchoverIsNotTakenForTheLastPromotion() throws Exception {
+    table
+        .put("pg/main/history/3", "at=1 tl=3 cause=switchover")
+        .put("pg/main/node/pg1", "state=primary tl=4");
+    assertThat(postgres(true))
+        .contains("timeline{} 4.0")
+        .noneMatch(line -> line.startsWith("last_"));
+  }
+
+  @Test
+  void aCallerWithoutTheRightLearnsNothingEvenAfterAnotherScrape() {
+    assertThat(postgres(true)).contains("has_primary{} 1.0");
+    assertThat(postgres(false)).containsExactly("view{state=\"forbidden\"} 1.0");
+  }
+
+  @Test
+  void aNodeThatLosesItsLeaderStopsReportingAtOnce() {
+    assertThat(postgres(true)).contains("has_primary{} 1.0");
+    node.leader = -1;
+    assertThat(postgres(true)).containsExactly("view{state=\"stale\"} 1.0");
+  }
+
+  @Test
+  void keysThatTheLeaderDoesNotConfirmAreNotReported() {
+    node.answers =
+        request ->
+            ((Request.Read) request).local()
+                ? table.read(request)
+                : Response.Failed.of(ErrorCode.TIMEOUT, "no majority", "try again");
+    assertThat(postgres(true)).containsExactly("view{state=\"stale\"} 1.0");
+  }
+
+  @Test
+  void oddNamesNeitherFailTheScrapeNorGrowIt() throws Exception {
+    for (String directory :
+        List.of("/service/a/", "/a/", "/service/\"\n\\/", "/service/" + "x".repeat(101) + "/")) {
+      table.put(directory + "members/m", "{\"state\":\"running\"}");
+    }
+    assertThat(postgres(true))
+        .contains("view{state=\"partial\"} 1.0")
+        .filteredOn(line -> line.startsWith("has_primary"))
+        .containsExactlyInAnyOrder(
+            "has_primary{} 1.0",
+            "has_primary{agent=\"patroni\",pg_cluster=\"a\"} 0.0",
+            "has_primary{agent=\"patroni\",pg_cluster=\"\\\"\\n\\\\\"} 0.0");
   }
 }

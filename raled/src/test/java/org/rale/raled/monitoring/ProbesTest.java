@@ -24,7 +24,7 @@ import org.rale.request.Response.Field;
 /** What load balancers and scripts are told, without a socket. */
 class ProbesTest {
   private final FakeNode node = new FakeNode();
-  private final Monitoring monitoring = new Monitoring(node);
+  private final Monitoring monitoring = new Monitoring(node, caller -> true);
 
   private final HttpPort port =
       new HttpPort(

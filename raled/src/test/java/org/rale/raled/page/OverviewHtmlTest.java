@@ -6,11 +6,15 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.rale.raled.page.Finding.Level;
-import org.rale.raled.page.PostgresCluster.Agent;
-import org.rale.raled.page.PostgresCluster.Server;
 import org.rale.raled.page.RaleCluster.Member;
+import org.rale.raled.postgres.FakeTable;
+import org.rale.raled.postgres.PostgresCluster;
+import org.rale.raled.postgres.PostgresCluster.Agent;
+import org.rale.raled.postgres.PostgresCluster.Promotion;
+import org.rale.raled.postgres.PostgresCluster.Server;
 
 class OverviewHtmlTest {
   private static final String EVIL = "\"'><img src=x onerror=alert(1)>&{}\u202E\u0001";
@@ -30,9 +34,19 @@ class OverviewHtmlTest {
   }
 
   private static PostgresCluster cluster(String text, int servers) {
-    Server server = new Server(text, text, false, false, text, true, 1, 1, List.of(text));
+    Server server = new Server(text, text, false, false, text, true, false, 1, 1, List.of(text));
     return new PostgresCluster(
-        Agent.PATRONI, text, text, true, Collections.nCopies(servers, server), 0);
+        Agent.PATRONI,
+        text,
+        text,
+        true,
+        Collections.nCopies(servers, server),
+        0,
+        Collections.nCopies(servers, text),
+        2,
+        Collections.nCopies(
+            servers, new Promotion(2, Long.MAX_VALUE, text + 1, text, 1, text, false)),
+        Set.of());
   }
 
   @Test
@@ -55,5 +69,12 @@ class OverviewHtmlTest {
     assertThat(render(clusters, "x"))
         .hasSizeLessThan(1_000_000)
         .contains("more clusters, for which the page has no room");
+  }
+
+  @Test
+  void missingServersAndPromotionsAreShown() throws Exception {
+    PostgresCluster cluster = new FakeTable().healthy().put("pg/main/server/pg3", "").cluster();
+    assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
+        .contains("pg3 missing", "2023-11-14 22:13:20 Z timeline 3 pg2 → pg1 12 s The lock ended.");
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.rale.raled.page.Finding.Level;
-import org.rale.raled.page.PostgresKeys.Extent;
+import org.rale.raled.postgres.PostgresKeys.Extent;
 
 class StoreDiagnosisTest {
   private static final long MAX = 1 << 20;

@@ -1,29 +1,25 @@
-package org.rale.raled.page;
+package org.rale.raled.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.rale.bytes.Bytes;
-import org.rale.dstore.DStore;
-import org.rale.dstore.Origin;
-import org.rale.dstore.Outcome;
-import org.rale.dstore.StoreCodec;
-import org.rale.dstore.StoreCommand;
-import org.rale.raled.page.PostgresCluster.Server;
-import org.rale.raled.page.PostgresKeys.Extent;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.raled.postgres.PostgresCluster.Promotion;
+import org.rale.raled.postgres.PostgresCluster.Server;
+import org.rale.raled.postgres.PostgresKeys.Extent;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
 class PostgresKeysTest {
   private static final String SYSTEM = "7711201715811396072";
 
-  private final DStore table = new DStore();
+  private final FakeTable table = new FakeTable();
   private int reads;
 
   private PostgresKeysTest put(String key, String value) throws Exception {
-    StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), Bytes.utf8(value), 0);
-    table.apply(table.appliedIndex() + 1, StoreCodec.encode(put));
+    table.put(key, value);
     return this;
   }
 
@@ -33,8 +29,7 @@ class PostgresKeysTest {
           reads++;
           Request.Read read = (Request.Read) request;
           assertThat(read.local()).isTrue();
-          Outcome.NestedTxn done = (Outcome.NestedTxn) table.read(read.txn());
-          reply.accept(new Response.NestedTxn(table.appliedIndex(), done.result()));
+          reply.accept(table.read(read));
         });
   }
 
@@ -83,6 +78,7 @@ class PostgresKeysTest {
                 true,
                 "replica",
                 true,
+                true,
                 176,
                 4,
                 List.of(
@@ -100,7 +96,8 @@ class PostgresKeysTest {
     assertThat(cluster.primary()).map(Server::name).hasValue("pg-2");
     assertThat(cluster.servers().get(0))
         .isEqualTo(
-            new Server("pg-1", "10.0.0.1:5432", false, true, "running", true, 384, -1, List.of()));
+            new Server(
+                "pg-1", "10.0.0.1:5432", false, true, "running", true, true, 384, -1, List.of()));
   }
 
   @Test
@@ -176,5 +173,84 @@ class PostgresKeysTest {
     assertThat(find().clusters())
         .extracting(PostgresCluster::name)
         .containsExactlyInAnyOrder("x", "y");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          4.1.4  | "replication_state":"streaming"                                       | true  | 1
+          4.1.4  | "timeline":1                                                          | false | 0
+          3.0.4  | "timeline":1                                                          | false | 0
+          10.0.0 | "timeline":1                                                          | false | 0
+          4.1.4  | "replication_state":"in archive recovery"                             | false | 0
+          3.0.2  | "timeline":1                                                          | true  | 1
+          3.0.2  | "timeline":2                                                          | false | 0
+          3.0.2  | "role":"master"                                                       | false | 0
+          3.0.2  | "tags":{"nofailover":true}                                            | true  | 0
+          4.1.4  | "replication_state":"streaming","tags":{"failover_priority":0}        | true  | 0
+          4.1.4  | "replication_state":"streaming","tags":{"nofailover":false}           | true  | 1
+          """)
+  void aPatroniStandbyIsJudgedByWhatItsVersionReports(
+      String version, String fields, boolean well, int candidates) throws Exception {
+    patroni("/service/lab/");
+    put(
+        "/service/lab/members/pg-1",
+        "{\"state\":\"running\",\"version\":\"" + version + "\"," + fields + "}");
+    assertThat(table.cluster().servers().get(0).well()).isEqualTo(well);
+    assertThat(table.cluster().candidates()).isEqualTo(candidates);
+  }
+
+  @Test
+  void aPatroniStandbyLagsByWhatItHasNotReplayed() throws Exception {
+    patroni("/service/lab/");
+    put(
+        "/service/lab/members/pg-1",
+        "{\"state\":\"running\",\"xlog_location\":50622384,\"replay_lsn\":384}");
+    assertThat(table.cluster().servers().get(0).lagBytes()).isEqualTo(50_622_000);
+  }
+
+  @Test
+  void inPatronisSynchronousModeOnlyASynchronousStandbyCouldTakeOver() throws Exception {
+    patroni("/service/lab/");
+    put("/service/lab/sync", "{\"leader\":\"pg-2\",\"sync_standby\":null}");
+    assertThat(table.cluster().candidates()).isZero();
+    put("/service/lab/sync", "{}");
+    assertThat(table.cluster().candidates()).isOne();
+  }
+
+  @Test
+  void patronisHistoryHasTheEndsOfTimelines() throws Exception {
+    patroni("/service/lab/");
+    put(
+        "/service/lab/history",
+        "[[1,9,\"x\"],7,[2,9,\"x\",\"soon\",\"pg-1\"],[3,9,\"x\",\"1970-01-01T01:00:02.5+01:00\",\"pg-2\"]]");
+    assertThat(table.cluster().history())
+        .containsExactly(
+            new Promotion(4, 2_500, "pg-1", "pg-2", -1, "", false),
+            new Promotion(3, -1, "", "pg-1", -1, "", false),
+            new Promotion(2, -1, "", "", -1, "", false));
+  }
+
+  @Test
+  void theNewestPromotionsAreFoundWhereverTheRingHasThem() throws Exception {
+    ralePg("main");
+    for (int timeline = 1; timeline <= 104; timeline++) {
+      put("pg/main/history/" + timeline % 100, "tl=" + timeline);
+    }
+    assertThat(table.cluster().history())
+        .extracting(Promotion::timeline)
+        .hasSize(10)
+        .startsWith(104L)
+        .endsWith(95L);
+  }
+
+  @Test
+  void aServerThatWasLeftOutIsNotCalledMissing() throws Exception {
+    table.healthy().put("pg/main/server/pg3", "");
+    assertThat(table.cluster().missing()).containsExactly("pg3");
+    put("pg/main/node/pg3", "x".repeat(65 << 10));
+    assertThat(table.cluster().missing()).isEmpty();
   }
 }

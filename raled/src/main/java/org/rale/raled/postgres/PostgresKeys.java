@@ -1,4 +1,4 @@
-package org.rale.raled.page;
+package org.rale.raled.postgres;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,6 +11,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
+import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -21,14 +22,14 @@ import org.rale.request.Response;
  * <p>The search goes directory by directory, where a slash ends a directory's name. So unrelated
  * keys cost little, however many there are.
  */
-final class PostgresKeys {
-  /** The most clusters that are shown. */
+public final class PostgresKeys {
+  /** The most clusters that are read. */
   private static final int MAX_CLUSTERS = 100;
 
-  /** The most servers of a cluster that are shown. */
+  /** The most servers of a cluster that are read. */
   private static final int MAX_SERVERS = 20;
 
-  /** How often the table is read at most for one page. */
+  /** How often the table is read at most for one search. */
   private static final int MAX_READS = 500;
 
   /** How many keys are read at a time to find the next directory. */
@@ -37,7 +38,13 @@ final class PostgresKeys {
   /** Agents write far shorter values. Longer values are skipped. */
   private static final int MAX_VALUE_BYTES = 64 << 10;
 
-  /** No more clusters are looked for once the values for one page are longer than this. */
+  /** The most keys that are read of a directory of records. rale-pg keeps 100 promotions. */
+  private static final int MAX_RECORDS = 100;
+
+  /** Longer records are skipped. */
+  private static final int MAX_RECORD_BYTES = 1 << 10;
+
+  /** No more clusters are looked for once the values of one search are longer than this. */
   private static final int MAX_BYTES = 4 << 20;
 
   /**
@@ -48,6 +55,9 @@ final class PostgresKeys {
   private static final Bytes PATRONI = Bytes.utf8(Patroni.ROOT);
 
   private static final int READ_TIMEOUT_MS = 1_000;
+
+  /** Long enough for a round trip to the leader, and short enough for a scrape. */
+  private static final int CONFIRM_TIMEOUT_MS = 1_000;
 
   /** Makes a cluster of its keys. Returns null if they are not the keys of one. */
   private interface Agent {
@@ -65,7 +75,7 @@ final class PostgresKeys {
   }
 
   /** How much of the table was searched. */
-  enum Extent {
+  public enum Extent {
     ALL,
     /** The default prefixes of rale-pg and Patroni. No cluster was found elsewhere. */
     USUAL_PLACES,
@@ -74,10 +84,20 @@ final class PostgresKeys {
   }
 
   /** The result of a search. */
-  record Found(List<PostgresCluster> clusters, Extent extent) {}
+  public record Found(List<PostgresCluster> clusters, Extent extent) {}
+
+  /**
+   * Waits up to a second until this node's table has all acknowledged writes, and returns whether
+   * it has. Knowing a leader is not enough: the node may be catching up, or have just been cut off.
+   */
+  public static boolean confirmCurrent(RequestHandler requests) {
+    Step any = new Step.Read(KeyRange.of(Bytes.utf8(RalePg.ROOT)), 1, 0);
+    Request read = new Request.Read(new Step.Branch(List.of(any)), /* local= */ false);
+    return Blocking.ask(requests, read, CONFIRM_TIMEOUT_MS) instanceof Response.NestedTxn;
+  }
 
   /** Searches the table. Takes up to a second if the node is busy, and many turns of its loop. */
-  static Found find(RequestHandler requests) {
+  public static Found find(RequestHandler requests) {
     PostgresKeys keys = new PostgresKeys(requests);
     // The usual namespace comes first, in case there is much else.
     boolean usual = keys.findRalePg() && keys.findPatroni(PATRONI, PATRONI.length(), MAX_DEPTH - 1);
@@ -92,7 +112,7 @@ final class PostgresKeys {
   private boolean findRalePg() {
     Bytes root = Bytes.utf8(RalePg.ROOT);
     for (Bytes at = next(root, root); at != null; at = next(root, after(at))) {
-      add(RalePg::read, at, root.length(), RalePg.KEYS, RalePg.SERVERS);
+      add(RalePg::read, at, root.length(), RalePg.KEYS, RalePg.SERVERS, RalePg.RECORDS);
     }
     return mayContinue();
   }
@@ -105,7 +125,7 @@ final class PostgresKeys {
   private boolean findPatroni(Bytes directory, int above, int depth) {
     for (Bytes at = next(directory, directory); at != null; at = next(directory, after(at))) {
       if (!at.equals(PATRONI)
-          && !add(Patroni::read, at, above, Patroni.KEYS, Patroni.SERVERS)
+          && !add(Patroni::read, at, above, Patroni.KEYS, Patroni.SERVERS, List.of())
           && depth > 1) {
         findPatroni(at, above, depth - 1);
       }
@@ -154,28 +174,40 @@ final class PostgresKeys {
    * Adds the cluster of a directory.
    *
    * @param above how long the part of the path is that the cluster's name leaves out
+   * @param records further directories, which have short values
    * @return whether there is one
    */
-  private boolean add(Agent agent, Bytes directory, int above, List<String> names, String servers) {
+  private boolean add(
+      Agent agent,
+      Bytes directory,
+      int above,
+      List<String> names,
+      String servers,
+      List<String> records) {
     List<Step> steps = new ArrayList<>();
     for (String name : names) {
       steps.add(new Step.Read(KeyRange.of(below(directory, name)), 1, 0));
     }
     steps.add(new Step.Read(KeyRange.startingWith(below(directory, servers)), MAX_SERVERS, 0));
+    for (String name : records) {
+      steps.add(new Step.Read(KeyRange.startingWith(below(directory, name)), MAX_RECORDS, 0));
+    }
+    List<StepResult.Found> results = read(steps);
     Map<String, String> keys = new LinkedHashMap<>();
-    int leftOut = 0;
-    for (StepResult.Found found : read(steps)) {
-      leftOut = found.count();
-      for (StepResult.KeyItem item : found.items()) {
+    for (int step = 0; step < results.size(); step++) {
+      int maxBytes = step > names.size() ? MAX_RECORD_BYTES : MAX_VALUE_BYTES;
+      for (StepResult.KeyItem item : results.get(step).items()) {
         Bytes key = item.key();
         Bytes value = item.item().value();
-        if (value.length() <= MAX_VALUE_BYTES) {
+        if (value.length() <= maxBytes) {
           keys.put(key.slice(directory.length(), key.length()).toText(), value.toText());
           bytesLeft -= key.length() + value.length();
-          leftOut--;
         }
       }
     }
+    int leftOut =
+        results.get(names.size()).count()
+            - (int) keys.keySet().stream().filter(key -> key.startsWith(servers)).count();
     String name = directory.slice(above, directory.length() - 1).toText();
     PostgresCluster cluster = agent.read(name, keys, leftOut);
     if (cluster != null) {
@@ -192,7 +224,7 @@ final class PostgresKeys {
   private List<StepResult.Found> read(List<Step> steps) {
     readsLeft--;
     Request read = new Request.Read(new Step.Branch(steps), /* local= */ true);
-    if (Collector.ask(requests, read, READ_TIMEOUT_MS) instanceof Response.NestedTxn done) {
+    if (Blocking.ask(requests, read, READ_TIMEOUT_MS) instanceof Response.NestedTxn done) {
       return done.result().results().stream().map(StepResult.Found.class::cast).toList();
     }
     answers = false;

@@ -1,4 +1,4 @@
-package org.rale.raled.page;
+package org.rale.raled.io;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A value that all readers share. It is computed on demand, once the previous one is too old. */
-final class Recent<T> {
+public final class Recent<T> {
   private final Supplier<T> source;
   private final long maxAgeNanos;
   private final Executor thread;
@@ -16,13 +16,13 @@ final class Recent<T> {
   /**
    * @param source called by one thread at a time, which it may block
    */
-  Recent(Supplier<T> source, long maxAgeNanos, Executor thread) {
+  public Recent(Supplier<T> source, long maxAgeNanos, Executor thread) {
     this.source = source;
     this.maxAgeNanos = maxAgeNanos;
     this.thread = thread;
   }
 
-  synchronized CompletableFuture<T> get() {
+  public synchronized CompletableFuture<T> get() {
     if (latest == null || (latest.isDone() && System.nanoTime() - computedNanos >= maxAgeNanos)) {
       latest = CompletableFuture.supplyAsync(this::compute, thread);
     }

@@ -1,0 +1,175 @@
+package org.rale.raled.monitoring;
+
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.rale.raled.io.Recent;
+import org.rale.raled.postgres.PostgresCluster;
+import org.rale.raled.postgres.PostgresCluster.Agent;
+import org.rale.raled.postgres.PostgresCluster.Server;
+import org.rale.raled.postgres.PostgresCluster.Trouble;
+import org.rale.raled.postgres.PostgresKeys;
+
+/**
+ * The metrics of the PostgreSQL clusters in the store. A figure that is not known has no series.
+ *
+ * <p>Labels are names that clients wrote. {@link PostgresKeys} bounds their number.
+ */
+final class PostgresSnapshots {
+  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int MAX_NAME_CHARS = 100;
+
+  private enum Gauge {
+    VIEW("1 for what this scrape shows of PostgreSQL: current, partial, stale or forbidden."),
+    HAS_PRIMARY("1 if a server holds the lock and runs as the primary."),
+    FAILOVER_CANDIDATES("The standbys that could take over."),
+    SERVERS_MISSING("The servers of the cluster whose agents don't run."),
+    MAINTENANCE("1 while failover is paused."),
+    ARCHIVE_FAILING("1 while the primary's archive_command fails."),
+    WRITES_WAITING("1 while commits wait because there is no synchronous standby."),
+    TIMELINE("The timeline of the primary, or of the last one."),
+    LAST_PROMOTION_TIMESTAMP_SECONDS("When the current timeline began, in seconds since 1970."),
+    LAST_PROMOTION_PLANNED("1 if it began with a switchover or the first start."),
+    STANDBY_STREAMING("1 if a server other than the primary streams WAL."),
+    STANDBY_LAG_BYTES("The WAL that a standby has not replayed."),
+    STANDBY_LAG_SECONDS("How long a standby has been behind the primary.");
+
+    private final String help;
+
+    Gauge(String help) {
+      this.help = help;
+    }
+  }
+
+  private final MonitoredNode node;
+  private final Recent<Gauges> recent;
+
+  PostgresSnapshots(MonitoredNode node) {
+    this.node = node;
+    this.recent = new Recent<>(() -> read(node), RECENT_NANOS, Runnable::run);
+  }
+
+  /**
+   * Adds the metrics. Blocks while the keys are read, which happens at most once a second.
+   *
+   * @param allowed whether the caller may read the keys
+   */
+  void add(MetricSnapshots.Builder all, boolean allowed) {
+    Gauges gauges;
+    if (!allowed) {
+      gauges = new Gauges().view("forbidden");
+    } else if (node.view().leaderId() < 0) {
+      gauges = new Gauges().view("stale");
+    } else {
+      gauges = recent.get().join();
+    }
+    gauges.points.forEach(
+        (gauge, points) -> {
+          GaugeSnapshot.Builder snapshot =
+              GaugeSnapshot.builder()
+                  .name("rale_pg_" + gauge.name().toLowerCase(Locale.ROOT))
+                  .help(gauge.help);
+          points.forEach(snapshot::dataPoint);
+          all.metricSnapshot(snapshot.build());
+        });
+  }
+
+  private static Gauges read(MonitoredNode node) {
+    Gauges gauges = new Gauges();
+    if (!PostgresKeys.confirmCurrent(node)) {
+      return gauges.view("stale");
+    }
+    PostgresKeys.Found found = PostgresKeys.find(node);
+    boolean whole = found.extent() != PostgresKeys.Extent.PART;
+    // Patroni's /service/a/ and /a/ have the same name, and a duplicate series fails the scrape.
+    Set<Labels> seen = new HashSet<>();
+    for (PostgresCluster cluster : found.clusters()) {
+      Labels labels =
+          Labels.of(
+              "agent",
+              cluster.agent().title.toLowerCase(Locale.ROOT),
+              "pg_cluster",
+              cluster.name());
+      if (fits(cluster) && seen.add(labels)) {
+        gauges.cluster(cluster, labels);
+      } else {
+        whole = false;
+      }
+    }
+    return gauges.view(whole ? "current" : "partial");
+  }
+
+  /** A server that was left out may be the primary, so the rest would raise false alarms. */
+  private static boolean fits(PostgresCluster cluster) {
+    return cluster.leftOut() == 0
+        && cluster.name().length() <= MAX_NAME_CHARS
+        && cluster.servers().stream().allMatch(server -> server.name().length() <= MAX_NAME_CHARS);
+  }
+
+  /** The series of one reading. */
+  private static final class Gauges {
+    final Map<Gauge, List<GaugeDataPointSnapshot>> points = new EnumMap<>(Gauge.class);
+
+    Gauges view(String state) {
+      flag(Gauge.VIEW, Labels.of("state", state), true);
+      return this;
+    }
+
+    void cluster(PostgresCluster cluster, Labels labels) {
+      flag(Gauge.HAS_PRIMARY, labels, cluster.hasPrimary());
+      flag(Gauge.MAINTENANCE, labels, cluster.paused());
+      number(Gauge.FAILOVER_CANDIDATES, labels, cluster.candidates());
+      number(Gauge.TIMELINE, labels, cluster.timeline());
+      cluster
+          .lastPromotion()
+          .ifPresent(
+              last -> {
+                number(
+                    Gauge.LAST_PROMOTION_TIMESTAMP_SECONDS,
+                    labels,
+                    Math.floorDiv(last.epochMs(), 1000));
+                if (!last.cause().isEmpty()) {
+                  flag(Gauge.LAST_PROMOTION_PLANNED, labels, last.planned());
+                }
+              });
+      if (cluster.agent() == Agent.RALE_PG) {
+        number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
+        if (cluster.primary().isPresent()) {
+          flag(Gauge.ARCHIVE_FAILING, labels, cluster.troubles().contains(Trouble.ARCHIVE_FAILS));
+          flag(Gauge.WRITES_WAITING, labels, cluster.troubles().contains(Trouble.WRITES_WAIT));
+        }
+      }
+      // Without a primary, there is nothing to stream from or to lag behind.
+      for (Server server : cluster.servers()) {
+        if (cluster.hasPrimary() && !server.primary()) {
+          Labels standby = labels.add("server", server.name());
+          flag(Gauge.STANDBY_STREAMING, standby, server.well());
+          number(Gauge.STANDBY_LAG_BYTES, standby, server.lagBytes());
+          number(Gauge.STANDBY_LAG_SECONDS, standby, server.lagSeconds());
+        }
+      }
+    }
+
+    private void flag(Gauge gauge, Labels labels, boolean value) {
+      number(gauge, labels, value ? 1 : 0);
+    }
+
+    private void number(Gauge gauge, Labels labels, long value) {
+      if (value >= 0) {
+        points
+            .computeIfAbsent(gauge, unused -> new ArrayList<>())
+            .add(GaugeDataPointSnapshot.builder().value((double) value).labels(labels).build());
+      }
+    }
+  }
+}

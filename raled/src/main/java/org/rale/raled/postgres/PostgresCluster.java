@@ -1,0 +1,145 @@
+package org.rale.raled.postgres;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A PostgreSQL cluster, as its agents describe it in the store. The verdicts are those of {@code
+ * rale-pg check}.
+ *
+ * @param chosen the server that holds the leader lock, or empty. It may not be primary yet
+ * @param paused whether an operator has paused failover
+ * @param servers by name. Those that are gone have taken their keys with them
+ * @param leftOut how many more servers there are
+ * @param missing the servers that belong to the cluster, but whose agents don't run. Patroni keeps
+ *     no record of them
+ * @param timeline that of the primary, or of the last one; -1 if it is not known
+ * @param history the latest promotions, newest first
+ * @param troubles what the primary's agent reports. Patroni reports none of these
+ */
+public record PostgresCluster(
+    Agent agent,
+    String name,
+    String chosen,
+    boolean paused,
+    List<Server> servers,
+    int leftOut,
+    List<String> missing,
+    long timeline,
+    List<Promotion> history,
+    Set<Trouble> troubles) {
+  public static final long UNKNOWN = -1;
+
+  private static final int MAX_HISTORY = 10;
+
+  /** A condition of a primary that runs. */
+  public enum Trouble {
+    ARCHIVE_FAILS,
+    /** Commits wait for a synchronous standby, and there is none. */
+    WRITES_WAIT
+  }
+
+  /**
+   * A server became the primary. Figures are -1 and texts empty if they are not known.
+   *
+   * @param epochMs by the clock of the new primary
+   * @param outageMs about how long no server accepted writes
+   * @param planned whether it is known that no failure caused it
+   */
+  public record Promotion(
+      long timeline,
+      long epochMs,
+      String from,
+      String to,
+      long outageMs,
+      String cause,
+      boolean planned) {}
+
+  /** The program that looks after PostgreSQL. */
+  public enum Agent {
+    RALE_PG("rale-pg", "rale-pg status", "rale-pg resume", "journalctl -u rale-pg -n 50"),
+    PATRONI(
+        "Patroni",
+        "patronictl -c /etc/patroni/config.yml list",
+        "patronictl -c /etc/patroni/config.yml resume",
+        "journalctl -u patroni -n 50");
+
+    public final String title;
+
+    /** The command that tells more. */
+    public final String status;
+
+    /** The command that ends a pause. */
+    public final String resume;
+
+    /** The command that shows its log on a server. */
+    public final String log;
+
+    Agent(String title, String status, String resume, String log) {
+      this.title = title;
+      this.status = status;
+      this.resume = resume;
+      this.log = log;
+    }
+  }
+
+  /**
+   * A PostgreSQL server. Figures are -1 if they are not known.
+   *
+   * @param primary whether it runs as the primary, even if it does not answer at the moment
+   * @param well whether it fills its role: takes writes, or follows the primary
+   * @param state in the words of its agent. It is shown if the server is not well
+   * @param synchronous whether the primary's commits wait for it
+   * @param candidate whether it is a standby that could take over
+   * @param lagBytes how much WAL it has not replayed
+   * @param lagSeconds for how long
+   * @param notes further messages of its agent
+   */
+  public record Server(
+      String name,
+      String address,
+      boolean primary,
+      boolean well,
+      String state,
+      boolean synchronous,
+      boolean candidate,
+      long lagBytes,
+      long lagSeconds,
+      List<String> notes) {
+    public Server {
+      notes = List.copyOf(notes);
+    }
+  }
+
+  public PostgresCluster {
+    servers = List.copyOf(servers);
+    missing = List.copyOf(missing);
+    history =
+        history.stream()
+            .sorted(Comparator.comparingLong(Promotion::timeline).reversed())
+            .limit(MAX_HISTORY)
+            .toList();
+    troubles = Set.copyOf(troubles);
+  }
+
+  public Optional<Server> primary() {
+    return servers.stream().filter(Server::primary).findFirst();
+  }
+
+  /** Returns whether there is a primary that answers its agent. */
+  public boolean hasPrimary() {
+    return primary().filter(Server::well).isPresent();
+  }
+
+  /** Returns the number of standbys that could take over. */
+  public long candidates() {
+    return servers.stream().filter(Server::candidate).count();
+  }
+
+  /** Returns the promotion that began the current timeline, if an agent has recorded it. */
+  public Optional<Promotion> lastPromotion() {
+    return history.stream().findFirst().filter(newest -> newest.timeline() >= timeline);
+  }
+}

@@ -1,0 +1,10 @@
+/**
+ * Reads what rale-pg and Patroni keep in the store, for the page and the metrics.
+ *
+ * <p>{@link org.rale.raled.postgres.PostgresKeys} finds the keys, and makes a {@link
+ * org.rale.raled.postgres.PostgresCluster} of each agent's own format.
+ */
+@NullMarked
+package org.rale.raled.postgres;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,37 @@
+package org.rale.raled.page;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.Collectors;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.raled.postgres.FakeTable;
+
+class PostgresDiagnosisTest {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          node/pg1   | state=primary lsn=900000000               | ''
+          node/pg1   | state=busy                                | BROKEN: pg1 answers slowly
+          node/pg1   | state=replica streaming=1                 | BROKEN has no primary
+          node/pg1   | state=primary says=writes~wait~because    | BROKEN: writes wait for a standby
+          node/pg1   | state=primary warn0=archive_command~fails | WARNING: pg1 needs care
+          node/pg2   | state=replica streaming=1 lag=10          | WARNING: pg2 is far behind
+          node/pg2   | state=replica streaming=1 lead=off        | WARNING has no standby that could take over
+          node/pg2   | state=replica streaming=0                 | WARNING: pg2 does not follow the primary, WARNING has no standby that could take over
+          sync       | pg1 -                                     | WARNING has no standby that could take over
+          server/pg3 | conn=10.0.0.3:5432                        | WARNING: pg3 is missing
+          pause      | 1                                         | WARNING is paused for maintenance
+          """)
+  void aChangeOfAHealthyClusterHasItsFindings(String key, String value, String findings)
+      throws Exception {
+    FakeTable table = new FakeTable().healthy().put("pg/main/" + key, value);
+    assertThat(
+            PostgresDiagnosis.of(table.cluster()).stream()
+                .map(finding -> finding.what().replace("PostgreSQL main", finding.level().name()))
+                .collect(Collectors.joining(", ")))
+        .isEqualTo(findings);
+  }
+}

@@ -1,0 +1,47 @@
+package org.rale.raled.postgres;
+
+import org.rale.bytes.Bytes;
+import org.rale.dstore.DStore;
+import org.rale.dstore.Origin;
+import org.rale.dstore.Outcome;
+import org.rale.dstore.StoreCodec;
+import org.rale.dstore.StoreCommand;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** A node's table, with the keys that a test writes. */
+public final class FakeTable {
+  private final DStore table = new DStore();
+
+  public FakeTable put(String key, String value) throws Exception {
+    StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), Bytes.utf8(value), 0);
+    table.apply(table.appliedIndex() + 1, StoreCodec.encode(put));
+    return this;
+  }
+
+  /** Writes the healthy cluster "main" of rale-pg, which has failed over from pg2 to pg1. */
+  public FakeTable healthy() throws Exception {
+    return put("pg/main/primary", "pg1 8a1 17")
+        .put("pg/main/sync", "pg1 pg2")
+        .put("pg/main/position", "3 5000")
+        .put("pg/main/node/pg1", "state=primary tl=3 lsn=5000")
+        .put("pg/main/node/pg2", "state=replica tl=3 streaming=1 replay=4000 lag=2 lead=on")
+        .put("pg/main/server/pg1", "conn=10.0.0.1:5432")
+        .put("pg/main/server/pg2", "conn=10.0.0.2:5432")
+        .put(
+            "pg/main/history/3",
+            "at=1700000000500 tl=3 from=pg2 to=pg1 outage=11200 cause=the~lock~ended");
+  }
+
+  public Response read(Request request) {
+    Outcome.NestedTxn done = (Outcome.NestedTxn) table.read(((Request.Read) request).txn());
+    return new Response.NestedTxn(table.appliedIndex(), done.result());
+  }
+
+  /** Returns the first cluster. */
+  public PostgresCluster cluster() {
+    return PostgresKeys.find((request, timeoutMs, reply) -> reply.accept(read(request)))
+        .clusters()
+        .get(0);
+  }
+}
