@@ -42,6 +42,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <jmh.version>1.37</jmh.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
+    <checker-qual.version>3.55.1</checker-qual.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
 
@@ -223,13 +224,6 @@
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>
         <version>${pgjdbc.version}</version>
-        <exclusions>
-          <!-- Annotations for a static checker. -->
-          <exclusion>
-            <groupId>org.checkerframework</groupId>
-            <artifactId>checker-qual</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
