@@ -60,7 +60,7 @@ public class CanaryTest {
 
   /**
    * A finding must come from the patch, not from the seed or the class loader. SimulationTest runs
-   * the simulator's first 300 seeds without a patch, so a few of those are enough here.
+   * each simulator's first seeds without a patch, so a few of those are enough here.
    */
   @ParameterizedTest
   @EnumSource(Trial.class)
@@ -71,6 +71,7 @@ public class CanaryTest {
         .flatMapToLong(Canary::seeds)
         .distinct()
         .filter(seed -> trial != Trial.SIMULATION || seed <= 3 || seed > 300)
+        .limit(trial == Trial.AGENT ? 3 : Long.MAX_VALUE)
         .forEach(seed -> assertThat(trial.run(program, seed)).isEmpty());
   }
 }

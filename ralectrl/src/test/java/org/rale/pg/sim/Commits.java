@@ -52,13 +52,33 @@ final class Commits {
         || (primary.policy.mode() != Policy.Mode.OFF
             && world.store.state().get(Key.SYNC).word(0).equals(primary.name))) {
       stint.promised = stint.acknowledged;
+      requireOnStandby(stint, world.store.state());
       if (stint != latest && !stint.abandoned && forcedTo.isEmpty()) {
         requirePromised(stint, latest.upTo(latest.end));
       }
     }
   }
 
+  /** The standby on record may be promoted at any moment. */
+  private void requireOnStandby(Stint stint, ClusterState state) {
+    Machine standby = world.machine(state.synchronousStandby());
+    if (standby != null
+        && standby.disk != null
+        && stint.promised > stint.destroyed
+        && state.get(Key.SYNC).word(0).equals(stint.writer)
+        && !standby.disk.log.contains(stint.upTo(stint.promised))) {
+      throw new SimFailure(
+          "the store names "
+              + standby
+              + ", which lacks the commit at "
+              + stint.upTo(stint.promised));
+    }
+  }
+
   void storeChanged(ClusterState before, ClusterState after) {
+    if (latest != null && before.get(Key.SYNC).revision() != after.get(Key.SYNC).revision()) {
+      requireOnStandby(latest, after);
+    }
     if (before.has(Key.SYNC) && !after.has(Key.SYNC) && modes.contains(Policy.Mode.OFF)) {
       world.stints.forEach(stint -> stint.promised = 0);
     }
@@ -117,7 +137,7 @@ final class Commits {
     }
     Log wanted = world.logAt(reported);
     long lag = wanted == null ? 0 : wanted.end() - base.shared(wanted);
-    if (lag > world.plan.maximumLag() + Log.PAGE) {
+    if (lag > world.plan.maximumLag() + Log.PAGE && !primary.name.equals(forcedTo)) {
       throw new SimFailure(primary + " lacks " + lag + " bytes of the last reported position");
     }
     if (primary.name.equals(switchedTo) && latest != null) {

@@ -47,16 +47,16 @@ final class Exchange {
   private void write(Update update) {
     long delay = latency();
     try {
-      if (isLost()) {
+      StoreCommand.Txn txn = Contracts.checked(store.client.prepare(update));
+      boolean held = world.faults.holds(machine, update, () -> applyLate(txn));
+      if (held || isLost()) {
         writeError = "raled did not answer";
         delay = timeout();
-        if (!store.isDown() && world.dice.chance(0.7)) {
-          StoreCommand.Txn txn = Contracts.checked(store.client.prepare(update));
-          store.lateWritesUntil = world.now() + world.plan.ttlMs();
+        store.lateWritesUntil = world.now() + world.plan.ttlMs();
+        if (!held && !store.isDown() && world.dice.chance(0.7)) {
           world.after(0, world.dice.chance(0.3) ? 0 : world.plan.ttlMs(), () -> applyLate(txn));
         }
       } else {
-        StoreCommand.Txn txn = Contracts.checked(store.client.prepare(update));
         written = ((Response.Txn) store.ask(new Request.Change(txn))).succeeded();
       }
     } catch (Failure e) {

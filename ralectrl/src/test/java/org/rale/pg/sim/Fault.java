@@ -24,6 +24,8 @@ enum Fault {
   BACKENDS_CRASH(Trouble.BACKENDS_CRASH),
   POSTMASTER_CRASHES(Trouble.POSTMASTER_CRASHES),
   JOBS_FAIL(Trouble.JOBS_FAIL),
+  /** A write that names a synchronous standby arrives only when the primary is gone. */
+  SYNC_WRITE_HELD,
   POSTGRES_KILLED,
   POSTGRES_HANGS,
   SESSIONS_REFUSED,

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Update;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.sim.Dice;
@@ -35,6 +36,7 @@ final class Faults {
   private final Map<Machine, Disk> snapshots = new HashMap<>();
   private boolean active;
   private int aimed;
+  private boolean holdsSyncWrite;
 
   /**
    * @param omitted the kinds that are drawn but not carried out, to shrink a failing run
@@ -56,7 +58,9 @@ final class Faults {
 
   private void strikeAtRandom() {
     if (active) {
-      world.machines.stream().filter(machine -> dice.chance(0.3)).forEach(this::takeSnapshot);
+      world.machines.stream()
+          .filter(machine -> machine.postgres != null && dice.chance(0.3))
+          .forEach(this::takeSnapshot);
       Machine primary = world.primary();
       strike(primary != null && dice.chance(0.4) ? primary : dice.pick(world.machines));
       world.schedule.after(dice.between(0, 2 * world.plan.faultGapMs()), this::strikeAtRandom);
@@ -84,7 +88,7 @@ final class Faults {
   }
 
   void aim(Moment moment, @Nullable Machine machine) {
-    if (moment == Moment.SHUT_DOWN) {
+    if (moment == Moment.SHUT_DOWN || (moment == Moment.SYNC_CHANGED && machine != null)) {
       takeSnapshot(machine);
     }
     if (active && aimed < MOST_AIMED && dice.chance(world.plan.aim())) {
@@ -99,6 +103,41 @@ final class Faults {
             }
           });
     }
+  }
+
+  /**
+   * Returns whether this update is held up. The standby that it names is then locked out, and the
+   * primary loses power after it has had time to go on alone.
+   */
+  boolean holds(Machine primary, Update update, Runnable arrival) {
+    Machine standby = active && holdsSyncWrite ? namedStandby(update) : null;
+    if (standby == null || standby.postgres == null) {
+      return false;
+    }
+    holdsSyncWrite = false;
+    world.saw(Seen.SYNC_WRITE_HELD);
+    standby.postgres.recovery.disconnect();
+
+    standby.suffer(Trouble.WRONG_PASSWORD, 5000);
+    world.after(
+        2000,
+        4000,
+        () -> {
+          if (active) {
+            strike(Fault.POWER_LOST, primary, 2 * world.plan.ttlMs());
+          }
+          arrival.run();
+        });
+    return true;
+  }
+
+  private @Nullable Machine namedStandby(Update update) {
+    for (Update.Change change : update.changes()) {
+      if (change.path().equals(Key.SYNC.path()) && change.value() != null) {
+        return world.machine(change.value().substring(change.value().indexOf(' ') + 1));
+      }
+    }
+    return null;
   }
 
   private void takeSnapshot(Machine machine) {
@@ -129,6 +168,7 @@ final class Faults {
     }
     switch (fault) {
       case STORE_OUTAGE -> world.store.fail(forMs);
+      case SYNC_WRITE_HELD -> holdsSyncWrite = true;
       case RESTORE_HANGS -> world.timelines.excuseForeign();
       case POWER_LOST -> machine.losePower(forMs);
       case SNAPSHOT_RESTORED -> restoreSnapshot(machine, forMs);
@@ -144,7 +184,7 @@ final class Faults {
       case REINIT ->
           machine.reinit |=
               machine.disk != null && world.primary() != null && world.primary() != machine;
-      case FORCED_FAILOVER -> world.operator.forceIfStuck(machine);
+      case FORCED_FAILOVER -> watchForDeadlock(until + world.plan.ttlMs());
       default -> {
         if (machine.agent != null) {
           strikeAgent(fault, machine.agent, forMs);
@@ -153,6 +193,13 @@ final class Faults {
           strikePostgres(fault, machine.postgres, until);
         }
       }
+    }
+  }
+
+  private void watchForDeadlock(long until) {
+    if (active && world.now() < until) {
+      world.operator.forceIfStuck(dice.pick(world.machines));
+      world.after(200, 1000, () -> watchForDeadlock(until));
     }
   }
 
@@ -223,6 +270,11 @@ final class Faults {
     if (snapshot != null) {
       world.saw(Seen.SNAPSHOT_RESTORED);
       machine.replaceDisk(snapshot.snapshot(), downMs);
+      // A restored standby is most dangerous if the primary never sees it again.
+      Machine primary = world.primary();
+      if (primary != null && dice.chance(0.3)) {
+        strike(Fault.POWER_LOST, primary, downMs + 2 * world.plan.ttlMs());
+      }
     }
   }
 

@@ -15,6 +15,7 @@ import org.rale.sim.Dice;
  * @param archive whether WAL is archived
  */
 record Plan(
+    long seed,
     int servers,
     Policy.Mode mode,
     long ttlMs,
@@ -30,7 +31,8 @@ record Plan(
   static final long START_TIMEOUT_MS = 15_000;
 
   /** A few kinds of faults at a high rate reach states that all kinds together never reach. */
-  static Plan draw(Dice dice) {
+  static Plan draw(long seed, Dice dice) {
+    Theme theme = Theme.of(seed);
     long ttl = 1000 * (dice.chance(0.7) ? dice.between(5, 10) : dice.between(11, 20));
     double share = dice.pick(List.of(0.06, 0.12, 0.25, 0.6));
     List<Fault> faults = new ArrayList<>();
@@ -40,17 +42,18 @@ record Plan(
       }
     }
     return new Plan(
-        dice.pick(List.of(2, 2, 2, 3, 3, 3, 3, 4, 5)),
-        dice.pick(List.of(Policy.Mode.values())),
+        seed,
+        dice.pick(theme != null ? List.of(2, 2, 3) : List.of(2, 2, 2, 3, 3, 3, 3, 4, 5)),
+        theme != null ? theme.mode : dice.pick(List.of(Policy.Mode.values())),
         ttl,
         ttl >= 7000 && dice.chance(0.3) ? 2500 : 1500,
         dice.pick(List.of(32L << 10, 256L << 10, 1L << 20)),
-        List.copyOf(faults),
+        theme != null ? theme.faults : List.copyOf(faults),
         dice.between(30_000, 60_000),
         dice.pick(List.of(2_000L, 5_000L, 10_000L)),
-        dice.pick(List.of(0.0, 0.1, 0.3, 0.6)),
+        theme != null ? 0.6 : dice.pick(List.of(0.0, 0.1, 0.3, 0.6)),
         dice.pick(List.of(0.02, 0.2, 0.6)),
-        dice.chance(0.6));
+        theme != null ? theme.archive : dice.chance(0.6));
   }
 
   Policy policy(String node, Policy.Mode ownMode, boolean mayLead) {

@@ -74,9 +74,9 @@ final class Startup {
     return promoteTo != 0 && !byHand && world.now() - progressAt <= 200;
   }
 
-  /** Returns the WAL that a session sees. The received position is unknown after a start. */
-  Log visible() {
-    return hasReceived ? disk.log : disk.log.cut(replayed);
+  /** Returns the end of the WAL for a session. The received position is unknown after a start. */
+  long visibleEnd() {
+    return hasReceived ? disk.log.end() : replayed;
   }
 
   void follow(Address address) {

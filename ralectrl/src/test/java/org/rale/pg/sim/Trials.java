@@ -16,6 +16,16 @@ final class Trials {
 
   private static final long FAILOVER_SLACK_MS = 3_000;
 
+  private static final List<Fault> OBSTACLES =
+      List.of(
+          Fault.REPLAY_BLOCKED,
+          Fault.RESTORE_HANGS,
+          Fault.SLOW_CHECKPOINT,
+          Fault.SLOW_REPLAY,
+          Fault.SESSIONS_REFUSED,
+          Fault.BACKENDS_CRASH,
+          Fault.POSTGRES_HANGS);
+
   private final World world;
   private final Dice dice;
 
@@ -93,7 +103,7 @@ final class Trials {
 
   /** Tries one piece of daily work. */
   void maintain() {
-    int choice = dice.below(8);
+    long choice = world.plan.seed() % 9;
     if (choice > 3) {
       return;
     }
@@ -136,14 +146,17 @@ final class Trials {
     String synchronous = world.store.state().synchronousStandby();
     Machine target = synchronous.isEmpty() ? standbyOf(primary) : world.machine(synchronous);
     world.faults.strike(dice.pick(List.of(Fault.LOGICAL_SENDER, Fault.BULK_LOAD)), primary, 0);
+    Postgres before = primary.postgres;
     world.operator.switchover(target.name);
     world.await(
         25_000,
         () ->
             target.isWritable()
                 || (world.primary() == primary && !world.store.state().has(Key.SWITCHOVER)));
-    boolean refused = primary.isWritable() && world.store.state().has(Key.SWITCHOVER_REFUSAL);
-    require(target.isWritable() || refused, "the switchover is neither done nor refused");
+    boolean refused = primary.postgres == before && world.store.state().has(Key.SWITCHOVER_REFUSAL);
+    require(
+        target.isWritable() || refused,
+        "the switchover is neither done, nor refused while writes go on");
   }
 
   private Machine standbyOf(Machine primary) {
@@ -155,18 +168,8 @@ final class Trials {
     Machine primary = calmDown();
     long limit = world.plan.ttlMs() + FAILOVER_SLACK_MS;
     List<Machine> standbys = world.machines.stream().filter(machine -> machine != primary).toList();
-    Fault drawn =
-        dice.chance(0.5)
-            ? Fault.POWER_LOST
-            : dice.pick(
-                List.of(
-                    Fault.REPLAY_BLOCKED,
-                    Fault.RESTORE_HANGS,
-                    Fault.SLOW_CHECKPOINT,
-                    Fault.SLOW_REPLAY,
-                    Fault.SESSIONS_REFUSED,
-                    Fault.BACKENDS_CRASH,
-                    Fault.POSTGRES_HANGS));
+    int turn = (int) (world.plan.seed() % (2 * OBSTACLES.size()));
+    Fault drawn = turn < OBSTACLES.size() ? OBSTACLES.get(turn) : Fault.POWER_LOST;
     // Between two crashes, a busy primary may get further ahead than a small maximum_lag allows.
     boolean tight =
         primary.policy.mode() == Policy.Mode.OFF && world.plan.maximumLag() < Log.SEGMENT;

@@ -186,13 +186,14 @@ final class Visits {
   }
 
   private Wal wal(Server server, Disk disk) {
+    long lsn = disk.log.end();
     if (server instanceof Server.Standby) {
-      return machine.postgres.recovery.visible().wal();
-    } else if (server instanceof Server.Primary) {
-      return disk.log.wal();
+      lsn = machine.postgres.recovery.visibleEnd();
+    } else if (server instanceof Server.Stopped && disk.ending == Server.Ending.CLEAN) {
+      lsn -= Log.RECORD;
+    } else if (!(server instanceof Server.Primary)) {
+      lsn -= lsn % Log.PAGE;
     }
-    long end = disk.log.end();
-    long lsn = disk.ending == Server.Ending.CLEAN ? end - Log.RECORD : end - end % Log.PAGE;
     return new Wal(new Position(disk.log.timeline(), lsn), disk.log.stint().forks);
   }
 

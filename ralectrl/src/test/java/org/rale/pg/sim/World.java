@@ -46,7 +46,7 @@ final class World {
 
   World(long seed, Set<Fault> omitted, boolean traced) {
     dice = new Dice(seed);
-    plan = Plan.draw(dice.split());
+    plan = Plan.draw(seed, dice.split());
     events = traced ? new ArrayList<>() : null;
     store = new Store(this);
     faults = new Faults(this, omitted);
