@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.postgres.PostgresCluster.Agent;
@@ -59,10 +60,22 @@ final class RalePg {
     String chosen = word(keys.getOrDefault("primary", ""), 0);
     Map<String, String> holder = nodes.getOrDefault(chosen, Map.of());
     long end = Numbers.parse(holder.get("lsn"));
+    String sync = keys.get("sync");
+    Quorum quorum = Quorum.parse(sync == null ? "" : word(sync, 1));
+    long ready =
+        quorum.standbys().stream()
+            .filter(node -> streams(nodes.getOrDefault(node, Map.of())))
+            .count();
     List<Server> servers = new ArrayList<>();
     nodes.forEach(
-        (node, fields) ->
-            servers.add(server(node, fields, node.equals(chosen), keys.get("sync"), end)));
+        (node, fields) -> {
+          boolean synchronous = quorum.standbys().contains(node);
+          boolean allowed =
+              sync == null
+                  || node.equals(word(sync, 0))
+                  || (synchronous && ready >= quorum.neededForFailover());
+          servers.add(server(node, fields, node.equals(chosen), synchronous, allowed, end));
+        });
     boolean hasPrimary = servers.stream().anyMatch(server -> server.primary() && server.well());
     // A server that was left out can't be told from a missing one.
     List<String> missing =
@@ -121,21 +134,43 @@ final class RalePg {
     return troubles;
   }
 
+  /** The synchronous standbys in the key {@code sync}: a name, or {@code any1(a,b)}. */
+  private record Quorum(List<String> standbys, int required) {
+    private static final Pattern ANY = Pattern.compile("any([0-9]{1,3})\\((.{1,4096})\\)");
+
+    static Quorum parse(String word) {
+      Matcher any = ANY.matcher(word);
+      return any.matches()
+          ? new Quorum(List.of(any.group(2).split(",")), Integer.parseInt(any.group(1)))
+          : new Quorum(List.of(word), 1);
+    }
+
+    int neededForFailover() {
+      return standbys.size() - required + 1;
+    }
+  }
+
+  private static boolean streams(Map<String, String> fields) {
+    return "replica".equals(fields.get("state")) && "1".equals(fields.get("streaming"));
+  }
+
   /**
-   * @param sync the servers that have all acknowledged WAL, the primary first; null if replication
-   *     is asynchronous
+   * @param syncAllows whether the key {@code sync} lets the server be promoted
    * @param end the position of the lock's holder
    */
   private static Server server(
-      String name, Map<String, String> fields, boolean chosen, @Nullable String sync, long end) {
-    boolean synchronous = sync != null && name.equals(word(sync, 1));
-    boolean syncAllows = sync == null || synchronous || name.equals(word(sync, 0));
+      String name,
+      Map<String, String> fields,
+      boolean chosen,
+      boolean synchronous,
+      boolean syncAllows,
+      long end) {
     String state = fields.getOrDefault("state", "");
     // A busy primary did not answer its agent this time.
     boolean busy = chosen && state.equals("busy");
     boolean primary = busy || (chosen && (state.equals("primary") || state.equals("promoted")));
     boolean standby = state.equals("replica");
-    boolean streams = standby && "1".equals(fields.get("streaming"));
+    boolean streams = streams(fields);
     long replayed = Numbers.parse(fields.get("replay"));
     return new Server(
         name,

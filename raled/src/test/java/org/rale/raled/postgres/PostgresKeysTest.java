@@ -221,6 +221,17 @@ class PostgresKeysTest {
   }
 
   @Test
+  void aStandbyOfAQuorumCouldTakeOverOnlyIfEnoughOfThemStream() throws Exception {
+    ralePg("main");
+    put("pg/main/sync", "pg1 any1(pg2) term=7");
+    assertThat(table.cluster().candidates()).isOne();
+    put("pg/main/sync", "pg1 any1(pg2,pg3) term=7");
+    assertThat(table.cluster().candidates()).isZero();
+    put("pg/main/node/pg3", "state=replica streaming=1");
+    assertThat(table.cluster().candidates()).isEqualTo(2);
+  }
+
+  @Test
   void patronisHistoryHasTheEndsOfTimelines() throws Exception {
     patroni("/service/lab/");
     put(
