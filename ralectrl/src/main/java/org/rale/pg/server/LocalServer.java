@@ -100,7 +100,8 @@ public final class LocalServer implements AutoCloseable {
       Path parent = Disk.parent(settings.dataDirectory());
       if (!parent.toFile().mkdirs() && !Files.isWritable(parent)) {
         throw new Problem(
-            "%s, above data_directory, is missing, or %s can't write there: install -d -o %s -m 700 %s"
+            ("%s, above data_directory, is missing, or %s can't write there: "
+                    + "install -d -o %s -m 700 %s")
                 .formatted(parent, Host.user(), Host.user(), parent));
       }
       Disk.createPrivate(settings.stateDirectory());

@@ -60,7 +60,8 @@ final class Locks {
       if (!Processes.await(WAIT_MS, 50, () -> tryLock(channel, file))) {
         long owner = owner(channel);
         throw new Problem(
-            "another rale-pg, %s, runs with this %s: stop it, or give this one a %s of its own in %s"
+            ("another rale-pg, %s, runs with this %s: stop it, or give this one"
+                    + " a %s of its own in %s")
                 .formatted(
                     owner > 0 ? "process " + owner : "on another machine",
                     setting,

@@ -43,8 +43,10 @@ final class Monitor {
           lsn - '0/0', (pg_control_checkpoint()).timeline_id,
           current_setting('synchronous_standby_names'),
           (select string_agg(concat_ws(' ', application_name, coalesce(flush_lsn - '0/0', 0),
-              coalesce(replay_lsn - '0/0', 0), sync_priority), ',' order by flush_lsn desc nulls last)
-            from pg_stat_replication where state = 'streaming' and application_name ~ '^[a-z0-9_-]+$')
+              coalesce(replay_lsn - '0/0', 0), sync_priority),
+              ',' order by flush_lsn desc nulls last)
+            from pg_stat_replication
+            where state = 'streaming' and application_name ~ '^[a-z0-9_-]+$')
         from pg_current_wal_flush_lsn() lsn;
       select current_setting('cluster_name')
       """
@@ -190,7 +192,8 @@ final class Monitor {
       String name = opened.row(PREPARE).text(0);
       if (!name.equals(host.settings().node())) {
         throw new SQLException(
-            "another PostgreSQL, %s, answers in socket_directory at this port: stop it, or correct %s"
+            ("another PostgreSQL, %s, answers in socket_directory at this port: "
+                    + "stop it, or correct %s")
                 .formatted(name, host.settings().file()));
       }
     } catch (SQLException e) {

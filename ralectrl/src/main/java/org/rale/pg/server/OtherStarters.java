@@ -129,7 +129,8 @@ final class OtherStarters {
     if (start.equals("manual")
         && !enabled.contains("postgresql@" + version + "-" + name + ".service")) {
       host.log(
-          "Debian's cluster %s/%s can be started by hand on %s, beside the primary: echo disabled >%s"
+          ("Debian's cluster %s/%s can be started by hand on %s, beside the primary:"
+                  + " echo disabled >%s")
               .formatted(version, name, data, startConf));
       return;
     }

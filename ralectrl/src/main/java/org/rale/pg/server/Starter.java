@@ -143,7 +143,8 @@ final class Starter {
     }
     if (!Files.isWritable(settings.socketDirectory())) {
       throw new Problem(
-          "PostgreSQL can't create its socket in socket_directory, %s: create it, and let %s write there"
+          ("PostgreSQL can't create its socket in socket_directory, %s: create it, "
+                  + "and let %s write there")
               .formatted(settings.socketDirectory(), Host.user()));
     }
     return control;
