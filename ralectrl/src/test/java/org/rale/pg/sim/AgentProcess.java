@@ -39,7 +39,7 @@ final class AgentProcess {
   }
 
   boolean isStopped() {
-    return world.now() < stoppedUntil;
+    return world.now() < stoppedUntil || machine.has(Trouble.SUSPENDED);
   }
 
   /** Runs something in this process: later if it is stopped, and never if it has ended. */
@@ -50,7 +50,8 @@ final class AgentProcess {
           if (ended) {
             return;
           } else if (isStopped()) {
-            after(Math.min(500, stoppedUntil - world.now()), action);
+            long left = stoppedUntil - world.now();
+            after(left > 0 ? Math.min(500, left) : world.dice.between(1, 100), action);
           } else {
             action.run();
           }
@@ -90,6 +91,11 @@ final class AgentProcess {
     setAlarm();
   }
 
+  void resetAlarm() {
+    alarm = Long.MAX_VALUE;
+    setAlarm();
+  }
+
   private void setAlarm() {
     long due = agent.wakeAt();
     if (due < alarm) {
@@ -116,6 +122,13 @@ final class AgentProcess {
       visits.begin(visit.commands());
     } else if (action instanceof Action.Deadline deadline) {
       machine.deadline = deadline.at();
+    } else if (action instanceof Action.ShortLease lease) {
+      if (world.isTraced()
+          && !(lease.grantors().equals(machine.shortLease.grantors())
+              && lease.term() == machine.shortLease.term())) {
+        world.trace(machine, "does", action);
+      }
+      machine.shortLease = lease;
     } else {
       world.trace(machine, "does", action);
       if (action instanceof Action.Fence) {

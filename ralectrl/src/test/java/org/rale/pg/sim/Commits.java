@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Quorum;
 import org.rale.pg.rules.Policy;
 import org.rale.sim.SimFailure;
 
@@ -59,19 +60,23 @@ final class Commits {
     }
   }
 
-  /** The standby on record may be promoted at any moment. */
+  /** The standbys on record may be promoted at any moment. */
   private void requireOnStandby(Stint stint, ClusterState state) {
-    Machine standby = world.machine(state.synchronousStandby());
-    if (standby != null
-        && standby.disk != null
-        && stint.promised > stint.destroyed
-        && state.get(Key.SYNC).word(0).equals(stint.writer)
-        && !standby.disk.log.contains(stint.upTo(stint.promised))) {
+    Quorum quorum = state.quorum();
+    if (quorum.isEmpty()
+        || stint.promised <= stint.destroyed
+        || !state.get(Key.SYNC).word(0).equals(stint.writer)) {
+      return;
+    }
+    Log promised = stint.upTo(stint.promised);
+    int copies = 0;
+    for (String name : quorum.standbys()) {
+      Disk disk = world.machine(name).disk;
+      copies += disk == null || disk.log.contains(promised) ? 1 : 0;
+    }
+    if (copies < quorum.required()) {
       throw new SimFailure(
-          "the store names "
-              + standby
-              + ", which lacks the commit at "
-              + stint.upTo(stint.promised));
+          "the store names " + quorum + ", but " + copies + " have the commit at " + promised);
     }
   }
 

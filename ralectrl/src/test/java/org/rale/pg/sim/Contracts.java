@@ -35,7 +35,7 @@ final class Contracts {
   void received(Input input) {
     steps = second == machine.world.now() / 1000 ? steps + 1 : 1;
     second = machine.world.now() / 1000;
-    require(steps <= MOST_STEPS_PER_SECOND, "spins");
+    require(steps <= MOST_STEPS_PER_SECOND || machine.world.clocksWereWrong, "spins");
     if (input instanceof Input.Visited) {
       visiting = false;
     } else if (input instanceof Input.JobEnded) {
@@ -74,7 +74,10 @@ final class Contracts {
 
   /** Judges a stop or a fence. */
   void interrupts(Postgres postgres) {
-    boolean hasReason = machine.world.now() < machine.disturbedUntil || machine.agent.stopRequested;
+    boolean hasReason =
+        machine.world.now() < machine.disturbedUntil
+            || machine.agent.stopRequested
+            || machine.world.clocksWereWrong;
     require(
         hasReason || !postgres.recovery.isPromotionAdvancing(),
         "ends a promotion that makes progress");

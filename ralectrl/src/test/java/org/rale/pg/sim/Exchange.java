@@ -31,7 +31,8 @@ final class Exchange {
   }
 
   private long latency() {
-    return machine.has(Trouble.STORE_SLOW) ? world.dice.between(50, 1500) : world.dice.latency(4);
+    return store.pauseLeftMs()
+        + (machine.has(Trouble.STORE_SLOW) ? world.dice.between(50, 1500) : world.dice.latency(4));
   }
 
   private boolean isLost() {

@@ -53,7 +53,25 @@ enum Fault {
   MAY_LEAD_CHANGED,
   PAUSE,
   REINIT,
-  FORCED_FAILOVER;
+  FORCED_FAILOVER,
+  SUSPENDED,
+  MACHINE_PAUSED,
+  AGENT_PAUSED,
+  STORE_PAUSED,
+  ONE_WAY_CUT,
+  PARTIAL_CUT,
+  /** A standby stops hearing a primary whose agent can't object. */
+  UNHEARD,
+  JITTER(Trouble.JITTER),
+  SLOW_SIGNALS(Trouble.SLOW_SIGNALS),
+  SLOW_DISK(Trouble.SLOW_CHECKPOINT, Trouble.SLOW_REPLAY, Trouble.SLOW_LINK, Trouble.VISITS_HANG),
+  CLOCK_WRONG,
+  FAST_CHANGED;
+
+  static final long LONGEST_PAUSE_MS = 3000;
+
+  /** The faults that only seeds with fast failover have. */
+  static final Set<Fault> FAST = EnumSet.range(SUSPENDED, FAST_CHANGED);
 
   /** The faults that are no reason to stop a promotion. */
   static final Set<Fault> HARMLESS =

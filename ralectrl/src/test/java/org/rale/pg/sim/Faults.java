@@ -19,6 +19,8 @@ final class Faults {
     LOCK_CHANGED,
     SYNC_CHANGED,
     SYNC_NAMES_SET,
+    CHALLENGED,
+    DETACHING,
     SWITCHING,
     SHUT_DOWN,
     PROMOTING,
@@ -33,6 +35,7 @@ final class Faults {
   private final World world;
   private final Dice dice;
   private final Set<Fault> omitted;
+  private final FastFaults fastFaults;
   private final Map<Machine, Disk> snapshots = new HashMap<>();
   private boolean active;
   private int aimed;
@@ -45,6 +48,7 @@ final class Faults {
     this.world = world;
     this.omitted = omitted;
     dice = world.dice.split();
+    fastFaults = new FastFaults(world, dice);
   }
 
   void begin() {
@@ -54,6 +58,10 @@ final class Faults {
 
   void end() {
     active = false;
+  }
+
+  boolean isActive() {
+    return active;
   }
 
   private void strikeAtRandom() {
@@ -73,7 +81,16 @@ final class Faults {
     }
     if (changed(before, after, Key.SYNC)) {
       world.saw(Seen.SYNC_CHANGED);
+      if (after.quorum().required() > 1) {
+        world.saw(Seen.QUORUM_OF_TWO);
+      }
       aim(Moment.SYNC_CHANGED, world.machine(after.get(Key.SYNC).word(dice.below(2))));
+    }
+    if (changed(before, after, Key.SUSPECT) && after.has(Key.SUSPECT)) {
+      world.saw(Seen.CHALLENGED);
+      aim(Moment.CHALLENGED, dice.pick(world.machines));
+    } else if (changed(before, after, Key.SUSPECT) && before.has(Key.PRIMARY)) {
+      world.saw(changed(before, after, Key.PRIMARY) ? Seen.PREEMPTED : Seen.OBJECTED);
     }
     if (changed(before, after, Key.SWITCHOVER) || changed(before, after, Key.HANDOVER)) {
       aim(Moment.SWITCHING, world.machine(after.holder()));
@@ -149,7 +166,9 @@ final class Faults {
   private void strike(Machine machine) {
     Fault fault = dice.pick(world.plan.faults());
     long ttl = world.plan.ttlMs();
-    long forMs = dice.between(100, dice.pick(List.of(1500L, ttl, 2 * ttl, 40_000L)));
+    long forMs =
+        dice.between(
+            100, dice.pick(List.of(1500L, ttl, 2 * ttl, world.plan.fast() ? 3000L : 40_000L)));
     if (!omitted.contains(fault)) {
       strike(fault, machine, forMs);
     }
@@ -162,7 +181,8 @@ final class Faults {
     fault.troubles.forEach(trouble -> machine.suffer(trouble, forMs));
     machine.suspect |= Fault.SUSPICIOUS.contains(fault);
     for (Machine each : world.machines) {
-      if (!Fault.HARMLESS.contains(fault) && (each == machine || fault == Fault.STORE_OUTAGE)) {
+      if (!Fault.HARMLESS.contains(fault)
+          && (each == machine || fault == Fault.STORE_OUTAGE || fault == Fault.STORE_PAUSED)) {
         each.disturbedUntil = Math.max(each.disturbedUntil, until + world.plan.ttlMs());
       }
     }
@@ -186,6 +206,7 @@ final class Faults {
               machine.disk != null && world.primary() != null && world.primary() != machine;
       case FORCED_FAILOVER -> watchForDeadlock(until + world.plan.ttlMs());
       default -> {
+        fastFaults.strike(fault, machine, forMs);
         if (machine.agent != null) {
           strikeAgent(fault, machine.agent, forMs);
         }
@@ -258,7 +279,7 @@ final class Faults {
         }
       }
       case GUARD_KILLED -> {
-        machine.guard = null;
+        machine.killGuard();
         postgres.kill();
       }
       default -> {}

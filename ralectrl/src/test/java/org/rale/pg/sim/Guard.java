@@ -6,6 +6,7 @@ import org.rale.pg.rules.Action;
 final class Guard {
   private static final long PERIOD_MS = 200;
 
+  final Freezer freezer;
   long stoppedUntil;
   private final Machine machine;
   private long checkedAt;
@@ -13,12 +14,13 @@ final class Guard {
 
   Guard(Machine machine) {
     this.machine = machine;
+    freezer = new Freezer(machine);
     checkedAt = machine.world.now();
     agentSeenAt = checkedAt;
   }
 
   boolean isStopped() {
-    return machine.world.now() < stoppedUntil;
+    return machine.world.now() < stoppedUntil || machine.has(Trouble.SUSPENDED);
   }
 
   long silentMs() {
@@ -33,7 +35,16 @@ final class Guard {
     }
     if (isStopped()) {
       AgentProcess agent = machine.agent;
-      postgres.unguarded |= agent == null || agent.isStopped() || postgres.isPromotedByHand();
+      postgres.unguarded |=
+          agent == null
+              || agent.isStopped()
+              || postgres.isPromotedByHand()
+              || machine.isOnShortLease();
+      return;
+    }
+    freezer.tick(postgres);
+    if (machine.isOnShortLease()) {
+      checkedAt = world.now();
       return;
     }
     if (silentMs() < PERIOD_MS || postgres.isDying()) {

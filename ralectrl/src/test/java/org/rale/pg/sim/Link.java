@@ -12,12 +12,14 @@ final class Link {
   long replayed;
 
   private long heardAt;
+  private long messageAt;
   private boolean closed;
 
   Link(Postgres source, Machine standby) {
     this.source = source;
     this.standby = standby;
     heardAt = standby.world.now();
+    messageAt = heardAt;
   }
 
   void close() {
@@ -26,6 +28,11 @@ final class Link {
 
   long silentMs() {
     return standby.world.now() - heardAt;
+  }
+
+  /** Returns the time since the last message. An idle sender sends only rare keepalives. */
+  long idleMs() {
+    return standby.world.now() - messageAt;
   }
 
   boolean hasEndedAtSource() {
@@ -45,19 +52,26 @@ final class Link {
 
   /** Reports the standby's positions, and then sends it more WAL. */
   void transfer(long replayedNow) {
-    if (closed || source.hung || !standby.reaches(source.machine)) {
+    if (closed || source.isStalled() || !source.machine.sendsTo(standby)) {
       return;
     }
     Disk disk = standby.disk;
     Log offered = source.disk.log;
-    heardAt = standby.world.now();
-    flushed = disk.log.end();
-    replayed = replayedNow;
-    if (flushed < source.disk.oldest || !offered.contains(disk.log.complete())) {
+    long now = standby.world.now();
+    long received = disk.log.end();
+    if (standby.sendsTo(source.machine)) {
+      heardAt = now;
+      flushed = received;
+      replayed = replayedNow;
+    }
+    if (offered.end() > received || idleMs() >= standby.world.plan.ttlMs() / 2) {
+      messageAt = now;
+    }
+    if (received < source.disk.oldest || !offered.contains(disk.log.complete())) {
       close();
-    } else if (offered.end() > flushed) {
+    } else if (offered.end() > received) {
       // A message that does not reach the end of the WAL ends on a page boundary.
-      long limit = flushed + (standby.has(Trouble.SLOW_LINK) ? 1 : 64) * Log.PAGE;
+      long limit = received + (standby.has(Trouble.SLOW_LINK) ? 1 : 64) * Log.PAGE;
       if (!standby.has(Trouble.SLOW_LINK) || standby.world.dice.chance(0.2)) {
         disk.log = offered.cut(limit - limit % Log.PAGE);
         disk.highestTimeline = Math.max(disk.highestTimeline, offered.timeline());

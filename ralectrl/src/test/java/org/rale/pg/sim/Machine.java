@@ -10,10 +10,14 @@ import org.rale.pg.rules.Policy;
 /** One server: its clock, its disk and its processes. */
 final class Machine {
   final World world;
+  final int index;
   final String name;
 
   /** The content of rale-pg.conf. */
   Policy configured;
+
+  /** Whether rale-pg.conf asks for fast failover unless the mode is off. */
+  boolean wantsFast;
 
   /** The settings that the last agent had in force. */
   Policy policy;
@@ -29,6 +33,8 @@ final class Machine {
 
   /** The last {@link Action.Deadline}, by this machine's clock. */
   long deadline = Action.Deadline.NONE;
+
+  Action.ShortLease shortLease = Action.ShortLease.NONE;
 
   /** The lease in the state directory. */
   long lease;
@@ -46,16 +52,30 @@ final class Machine {
   long disturbedUntil;
 
   private final long[] troubledUntil = new long[Trouble.COUNT];
-  private final double clockRate;
+  private final long[] dropsUntil;
+  private final double usualClockRate;
+  private double clockRate;
   private long clockOffset;
   private int boots;
 
-  Machine(World world, String name) {
+  Machine(World world, int index) {
     this.world = world;
-    this.name = name;
-    configured = world.plan.policy(name, world.plan.mode(), true);
+    this.index = index;
+    name = String.valueOf((char) ('a' + index));
+    wantsFast = world.plan.isFast(index);
+    configured = world.plan.policy(name, world.plan.mode(), true, wantsFast);
     policy = configured;
-    clockRate = 1 + world.dice.between(-20, 20) / 1000.0;
+    dropsUntil = new long[world.plan.servers()];
+    usualClockRate = 1 + world.dice.between(-20, 20) / 1000.0;
+    clockRate = usualClockRate;
+  }
+
+  void setClockRate(double rate) {
+    clockOffset = clock() - (long) (world.now() * rate);
+    clockRate = rate;
+    if (agent != null) {
+      agent.resetAlarm();
+    }
   }
 
   long clock() {
@@ -82,7 +102,37 @@ final class Machine {
   }
 
   boolean reaches(Machine other) {
-    return other.up && !has(Trouble.NETWORK_CUT) && !other.has(Trouble.NETWORK_CUT);
+    return other.up && sendsTo(other) && other.sendsTo(this);
+  }
+
+  /** Returns whether packets arrive in this direction. */
+  boolean sendsTo(Machine other) {
+    return isConnected() && other.isConnected() && world.now() >= dropsUntil[other.index];
+  }
+
+  private boolean isConnected() {
+    return up && !has(Trouble.NETWORK_CUT) && !has(Trouble.SUSPENDED);
+  }
+
+  void dropTo(Machine other, long forMs) {
+    dropsUntil[other.index] = Math.max(dropsUntil[other.index], world.now() + forMs);
+  }
+
+  void suspend(long forMs) {
+    if (up) {
+      suffer(Trouble.SUSPENDED, forMs);
+    }
+  }
+
+  boolean isOnShortLease() {
+    return shortLease.until() >= 0;
+  }
+
+  void killGuard() {
+    if (guard != null) {
+      guard.freezer.hangUp();
+      guard = null;
+    }
   }
 
   boolean isWritable() {
@@ -102,7 +152,7 @@ final class Machine {
     if (guard != null) {
       guard.tick();
     }
-    if (postgres != null) {
+    if (postgres != null && !has(Trouble.SUSPENDED)) {
       postgres.tick();
     }
   }
@@ -110,6 +160,10 @@ final class Machine {
   /** Starts the machine if it is off, and its agent if none runs. */
   void start() {
     if (lost || agent != null) {
+      return;
+    }
+    if (has(Trouble.SUSPENDED)) {
+      world.after(100, 100, this::start);
       return;
     }
     if (!up) {
@@ -124,9 +178,10 @@ final class Machine {
       return;
     }
     Agent.Inheritance inheritance =
-        guard == null ? null : new Agent.Inheritance(lease, deadline, false);
+        guard == null ? null : new Agent.Inheritance(lease, deadline, isOnShortLease());
     if (inheritance == null) {
       deadline = Action.Deadline.NONE;
+      shortLease = Action.ShortLease.NONE;
     } else {
       world.saw(isWritable() ? Seen.PRIMARY_INHERITED : Seen.STANDBY_INHERITED);
     }
@@ -147,6 +202,7 @@ final class Machine {
 
   void losePower(long downMs) {
     up = false;
+    troubledUntil[Trouble.SUSPENDED.ordinal()] = 0;
     endAgent(downMs);
     if (postgres != null) {
       postgres.end();
@@ -169,6 +225,10 @@ final class Machine {
   /** Ends all troubles, and continues all stopped processes. */
   void heal() {
     Arrays.fill(troubledUntil, 0);
+    Arrays.fill(dropsUntil, 0);
+    if (clockRate != usualClockRate) {
+      setClockRate(usualClockRate);
+    }
     if (agent != null) {
       agent.stoppedUntil = 0;
     }

@@ -7,7 +7,7 @@ import org.rale.sim.SimFailure;
 final class OneWriter {
   private OneWriter() {}
 
-  /** Judges a server that has just become writable. */
+  /** Judges a server that has just become writable, or that its guard lets run. */
   static void check(World world, Machine opened) {
     for (Machine other : world.machines) {
       if (other != opened && other.isWritable() && !isExcused(other) && !isExcused(opened)) {
@@ -19,6 +19,11 @@ final class OneWriter {
   private static boolean isExcused(Machine machine) {
     Postgres postgres = machine.postgres;
     boolean doomed = machine.deadline == Action.Deadline.NONE || postgres.isDying();
-    return postgres.unguarded || (postgres.isPromotedByHand() && doomed);
+    return machine.world.clocksWereWrong
+        || postgres.frozen
+        || machine.has(Trouble.SUSPENDED)
+        || (machine.isOnShortLease() && (machine.guard == null || machine.guard.isStopped()))
+        || postgres.unguarded
+        || (postgres.isPromotedByHand() && doomed);
   }
 }

@@ -45,10 +45,18 @@ final class Operator {
     }
   }
 
+  void configureFailover(Machine machine, boolean fast) {
+    machine.wantsFast = fast;
+    configure(machine, machine.configured.mode(), machine.configured.mayLead());
+  }
+
   void configure(Machine machine, Policy.Mode mode, boolean mayLead) {
-    machine.configured = world.plan.policy(machine.name, mode, mayLead);
+    machine.configured = world.plan.policy(machine.name, mode, mayLead, machine.wantsFast);
     world.commits.configured(mode);
-    world.trace(machine, "is configured with mode " + mode + ", may lead:", mayLead);
+    world.trace(
+        machine,
+        "is configured with mode " + mode + ", may lead: " + mayLead + ", fast:",
+        machine.wantsFast);
     if (world.dice.chance(0.3)) {
       request("reload", machine);
     }
@@ -81,7 +89,10 @@ final class Operator {
     ClusterState state = world.store.state();
     Log known = world.commits.known();
     for (Machine machine : world.machines) {
-      if (machine.up && machine.hasUsableData() && state.syncAllows(machine.name)) {
+      if (machine.up
+          && machine.hasUsableData()
+          && state.syncAllows(machine.name)
+          && (!state.quorum().contains(machine.name) || hasQuorum(state))) {
         Log own = machine.disk.log.complete();
         boolean lossless = state.has(Key.SYNC) || machine.policy.mode() != Policy.Mode.OFF;
         long allowed = lossless ? 0 : world.plan.maximumLag();
@@ -95,6 +106,14 @@ final class Operator {
       }
     }
     return false;
+  }
+
+  private boolean hasQuorum(ClusterState state) {
+    return state.quorum().standbys().stream()
+            .map(world::machine)
+            .filter(machine -> machine.up && machine.hasUsableData())
+            .count()
+        >= state.quorum().neededForFailover();
   }
 
   /** Runs {@code rale-pg failover} if no server can be promoted, and the target is a standby. */

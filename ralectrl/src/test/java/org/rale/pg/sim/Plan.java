@@ -13,6 +13,8 @@ import org.rale.sim.Dice;
  * @param aim the probability of a fault at each delicate moment
  * @param writeChance the probability of a commit in each tick
  * @param archive whether WAL is archived
+ * @param fast whether fast failover is configured
+ * @param slowServer the index of a server that lacks fast failover all the same; -1 if none does
  */
 record Plan(
     long seed,
@@ -26,7 +28,9 @@ record Plan(
     long faultGapMs,
     double aim,
     double writeChance,
-    boolean archive) {
+    boolean archive,
+    boolean fast,
+    int slowServer) {
   static final long HEALTH_TIMEOUT_MS = 10_000;
   static final long START_TIMEOUT_MS = 15_000;
 
@@ -34,29 +38,42 @@ record Plan(
   static Plan draw(long seed, Dice dice) {
     Theme theme = Theme.of(seed);
     long ttl = 1000 * (dice.chance(0.7) ? dice.between(5, 10) : dice.between(11, 20));
+    Policy.Mode mode = theme != null ? theme.mode : dice.pick(List.of(Policy.Mode.values()));
+    boolean fast = theme != null ? theme.isFast() : mode != Policy.Mode.OFF && dice.chance(0.5);
     double share = dice.pick(List.of(0.06, 0.12, 0.25, 0.6));
     List<Fault> faults = new ArrayList<>();
     for (Fault fault : Fault.values()) {
-      if (dice.chance(share)) {
+      if (Fault.FAST.contains(fault) ? fast && dice.chance(share + 0.1) : dice.chance(share)) {
         faults.add(fault);
       }
     }
+    if (faults.contains(Fault.CLOCK_WRONG)) {
+      // Mode off and forced failovers keep the old primary out by its clock alone.
+      faults.removeAll(List.of(Fault.MODE_CHANGED, Fault.FORCED_FAILOVER));
+    }
     return new Plan(
         seed,
-        dice.pick(theme != null ? List.of(2, 2, 3) : List.of(2, 2, 2, 3, 3, 3, 3, 4, 5)),
-        theme != null ? theme.mode : dice.pick(List.of(Policy.Mode.values())),
+        dice.pick(theme != null ? theme.servers() : List.of(2, 2, 2, 3, 3, 3, 3, 4, 5)),
+        mode,
         ttl,
         ttl >= 7000 && dice.chance(0.3) ? 2500 : 1500,
         dice.pick(List.of(32L << 10, 256L << 10, 1L << 20)),
         theme != null ? theme.faults : List.copyOf(faults),
-        dice.between(30_000, 60_000),
-        dice.pick(List.of(2_000L, 5_000L, 10_000L)),
+        // Fast failover takes ten times as many steps in each second.
+        fast ? dice.between(6_000, 14_000) : dice.between(30_000, 60_000),
+        dice.pick(fast ? List.of(1_000L, 2_000L, 4_000L) : List.of(2_000L, 5_000L, 10_000L)),
         theme != null ? 0.6 : dice.pick(List.of(0.0, 0.1, 0.3, 0.6)),
         dice.pick(List.of(0.02, 0.2, 0.6)),
-        theme != null ? theme.archive : dice.chance(0.6));
+        theme != null ? theme.archive : dice.chance(0.6),
+        fast,
+        theme == null && dice.chance(0.1) ? dice.below(2) : -1);
   }
 
-  Policy policy(String node, Policy.Mode ownMode, boolean mayLead) {
+  boolean isFast(int server) {
+    return fast && server != slowServer;
+  }
+
+  Policy policy(String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast) {
     return new Policy(
         node,
         new Address(node, 5432),
@@ -67,6 +84,6 @@ record Plan(
         START_TIMEOUT_MS,
         maximumLag,
         mayLead,
-        false);
+        ownFast && ownMode != Policy.Mode.OFF);
   }
 }

@@ -17,12 +17,16 @@ final class Postgres {
   final Disk disk;
   final Startup recovery;
   final SyncCommit syncCommit;
+  final Grantor grantor;
 
   /** The WAL senders to other servers. */
   final List<Link> senders = new ArrayList<>();
 
   /** Whether no process gets anything done. Only a kill helps. */
   boolean hung;
+
+  /** Whether the guard has stopped all processes, because its short lease has run out. */
+  boolean frozen;
 
   /** Until when the agent gets no session, although clients keep theirs. */
   long refusingUntil;
@@ -51,6 +55,7 @@ final class Postgres {
     disk = machine.disk;
     recovery = new Startup(this, source);
     syncCommit = new SyncCommit(this, syncNames);
+    grantor = new Grantor(machine);
     readyAt = world.in(50, 400);
     disk.log = disk.log.complete();
   }
@@ -58,6 +63,10 @@ final class Postgres {
   /** Returns whether a client could write now, or as soon as a hang or a crash recovery ends. */
   boolean isWritable() {
     return stint != null && (stopAt == NEVER || hung);
+  }
+
+  boolean isStalled() {
+    return hung || frozen;
   }
 
   boolean isInRecovery() {
@@ -81,7 +90,7 @@ final class Postgres {
   }
 
   boolean acceptsConnections() {
-    return isReady() && !hung && !isStopping() && !isDying();
+    return isReady() && !isStalled() && !isStopping() && !isDying();
   }
 
   boolean answersAgent() {
@@ -94,7 +103,7 @@ final class Postgres {
       end();
       return;
     }
-    if (hung || now < readyAt) {
+    if (isStalled() || now < readyAt) {
       return;
     }
     if (machine.has(Trouble.POSTMASTER_CRASHES) || machine.has(Trouble.BACKENDS_CRASH)) {
@@ -276,7 +285,7 @@ final class Postgres {
     recovery.disconnect();
     senders.forEach(Link::close);
     machine.postgres = null;
-    machine.guard = null;
+    machine.killGuard();
     if (machine.agent != null && world.dice.chance(0.95)) {
       machine.agent.post(new Input.ServerChanged());
     }
@@ -291,7 +300,7 @@ final class Postgres {
     Server.Vitals vitals = new Server.Vitals(activity, crashes, silentMs, recovery.source);
     if (!answersAgent()) {
       Server.Cause cause = Server.Cause.REFUSING;
-      if (hung) {
+      if (isStalled()) {
         cause = Server.Cause.SILENT;
       } else if (isStopping() || isDying()) {
         cause = Server.Cause.STOPPING;
@@ -312,14 +321,13 @@ final class Postgres {
       rows.add(new Server.Sender("decoder", 0, 0, false));
     }
     // A flush that may end within a record proves nothing to the agent.
-    boolean provable =
-        !syncCommit.waits()
-            || rows.stream()
-                .anyMatch(
-                    row ->
-                        row.synchronous()
-                            && row.flushed() % 1024 != 0
-                            && row.flushed() >= stint.acknowledged);
+    int proofs = 0;
+    for (Server.Sender row : rows) {
+      if (row.synchronous() && row.flushed() % 1024 != 0 && row.flushed() >= stint.acknowledged) {
+        proofs++;
+      }
+    }
+    boolean provable = !syncCommit.waits() || proofs >= syncCommit.required();
     stint.seen.putIfAbsent(stint.end, provable ? stint.acknowledged : 0);
     rows.sort(Comparator.comparingLong(Server.Sender::flushed).reversed());
     return new Server.Primary(

@@ -85,7 +85,11 @@ final class Simulation {
     Policy.Mode mode = world.machines.get(0).configured.mode();
     for (Machine machine : world.machines) {
       machine.heal();
-      if (machine.configured.mode() != mode || !machine.configured.mayLead()) {
+      boolean fast = world.plan.isFast(machine.index);
+      if (machine.configured.mode() != mode
+          || !machine.configured.mayLead()
+          || machine.wantsFast != fast) {
+        machine.wantsFast = fast;
         world.operator.configure(machine, mode, true);
       }
     }

@@ -34,6 +34,7 @@ final class Startup {
   private boolean begun;
   private boolean restoring;
   private long retryAt;
+  private long receiverEndsAt = Long.MAX_VALUE;
   private long progressAt = Long.MIN_VALUE / 2;
 
   /** The timeline that a requested promotion leads to; 0 if none is requested. */
@@ -85,6 +86,19 @@ final class Startup {
     retryAt = 0;
   }
 
+  /** The receiver goes on acknowledging until the signal has ended it. */
+  void detach() {
+    source = null;
+    if (link != null && receiverEndsAt == Long.MAX_VALUE) {
+      world.saw(Seen.DETACHED);
+      receiverEndsAt = world.in(0, machine.has(Trouble.SLOW_SIGNALS) ? 1000 : 60);
+    }
+  }
+
+  private boolean isDetached(Server.Replay replay) {
+    return source == null && link == null && replay == Server.Replay.IDLE && world.now() < retryAt;
+  }
+
   void promote(long timeline, boolean manually) {
     if (promoteTo == 0 || !manually) {
       promoteTo = timeline;
@@ -98,6 +112,7 @@ final class Startup {
       link.close();
       link = null;
       retryAt = 0;
+      receiverEndsAt = Long.MAX_VALUE;
     }
   }
 
@@ -120,7 +135,7 @@ final class Startup {
       disk.ending = Server.Ending.IN_RECOVERY;
       disk.unloggedRows = false;
     }
-    if (link != null && link.hasEndedAtStandby()) {
+    if (link != null && (world.now() >= receiverEndsAt || link.hasEndedAtStandby())) {
       disconnect();
     } else if (link != null) {
       link.transfer(replayed);
@@ -248,8 +263,9 @@ final class Startup {
         vitals,
         replayed,
         link != null,
-        link == null ? 0 : link.silentMs(),
+        link == null ? 0 : link.idleMs(),
         replay,
-        Server.Tie.NONE);
+        new Server.Tie(
+            postgres.grantor.term(), postgres.grantor.callSilentMs(), isDetached(replay)));
   }
 }

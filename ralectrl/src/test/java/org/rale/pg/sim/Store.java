@@ -34,6 +34,7 @@ final class Store implements ClusterStore.Channel {
   private long nextExpiry = Long.MAX_VALUE;
   private ClusterState state = ClusterState.EMPTY;
   private long downUntil;
+  private long pausedUntil;
 
   Store(World world) {
     this.world = world;
@@ -54,7 +55,17 @@ final class Store implements ClusterStore.Channel {
     expiries.replaceAll((lease, at) -> at + added);
   }
 
+  /** Holds up requests and replies, as a pause of the leader does. */
+  void pause(long forMs) {
+    pausedUntil = Math.max(pausedUntil, world.now() + forMs);
+  }
+
+  long pauseLeftMs() {
+    return Math.max(0, pausedUntil - world.now());
+  }
+
   void heal() {
+    pausedUntil = 0;
     long spared = Math.max(0, downUntil - world.now());
     expiries.replaceAll((lease, at) -> at - spared);
     nextExpiry = 0;

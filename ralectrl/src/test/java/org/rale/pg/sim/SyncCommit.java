@@ -1,5 +1,7 @@
 package org.rale.pg.sim;
 
+import java.util.List;
+
 /**
  * Which commits of a primary may return. A new synchronous_standby_names reaches sessions, WAL
  * senders and the checkpointer at different times, and commits wait only while the checkpointer's
@@ -11,6 +13,8 @@ final class SyncCommit {
   private String configured;
   private String inSessions;
   private String inSenders;
+  private List<String> standbys = List.of();
+  private int required;
   private boolean flag;
   private long sessionsAt;
   private long sendersAt;
@@ -25,7 +29,7 @@ final class SyncCommit {
     world = postgres.machine.world;
     configured = names;
     inSessions = names;
-    inSenders = names;
+    reloadSenders();
     flag = !names.isEmpty();
   }
 
@@ -41,12 +45,25 @@ final class SyncCommit {
 
   void tick() {
     long now = world.now();
-    if (now >= sendersAt) {
-      inSenders = configured;
+    if (now >= sendersAt && !inSenders.equals(configured)) {
+      reloadSenders();
     }
     if (now >= checkpointerAt && now >= checkpointerBusyUntil) {
       flag = !configured.isEmpty();
     }
+  }
+
+  /** Parses a single name, or {@code ANY 1 ("a","b")}. */
+  private void reloadSenders() {
+    inSenders = configured;
+    boolean any = configured.startsWith("ANY ");
+    List<String> words = any ? List.of(configured.split("[ (\",)]+")) : List.of(configured);
+    required = any ? Integer.parseInt(words.get(1)) : 1;
+    standbys = any ? words.subList(2, words.size()) : words;
+  }
+
+  int required() {
+    return required;
   }
 
   /** The checkpointer reloads before an immediate checkpoint, but not during it. */
@@ -67,19 +84,27 @@ final class SyncCommit {
   }
 
   boolean counts(String standby) {
-    return inSenders.equals(standby);
+    return standbys.contains(standby);
   }
 
   boolean waits() {
     return flag;
   }
 
+  private int confirmations(long lsn) {
+    int count = 0;
+    for (Link link : postgres.senders) {
+      count += link.flushed >= lsn && counts(link.standby.name) ? 1 : 0;
+    }
+    return count;
+  }
+
   /** Returns the LSN up to which commits return; 0 if none does. */
   long released() {
     long lsn = flag ? 0 : postgres.disk.log.end();
     for (Link link : postgres.senders) {
-      if (counts(link.standby.name)) {
-        lsn = Math.max(lsn, link.flushed);
+      if (link.flushed > lsn && confirmations(link.flushed) >= required) {
+        lsn = link.flushed;
       }
     }
     return postgres.disk.log.stint().lastCommit(lsn) > aborted ? lsn : 0;

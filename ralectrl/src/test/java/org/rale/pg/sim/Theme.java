@@ -30,7 +30,30 @@ enum Theme {
       Fault.POSTGRES_KILLED,
       Fault.POWER_LOST),
   LATE_WRITES(
-      Policy.Mode.ON, false, Fault.SYNC_WRITE_HELD, Fault.POSTGRES_KILLED, Fault.STORE_FLAKY);
+      Policy.Mode.ON, false, Fault.SYNC_WRITE_HELD, Fault.POSTGRES_KILLED, Fault.STORE_FLAKY),
+  CHALLENGES(Policy.Mode.ON, false, Fault.UNHEARD, Fault.SLOW_SIGNALS, Fault.PARTIAL_CUT),
+  WRONG_CLOCKS(
+      Policy.Mode.ON,
+      false,
+      Fault.UNHEARD,
+      Fault.CLOCK_WRONG,
+      Fault.SLOW_SIGNALS,
+      Fault.GUARD_STOPPED),
+  DETACHMENTS(
+      Policy.Mode.ON,
+      false,
+      Fault.UNHEARD,
+      Fault.SLOW_REPLAY,
+      Fault.POSTGRES_KILLED,
+      Fault.SNAPSHOT_RESTORED),
+  QUORUMS(
+      Policy.Mode.ON,
+      false,
+      Fault.SERVICE_STOPPED,
+      Fault.MAY_LEAD_CHANGED,
+      Fault.SLOW_LINK,
+      Fault.BULK_LOAD,
+      Fault.FAST_CHANGED);
 
   final Policy.Mode mode;
   final boolean archive;
@@ -40,6 +63,15 @@ enum Theme {
     this.mode = mode;
     this.archive = archive;
     this.faults = List.of(faults);
+  }
+
+  boolean isFast() {
+    return faults.stream().anyMatch(Fault.FAST::contains);
+  }
+
+  /** Returns the sizes of clusters to choose from. */
+  List<Integer> servers() {
+    return isFast() ? List.of(2, 3, 3, 3, 4, 4) : List.of(2, 2, 3);
   }
 
   /** Returns the theme of a seed; null if it has none. */

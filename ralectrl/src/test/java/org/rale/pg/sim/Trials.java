@@ -28,10 +28,12 @@ final class Trials {
 
   private final World world;
   private final Dice dice;
+  private final FastTrials fast;
 
   Trials(World world) {
     this.world = world;
     dice = world.dice;
+    fast = new FastTrials(world);
   }
 
   /** Waits until the cluster is whole, and forces a failover if no server may be promoted. */
@@ -72,6 +74,12 @@ final class Trials {
         return false;
       }
     }
+    if (fast.isWanted()) {
+      return fast.isInEffect(primary);
+    }
+    if (primary.isOnShortLease()) {
+      return false;
+    }
     return primary.policy.mode() == Policy.Mode.OFF
         ? !state.has(Key.SYNC)
         : state.get(Key.SYNC).word(0).equals(primary.name)
@@ -104,6 +112,10 @@ final class Trials {
   /** Tries one piece of daily work. */
   void maintain() {
     long choice = world.plan.seed() % 9;
+    if (choice > 2 && fast.isWanted()) {
+      fast.disturb(calmDown(), choice - 3);
+      return;
+    }
     if (choice > 3) {
       return;
     }
@@ -144,7 +156,8 @@ final class Trials {
 
   private void switchOver(Machine primary) {
     String synchronous = world.store.state().synchronousStandby();
-    Machine target = synchronous.isEmpty() ? standbyOf(primary) : world.machine(synchronous);
+    Machine target =
+        synchronous.isEmpty() || fast.isWanted() ? standbyOf(primary) : world.machine(synchronous);
     world.faults.strike(dice.pick(List.of(Fault.LOGICAL_SENDER, Fault.BULK_LOAD)), primary, 0);
     Postgres before = primary.postgres;
     world.operator.switchover(target.name);
@@ -183,6 +196,8 @@ final class Trials {
       if (fault != Fault.POWER_LOST) {
         standbys.forEach(standby -> world.faults.strike(fault, standby, 1_000_000));
         limit += obstruct(fault, primary);
+      } else if (fast.isWanted()) {
+        limit = fast.prepareFailover(primary);
       }
       primary.lost = true;
       world.faults.strike(Fault.POWER_LOST, primary, 0);

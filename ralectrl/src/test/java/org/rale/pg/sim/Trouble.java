@@ -24,7 +24,13 @@ enum Trouble {
   BACKENDS_CRASH,
   /** The postmaster exits soon after each start. */
   POSTMASTER_CRASHES,
-  JOBS_FAIL;
+  JOBS_FAIL,
+  /** A guard's questions and their answers take up to half a second each. */
+  JITTER,
+  /** A reload, or the end of a WAL receiver, takes up to a second. */
+  SLOW_SIGNALS,
+  /** No process runs, but the clock does. */
+  SUSPENDED;
 
   static final int COUNT = values().length;
 }

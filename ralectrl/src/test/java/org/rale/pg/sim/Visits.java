@@ -36,10 +36,22 @@ final class Visits {
     if (machine.has(Trouble.VISITS_HANG) && world.dice.chance(0.5)) {
       world.saw(Seen.VISIT_HUNG);
       hang(step);
+    } else if (isFrozen()) {
+      awaitThaw(step, world.now() + 1000);
     } else {
       agent.after(
           machine.postgres != null && machine.postgres.hung ? 1000 : world.dice.latency(6), step);
     }
+  }
+
+  private boolean isFrozen() {
+    return machine.postgres != null && machine.postgres.frozen;
+  }
+
+  private void awaitThaw(Runnable step, long timeoutAt) {
+    agent.after(
+        World.TICK_MS,
+        isFrozen() && world.now() < timeoutAt ? () -> awaitThaw(step, timeoutAt) : step);
   }
 
   private void hang(Runnable step) {
@@ -104,6 +116,11 @@ final class Visits {
       }
     } else if (command instanceof Command.Follow follow) {
       recovery.follow(follow.source());
+    } else if (command instanceof Command.Grant grant) {
+      postgres.grantor.set(grant.term());
+    } else if (command instanceof Command.Detach) {
+      recovery.detach();
+      world.faults.aim(Faults.Moment.DETACHING, machine);
     } else if (command instanceof Command.SetSyncNames set) {
       postgres.syncCommit.set(set.name());
       world.faults.aim(Faults.Moment.SYNC_NAMES_SET, machine);

@@ -44,6 +44,9 @@ final class World {
   /** Whether clients commit in every tick, so that the first acknowledgment shows at once. */
   boolean clientsAreBusy;
 
+  /** Whether a clock was so wrong that no lease can be relied on. */
+  boolean clocksWereWrong;
+
   World(long seed, Set<Fault> omitted, boolean traced) {
     dice = new Dice(seed);
     plan = Plan.draw(seed, dice.split());
@@ -51,7 +54,7 @@ final class World {
     store = new Store(this);
     faults = new Faults(this, omitted);
     for (int index = 0; index < plan.servers(); index++) {
-      machines.add(new Machine(this, String.valueOf((char) ('a' + index))));
+      machines.add(new Machine(this, index));
     }
   }
 
