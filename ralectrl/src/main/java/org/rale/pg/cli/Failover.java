@@ -77,6 +77,13 @@ final class Failover {
     for (KnownServer missing : Health.missing(state)) {
       lines.add(missing.name() + " is missing, and may have more WAL.");
     }
+    if (state.term() != 0) {
+      lines.add(
+          "Failover is fast, so "
+              + state.get(Key.SYNC).word(0)
+              + " may still be running without the lock, with standbys that are missing here."
+              + " Stop it first, or two servers will accept writes.");
+    }
     return lines;
   }
 

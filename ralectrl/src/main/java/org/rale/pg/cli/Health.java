@@ -96,16 +96,19 @@ record Health(List<String> critical, List<String> warnings) {
     return missing;
   }
 
+  /** A standby that may not lead still counts towards the standbys that a failover needs. */
   private static boolean hasSuccessor(ClusterState state) {
+    int streaming = 0;
+    boolean mayLead = false;
     for (Member member : state.members()) {
       if (member.state() == Member.State.REPLICA
           && member.streaming()
-          && member.mayLead()
           && state.syncAllows(member.name())) {
-        return true;
+        streaming++;
+        mayLead |= member.mayLead();
       }
     }
-    return false;
+    return mayLead && streaming >= state.quorum().neededForFailover();
   }
 
   private static boolean blocksWrites(Member primary) {

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
 import org.rale.pg.cluster.Member;
@@ -45,6 +44,9 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
       }
     }
     lines.add(positions.toString());
+    if (state.term() != 0) {
+      lines.add("failover is fast; each commit waits for " + state.quorum());
+    }
     if (livePosition() < 0 && state.position().timeline() > 0) {
       lines.add("last reported position: " + state.position() + "; later writes are unknown");
     }
@@ -74,14 +76,14 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
   }
 
   private String headline() {
-    Entry sync = state.get(Key.SYNC);
+    String standbys = state.quorum().isEmpty() ? "-" : state.synchronousStandby();
     return "cluster "
         + cluster
         + ": primary "
         + state.holder()
         + ", token "
         + state.get(Key.PRIMARY).revision()
-        + (sync.exists() ? ", synchronous " + sync.word(1) : "")
+        + (state.has(Key.SYNC) ? ", synchronous " + standbys : "")
         + (state.has(Key.PAUSE) ? ", maintenance" : "")
         + (state.has(Key.SWITCHOVER) ? ", switchover " + state.get(Key.SWITCHOVER).value() : "");
   }
@@ -134,7 +136,7 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
             .objects("nodes", nodes)
             .object("differs", differs)
             .texts("missing", missing);
-    return Health.of(state).addTo(json) + "\n";
+    return Health.of(state).addTo(json).bool("fast_failover", state.term() != 0) + "\n";
   }
 
   private Json json(Member member) {
@@ -161,7 +163,10 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
   }
 
   private String syncState(Member standby) {
-    return state.synchronousStandby().equals(standby.name()) ? "sync" : "async";
+    if (!state.quorum().contains(standby.name())) {
+      return "async";
+    }
+    return state.quorum().standbys().size() == 1 ? "sync" : "quorum";
   }
 
   /** Returns the LSN that a running primary reports; {@link Text#UNKNOWN} if there is none. */

@@ -51,8 +51,28 @@ class StatusTest {
             "streaming":true,"lag_bytes":648,"lag_seconds":0,"sync_state":"sync",\
             "replay_paused":false,"pending_restart":["port","wal_level"],"says":null,\
             "lsn":"0/3000000"}],"differs":{"work_mem":{"pg1":"8MB","pg2":"default"}},\
-            "missing":[],"check":"OK","problems":[]}
+            "missing":[],"check":"OK","problems":[],"fast_failover":false}
             """);
+  }
+
+  @Test
+  void aQuorumIsShownAndAFailoverNeedsEnoughOfIt() {
+    String sync = "sync=pg1 any1(pg2,pg3) term=7";
+    Status both = status(healthy(sync, "node/pg3=state=replica streaming=1 lead=off"));
+    ClusterState one = healthy(sync);
+
+    assertThat(both.text())
+        .contains(", synchronous pg2,pg3\n", "failover is fast", "pg2: quorum standby")
+        .doesNotContain("no standby");
+    assertThat(both.json())
+        .contains("\"synchronous\":\"pg2,pg3\"", "\"quorum\"", "\"fast_failover\":true");
+    assertThat(status(healthy("sync=pg1 any1(pg2) term=7")).text())
+        .contains(", synchronous pg2\n", "pg2: sync standby");
+    assertThat(status(one).text()).contains("no standby could take over");
+    assertThat(Failover.consequences(one, one.member("pg2")))
+        .last()
+        .asString()
+        .contains("pg1 may still be running", "Stop it first");
   }
 
   @Test
