@@ -14,6 +14,7 @@ import org.rale.InstalledFiles;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.ClusterStore;
 import org.rale.pg.config.Settings;
+import org.rale.pg.health.HealthPort;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Input;
@@ -42,6 +43,7 @@ final class AgentLoop {
   private final Log log;
   private final StoreThreads store;
   private final LocalServer server;
+  private final HealthPort health;
   private volatile Settings settings;
 
   /** The inputs that wait for the loop. */
@@ -64,6 +66,13 @@ final class AgentLoop {
     store = new StoreThreads(settings, log);
     Path scripts = Path.of(System.getProperty(SCRIPTS, "."));
     server = LocalServer.open(settings, scripts, log, inbox.queue::add, this::cluster);
+    health = new HealthPort(Uptime::now, server::frozen, log);
+    try {
+      health.configure(settings);
+    } catch (Failure e) {
+      server.close();
+      throw e;
+    }
   }
 
   /**
@@ -106,6 +115,7 @@ final class AgentLoop {
       return e.exitCode();
     }
     int code = loop.loop();
+    loop.health.close();
     loop.server.close();
     return code;
   }
@@ -135,6 +145,7 @@ final class AgentLoop {
         }
         perform(action);
       }
+      health.publish(agent.standing());
       input = next(agent.wakeAt());
       if (input instanceof Input.Exchanged exchanged) {
         server.rememberLease(exchanged.lease());
@@ -227,7 +238,12 @@ final class AgentLoop {
               + old.file()
               + " needs a restart of rale-pg: a reload changes only rale and its files,"
               + " synchronous_mode, the two timeouts, maximum_lag, passfile, may_lead,"
-              + " clone_command and the hooks");
+              + " http_port, clone_command and the hooks");
+    }
+    try {
+      health.configure(read);
+    } catch (Failure e) {
+      return new Reloading(old, postgres + "not rale-pg's: " + e.text());
     }
     settings = read;
     store.configure(read.store());

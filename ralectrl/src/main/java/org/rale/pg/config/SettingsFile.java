@@ -33,6 +33,7 @@ final class SettingsFile {
           Map.entry("host", "127.0.0.1"),
           Map.entry("port", "5432"),
           Map.entry("listen_addresses", "*"),
+          Map.entry("http_port", ""),
           Map.entry("socket_directory", "/var/run/postgresql"),
           Map.entry("state_directory", ""),
           Map.entry("rale", "unix:/tmp/rale_7400.sock"),

@@ -114,6 +114,7 @@ public final class Agent {
         standby != null,
         standby != null && standby.streaming(),
         c.cluster.quorum().contains(c.node()),
+        c.cluster.quorum().contains(c.node()) && c.cluster.quorum().standbys().size() > 1,
         c.position(),
         replayed,
         standby == null ? 0 : Math.max(0, c.cluster.position().lsn() - replayed));

@@ -9,6 +9,7 @@ import org.rale.pg.cluster.Position;
  * @param primary whether it accepts writes under the lock
  * @param standby whether it answers queries in recovery
  * @param synchronous whether {@link Key#SYNC} names it as a standby
+ * @param quorum whether it is one of several synchronous standbys
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed
  */
@@ -17,6 +18,7 @@ public record Standing(
     boolean standby,
     boolean streaming,
     boolean synchronous,
+    boolean quorum,
     Position position,
     long replayed,
     long lagBytes) {}

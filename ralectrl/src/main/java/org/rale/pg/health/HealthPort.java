@@ -1,0 +1,169 @@
+package org.rale.pg.health;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
+import java.net.UnknownHostException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.UnsupportedAddressTypeException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Standing;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+
+/** Tells load balancers the role of the local server. All methods are thread-safe. */
+public final class HealthPort implements AutoCloseable {
+  /** The agent takes a step at least once a second. */
+  static final long MAX_AGE_MS = 5000;
+
+  private static final long REQUEST_TIMEOUT_MS = 5000;
+  private static final int BACKLOG = 512;
+
+  private final LongSupplier clock;
+  private final BooleanSupplier frozen;
+  private final Consumer<String> log;
+  private volatile @Nullable Published published;
+  private @Nullable Listener listener;
+  private int port;
+
+  private record Published(Standing standing, long at) {}
+
+  /**
+   * @param clock milliseconds of a monotonic clock that goes on while the machine is suspended
+   * @param frozen whether the guard has frozen PostgreSQL; asked for each check of a primary
+   */
+  public HealthPort(LongSupplier clock, BooleanSupplier frozen, Consumer<String> log) {
+    this.clock = clock;
+    this.frozen = frozen;
+    this.log = log;
+  }
+
+  /** Sets the answer for the next {@link #MAX_AGE_MS}. */
+  public void publish(Standing standing) {
+    published = new Published(standing, clock.getAsLong());
+  }
+
+  /**
+   * Opens, moves or closes the port as the settings say. As in PostgreSQL, it is enough that one of
+   * listen_addresses can be bound.
+   *
+   * @throws Failure with exit code 1 if http_port is set and can't be bound; the former port stays
+   */
+  public synchronized void configure(Settings settings) throws Failure {
+    int wanted = settings.httpPort().number();
+    if (wanted == port) {
+      return;
+    }
+    if (wanted == 0) {
+      close();
+      return;
+    }
+    List<String> problems = new ArrayList<>();
+    List<ServerSocketChannel> sockets = bind(settings.listenAddresses(), wanted, problems);
+    Listener next = null;
+    try {
+      if (!sockets.isEmpty()) {
+        next = new Listener(sockets, REQUEST_TIMEOUT_MS, line -> checks(settings).answer(line));
+      }
+    } catch (IOException e) {
+      sockets.forEach(Listener::discard);
+      problems.add(e.toString());
+    }
+    if (!problems.isEmpty()) {
+      String message =
+          "could not listen for health checks on port "
+              + wanted
+              + " ("
+              + String.join("; ", problems)
+              + "): check listen_addresses, or set http_port to a free port, or to 0 for none";
+      if (next == null && settings.httpPort().explicit()) {
+        throw Failure.of(ExitCode.FAILED, ErrorCode.BAD_REQUEST, message, List.of(), null);
+      }
+      log.accept("warning: " + message);
+    }
+    close();
+    if (next != null) {
+      listener = next;
+      port = wanted;
+      log.accept("answers health checks on port " + port);
+    }
+  }
+
+  private Checks checks(Settings settings) {
+    Published last = published;
+    Standing standing = Checks.DOWN;
+    boolean alive = false;
+    if (last != null && clock.getAsLong() - last.at() <= MAX_AGE_MS) {
+      alive = true;
+      standing = last.standing().primary() && frozen.getAsBoolean() ? Checks.DOWN : last.standing();
+    }
+    return new Checks(settings.cluster(), settings.node(), standing, alive);
+  }
+
+  private static List<ServerSocketChannel> bind(String hosts, int port, List<String> problems) {
+    List<ServerSocketChannel> sockets = new ArrayList<>();
+    for (InetSocketAddress address : addresses(hosts, port, problems)) {
+      ServerSocketChannel socket = null;
+      try {
+        socket =
+            address.getAddress() instanceof Inet4Address
+                ? ServerSocketChannel.open(StandardProtocolFamily.INET)
+                : ServerSocketChannel.open();
+        socket.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+        sockets.add(
+            socket.bind(address.isUnresolved() ? new InetSocketAddress(port) : address, BACKLOG));
+      } catch (IOException | UnsupportedAddressTypeException e) {
+        problems.add(address.getHostString() + ": " + e.getMessage());
+        if (socket != null) {
+          Listener.discard(socket);
+        }
+      }
+    }
+    return sockets;
+  }
+
+  /** An unresolved address stands for all addresses of both families. */
+  private static Set<InetSocketAddress> addresses(String hosts, int port, List<String> problems) {
+    Set<InetSocketAddress> addresses = new LinkedHashSet<>();
+    for (String each : hosts.split(",", -1)) {
+      String host = each.replace("\"", "").strip();
+      // Java's IPv6 sockets accept IPv4 too, so :: can't be bound beside 0.0.0.0.
+      if (host.equals("*") || host.equals("::")) {
+        return Set.of(InetSocketAddress.createUnresolved(host, port));
+      }
+      try {
+        for (InetAddress one :
+            host.isEmpty() ? new InetAddress[0] : InetAddress.getAllByName(host)) {
+          addresses.add(new InetSocketAddress(one, port));
+        }
+      } catch (UnknownHostException e) {
+        problems.add(host + ": unknown host");
+      }
+    }
+    if (addresses.isEmpty() && problems.isEmpty()) {
+      problems.add("listen_addresses is empty");
+    }
+    return addresses;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (listener != null) {
+      listener.close();
+    }
+    listener = null;
+    port = 0;
+  }
+}
