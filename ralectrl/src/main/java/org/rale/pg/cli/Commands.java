@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.Map;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.KnownServer;
 import org.rale.pg.cluster.Update;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
@@ -114,8 +115,16 @@ public final class Commands {
     if (state.server(node) == null) {
       throw Session.failure("the cluster has no server " + node + "; see rale-pg status");
     }
+    KnownServer reporter = state.reporter();
+    if (reporter != null && reporter.name().equals(node)) {
+      throw Session.failure(
+          node
+              + " was the last primary, and its record says which WAL a successor needs: wait for a"
+              + " new primary, or use rale-pg failover");
+    }
     session.write(
         Update.NONE
+            .ifUnchanged(state, Key.POSITION)
             .ifUnchanged(state, ClusterState.NODE + node)
             .delete(ClusterState.SERVER + node));
     session.terminal.out().println(node + " is no longer part of the cluster");

@@ -138,7 +138,7 @@ final class Candidate {
 
   private void startOrResume() {
     if (!c.policy.mayLead()
-        || !Eligibility.mayResume(c, unusedShutdown)
+        || !Eligibility.mayResume(c, unusedShutdown, false)
         || !Eligibility.obstacle(c).isEmpty()) {
       recovery.start(null);
     } else if (!defers() && c.health.mayStart()) {

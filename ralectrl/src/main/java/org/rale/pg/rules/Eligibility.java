@@ -103,8 +103,9 @@ final class Eligibility {
    *
    * @param unused a shutdown that this agent has recorded in {@link Key#RESUMED}, without writing
    *     anything after it
+   * @param uninterrupted whether it has held the lock ever since it served on this timeline
    */
-  static boolean mayResume(Context c, Position unused) {
+  static boolean mayResume(Context c, Position unused, boolean uninterrupted) {
     if (!(c.server() instanceof Server.Stopped stopped)
         || stopped.ending() != Server.Ending.CLEAN
         || stopped.recoveryFailed()) {
@@ -118,7 +119,7 @@ final class Eligibility {
     }
     Position resumed = cluster.position(Key.RESUMED);
     boolean again = end.equals(unused) && end.equals(resumed);
-    return cluster.get(Key.TIMELINE).number() == end.timeline()
+    return (uninterrupted || cluster.get(Key.TIMELINE).number() == end.timeline())
         && (again || (c.data().role() == Data.Role.PRIMARY && end.isAfter(resumed)))
         && !cluster.position().isAfter(end);
   }

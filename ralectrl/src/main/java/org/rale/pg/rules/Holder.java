@@ -26,6 +26,7 @@ final class Holder {
   // These belong to one token.
   private long token;
   private long heldSince;
+  private long servedOn;
   private int initdbFailures;
   private String failure = "";
 
@@ -55,6 +56,7 @@ final class Holder {
     if (token != c.lock.token()) {
       token = c.lock.token();
       heldSince = c.now;
+      servedOn = 0;
       initdbFailures = 0;
       failure = "";
       reserved = 0;
@@ -117,6 +119,7 @@ final class Holder {
       release("PostgreSQL has crashed; its log says why");
     } else if (server instanceof Server.Primary primary) {
       candidate.unusedShutdown = Position.ZERO;
+      servedOn = c.position().timeline();
       leading.step(primary);
     } else if (c.paused()) {
       c.tell(
@@ -154,7 +157,8 @@ final class Holder {
       release(c.health.startProblem());
     } else if (c.data().role() == Data.Role.HALF_REWOUND) {
       release("pg_rewind was interrupted here");
-    } else if (Eligibility.mayResume(c, candidate.unusedShutdown)
+    } else if (Eligibility.mayResume(
+            c, candidate.unusedShutdown, servedOn == c.position().timeline())
         && Eligibility.obstacle(c).isEmpty()) {
       resume();
     } else if (recovery.start(null)
@@ -172,7 +176,9 @@ final class Holder {
       c.write(
           c.asHolder()
               .ifUnchanged(c.cluster, Key.TIMELINE, Key.RESUMED)
-              .put(Key.TIMELINE, Long.toString(end.timeline()))
+              .put(
+                  Key.TIMELINE,
+                  Long.toString(Math.max(end.timeline(), c.cluster.get(Key.TIMELINE).number())))
               .put(Key.RESUMED, end.encode()));
     } else if (c.health.mayStart()) {
       c.log("PostgreSQL starts as the primary, from its clean shutdown at " + end);

@@ -58,6 +58,9 @@ final class Leading {
       return false;
     }
     takeOver();
+    if (serving()) {
+      sync.stepBlind();
+    }
     return serving();
   }
 

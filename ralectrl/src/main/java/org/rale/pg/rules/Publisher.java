@@ -193,7 +193,8 @@ final class Publisher {
     return reached[reached.length - quorum.required()];
   }
 
-  private long recorded() {
+  /** Returns what was last reported as acknowledged on this timeline. */
+  long recorded() {
     KnownServer self = c.cluster.server(c.node());
     long timeline = c.position().timeline();
     if (self != null && self.acknowledged().timeline() == timeline) {

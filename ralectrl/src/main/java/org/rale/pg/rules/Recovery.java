@@ -78,7 +78,10 @@ final class Recovery {
       c.command(new Command.ScanArchive(from));
       return false;
     }
-    return !c.report.scanningArchive() || c.now - scannedAt >= SCAN_MS;
+    // No client waits for the first promotion yet, and no earlier scan has prepared it.
+    return !c.report.scanningArchive()
+        || c.now - scannedAt
+            >= (c.cluster.has(Key.TIMELINE) ? SCAN_MS : c.policy.startTimeoutMs() / 2);
   }
 
   /** Notes that no promotion is in sight, so that the archive is scanned again before the next. */

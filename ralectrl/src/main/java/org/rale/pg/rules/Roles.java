@@ -98,7 +98,7 @@ final class Roles {
       return false;
     } else if (c.health.hung()) {
       c.fence("it has not answered for " + c.health.silentSeconds() + " s");
-    } else if (c.isUnavailable(Server.Cause.STOPPING)) {
+    } else if (c.isUnavailable(Server.Cause.STOPPING) || c.isUnavailable(Server.Cause.ARCHIVING)) {
       shutdown.begin();
     } else if (server instanceof Server.Standby standby
         && standby.replay() == Server.Replay.NEEDS_RESTART) {

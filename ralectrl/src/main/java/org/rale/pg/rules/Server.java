@@ -21,8 +21,8 @@ public sealed interface Server {
    *
    * @param recoveryFailed whether the last start ended because the startup process failed. That
    *     points to the data, and not to the configuration or the machine
-   * @param unlogged whether there are unlogged relations. It is determined only for data that the
-   *     agent finds {@link Data.Role#UNMANAGED} at its start
+   * @param unlogged whether there are unlogged relations. It is determined only for a cleanly
+   *     stopped database that the agent has not seen running
    * @param unarchived the number of WAL segments that wait for a configured archive
    */
   record Stopped(Ending ending, boolean recoveryFailed, boolean unlogged, int unarchived)
@@ -68,9 +68,11 @@ public sealed interface Server {
     /** It starts, or recovers from a crash, and accepts no sessions yet. */
     STARTING,
     STOPPING,
+    /** Its shutdown is complete, except that WAL segments are still being archived. */
+    ARCHIVING,
     /** It serves other clients, but refuses the agent both a session and a WAL sender. */
     REFUSING,
-    /** A query or a connection attempt timed out. */
+    /** A query or a connection attempt timed out, or failed with an internal error. */
     SILENT
   }
 

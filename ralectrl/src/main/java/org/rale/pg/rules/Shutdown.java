@@ -12,6 +12,7 @@ final class Shutdown {
 
   private final Context c;
   private boolean active;
+  private boolean waitsForArchive;
   private long since;
   private long sendersEndedAt;
   private Set<String> receivers = Set.of();
@@ -25,11 +26,11 @@ final class Shutdown {
     Set<String> standbys = new TreeSet<>();
     c.cluster.members().forEach(member -> standbys.add(member.name()));
     c.cluster.servers().forEach(server -> standbys.add(server.name()));
-    begin(standbys);
+    begin(standbys, /* archive= */ true);
   }
 
-  /** Begins a shutdown that waits only for these standbys. */
-  void begin(Set<String> standbys) {
+  /** Begins a shutdown that waits only for these standbys, and perhaps for the archive. */
+  void begin(Set<String> standbys, boolean archive) {
     if (active || !c.running()) {
       return;
     }
@@ -37,6 +38,7 @@ final class Shutdown {
     since = c.now;
     sendersEndedAt = c.now;
     receivers = standbys;
+    waitsForArchive = archive;
     c.health.expectStop();
     c.command(new Command.Stop());
   }
@@ -50,6 +52,8 @@ final class Shutdown {
     c.hurry();
     if (c.health.stalledMs(since) >= STALL_MS) {
       c.fence("its shutdown has made no progress for " + STALL_MS / 1000 + " s");
+    } else if (!waitsForArchive && c.isUnavailable(Server.Cause.ARCHIVING)) {
+      c.fence("it has shut down, and the switchover does not wait for the archive");
     } else if (c.writable() && c.now - sendersEndedAt >= SENDERS_MS) {
       // A client of logical decoding may never confirm the last position.
       sendersEndedAt = c.now;

@@ -107,7 +107,7 @@ final class Switchover {
       c.log("switchover to " + target);
       successor = target;
       stoppedAt = Context.LONG_AGO;
-      shutdown.begin(Set.of(target));
+      shutdown.begin(Set.of(target), /* archive= */ !forced);
     }
   }
 

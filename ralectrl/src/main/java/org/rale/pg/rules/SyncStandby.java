@@ -37,6 +37,9 @@ final class SyncStandby {
    */
   private long weakenedAt;
 
+  /** The revision for which a primary without a session was told to wait for no standby. */
+  private long releasedAt;
+
   private @Nullable Barrier barrier;
   private long barrierFailedAt = Context.LONG_AGO;
 
@@ -117,7 +120,7 @@ final class SyncStandby {
         || (sync.revision() != weakenedAt
             && (!names.equals(wantedNames)
                 || (c.shortLease.active() && bridge.isEmpty() && !(fast && !wanted.isEmpty()))))) {
-      weaken(primary, recorded, bridge, term);
+      weaken(recorded, bridge, term, publisher.acknowledged(primary, bridge));
       return false;
     }
     if (strict) {
@@ -132,11 +135,35 @@ final class SyncStandby {
         && (wanted.equals(bridge) || establish(primary, bridge, wanted, term));
   }
 
+  /**
+   * Lets a primary that refuses the agent go on alone, if its standbys' agents report none that
+   * streams.
+   */
+  void stepBlind() {
+    Entry sync = c.cluster.get(Key.SYNC);
+    Quorum recorded = sync.word(0).equals(c.node()) ? c.cluster.quorum() : Quorum.NONE;
+    int streaming = 0;
+    for (Member member : c.cluster.members()) {
+      streaming +=
+          member.streaming() && (recorded.isEmpty() || recorded.contains(member.name())) ? 1 : 0;
+    }
+    if (c.policy.mode() != Policy.Mode.ON || streaming >= Math.max(1, recorded.required())) {
+      return;
+    }
+    if (sync.revision() != weakenedAt || !sync.value().equals(Quorum.NONE.encode(c.node(), 0))) {
+      weaken(recorded, Quorum.NONE, 0, publisher.recorded());
+    } else if (releasedAt != weakenedAt) {
+      releasedAt = weakenedAt;
+      barrier = null;
+      c.command(new Command.SetSyncNames(""));
+    }
+  }
+
   private boolean waitForNone(Server.Primary primary) {
     barrier = null;
     if (c.shortLease.active()) {
       // Without the key any standby could be promoted, while another still grants the lease.
-      weaken(primary, Quorum.NONE, Quorum.NONE, 0);
+      weaken(Quorum.NONE, Quorum.NONE, 0, publisher.acknowledged(primary, Quorum.NONE));
     } else if (c.cluster.has(Key.SYNC)) {
       c.write(unchanged().delete(Key.SYNC));
     }
@@ -205,11 +232,10 @@ final class SyncStandby {
     return c.asHolder().ifUnchanged(c.cluster, Key.SYNC);
   }
 
-  private void weaken(Server.Primary primary, Quorum recorded, Quorum bridge, long term) {
+  private void weaken(Quorum recorded, Quorum bridge, long term, long acknowledged) {
     String value = bridge.encode(c.node(), term);
     c.write(
-        publisher.withPosition(
-            unchanged().put(Key.SYNC, value), publisher.acknowledged(primary, bridge)),
+        publisher.withPosition(unchanged().put(Key.SYNC, value), acknowledged),
         () -> {
           weakenedAt = c.cluster.get(Key.SYNC).revision();
           if (bridge.isEmpty() && c.cluster.term() == 0) {

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.rules.Command;
+import org.rale.pg.rules.Data;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
@@ -42,7 +43,9 @@ final class Archive {
   /** Hides history files above the cluster's timeline from recovery. */
   void observe(ClusterState cluster) {
     long timeline = cluster.position().timeline();
-    setLimit(timeline == 0 ? "none" : Long.toString(timeline));
+    // Before the first primary, only a restored backup has more to find in the archive.
+    boolean restored = timeline == 0 && host.data().role(false) == Data.Role.STANDBY;
+    setLimit(restored ? "none" : Long.toString(timeline));
   }
 
   /** Records the configured restore_command; empty for none. */
@@ -54,9 +57,14 @@ final class Archive {
     return host.state("restore_command").toFile().length() > 0;
   }
 
-  /** Returns the restore_command that PostgreSQL is given instead of the configured one. */
+  /**
+   * Returns PostgreSQL's restore_command. It has one even if none is configured, because a reload
+   * may add one.
+   */
   String wrapper() {
-    return "exec bash "
+    return "test -s "
+        + quote(host.state("restore_command"))
+        + " && exec bash "
         + quote(script)
         + " "
         + quote(host.settings().stateDirectory())

@@ -17,6 +17,7 @@ import org.rale.pg.cluster.Address;
 import org.rale.pg.cluster.Position;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.Processes;
@@ -27,6 +28,10 @@ import org.rale.pg.server.session.Session;
 final class Monitor {
   private static final String CANNOT_CONNECT_NOW = "57P03";
   private static final String SHUTDOWN_CLASS = "57";
+
+  /** The classes of errors about the connection, the login, the database and the limits. */
+  private static final Set<String> REFUSALS = Set.of("08", "28", "3D", "53", "55");
+
   private static final Pattern SOURCE = Pattern.compile("host=(\\S+) port=(\\d+) ");
 
   private static final String IS_CALLER =
@@ -153,7 +158,7 @@ final class Monitor {
     if (postmaster.isStopping()) {
       // A smart shutdown would wait for the session.
       disconnect();
-      return unavailable(Server.Cause.STOPPING, "");
+      return unavailable(isOnlyArchiving() ? Server.Cause.ARCHIVING : Server.Cause.STOPPING, "");
     }
     if (postmaster.isStarting()) {
       return unavailable(state == 'T' ? Server.Cause.SILENT : Server.Cause.STARTING, "");
@@ -294,13 +299,25 @@ final class Monitor {
     boolean writable = promoted || !isMarkedStandby();
     postmaster.findChildren(cause == Server.Cause.STARTING);
     postmaster.measureRecovery();
-    if (cause == Server.Cause.STOPPING || (cause == Server.Cause.STARTING && writable)) {
+    if (postmaster.isStopping()
+        || cause == Server.Cause.STOPPING
+        || (cause == Server.Cause.STARTING && writable)) {
       postmaster.measureCheckpoint();
       postmaster.measure("unarchived", wal.readySegments());
     }
     String configured = host.data().autoConf().get("primary_conninfo");
     Server.Vitals vitals = vitals(Objects.requireNonNullElse(configured, ""));
     return new Sight(new Server.Unavailable(vitals, cause, writable, detail), null);
+  }
+
+  private boolean isOnlyArchiving() {
+    try {
+      return wal.readySegments() > 0
+          && host.data().control().state() == ControlFile.State.SHUT_DOWN
+          && postmaster.walSenders().isEmpty();
+    } catch (IOException | Problem e) {
+      return false;
+    }
   }
 
   private Server.Cause cause(SQLException e) {
@@ -315,7 +332,14 @@ final class Monitor {
         state.equals(CANNOT_CONNECT_NOW)
             || state.startsWith(SHUTDOWN_CLASS)
             || e.getCause() instanceof EOFException;
-    return restarting ? Server.Cause.STARTING : Server.Cause.REFUSING;
+    if (restarting) {
+      return Server.Cause.STARTING;
+    }
+    // Any other error, such as that of a failing disk, would keep clients from working too.
+    return e.getSQLState() == null
+            || REFUSALS.contains(state.substring(0, Math.min(2, state.length())))
+        ? Server.Cause.REFUSING
+        : Server.Cause.SILENT;
   }
 
   private Configuration readConfiguration(String loadedAt) throws SQLException {

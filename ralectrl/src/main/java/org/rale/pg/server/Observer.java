@@ -29,7 +29,9 @@ final class Observer {
   private boolean recoveryFailed;
   private @Nullable Boolean archives;
   private boolean unlogged;
-  private boolean first = true;
+
+  /** The database system that was searched for unlogged relations. */
+  private String searched = "";
 
   /** The parts of a {@link Report} that a look yields. */
   record Finding(Server server, Data data) {}
@@ -100,7 +102,6 @@ final class Observer {
         finding = new Finding(new Server.Foreign(Problem.of(e).text()), Data.NONE);
       }
     }
-    first = false;
     return finding;
   }
 
@@ -122,6 +123,7 @@ final class Observer {
       return data(known, scanWal(known), directory.role(false));
     }
     diagnosis = null;
+    searched = known.system();
     boolean primary = sight.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timeline(known);
     return data(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
@@ -158,7 +160,8 @@ final class Observer {
             known,
             clean ? wal.endingAt(known.timeline(), known.checkpoint()) : scanWal(known),
             directory.role(known));
-    if (first && data.role() == Data.Role.UNMANAGED) {
+    if (clean && !searched.equals(data.system())) {
+      searched = data.system();
       unlogged = directory.hasUnloggedRelations();
     }
     Server.Ending ending =

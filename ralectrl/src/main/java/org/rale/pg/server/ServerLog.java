@@ -21,8 +21,7 @@ final class ServerLog {
   private static final Pattern ROUTINE =
       Pattern.compile("the database system is|terminating |the primary server|too many clients");
 
-  private static final Pattern STARTUP_FAILED =
-      Pattern.compile("startup process (failure|\\(PID)|redirecting log output");
+  private static final Pattern STARTUP_FAILED = Pattern.compile("startup process (failure|\\(PID)");
 
   /** The startup process also fails for these reasons, which other data would not remove. */
   private static final Pattern NOT_THE_DATA =
@@ -89,7 +88,10 @@ final class ServerLog {
 
   /** Explains why the postmaster has exited with an error. */
   Diagnosis diagnose() {
-    String tail = tail();
+    String tail = tail(file, start);
+    if (tail.contains("redirecting log output")) {
+      tail += collected();
+    }
     if (tail.contains("Address already in use") && tail.contains("could not create any")) {
       return new Diagnosis(
           false,
@@ -104,13 +106,21 @@ final class ServerLog {
       }
     }
     return new Diagnosis(
-        STARTUP_FAILED.matcher(tail).find() && !NOT_THE_DATA.matcher(error).find(),
+        STARTUP_FAILED.matcher(tail).find()
+            && !NOT_THE_DATA.matcher(error.isEmpty() ? tail : error).find(),
         error.isEmpty()
             ? "PostgreSQL has failed: see " + file + ", or its own log"
             : "PostgreSQL has failed, see " + file + ": " + error);
   }
 
-  private String tail() {
+  /** Returns what the logging collector has written since the last start. */
+  private String collected() {
+    String entry = Disk.read(host.data().file("current_logfiles")).split("\n", 2)[0];
+    String text = tail(host.data().file(entry.substring(entry.indexOf(' ') + 1)), 0);
+    return text.substring(Math.max(0, text.lastIndexOf("starting PostgreSQL")));
+  }
+
+  private static String tail(Path file, long start) {
     try (InputStream in = Files.newInputStream(file)) {
       in.skipNBytes(Math.max(start, Files.size(file) - TAIL_BYTES));
       return new String(in.readNBytes(TAIL_BYTES), StandardCharsets.UTF_8);

@@ -69,9 +69,7 @@ final class Starter {
         overrides.add(name + "=" + required.getValue());
       }
     }
-    if (archive.hasCommand()) {
-      overrides.add("restore_command=" + archive.wrapper());
-    }
+    overrides.add("restore_command=" + archive.wrapper());
     launch(overrides, fencesSeen);
   }
 

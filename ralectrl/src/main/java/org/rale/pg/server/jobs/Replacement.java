@@ -106,8 +106,15 @@ public final class Replacement {
       throw inTheWay(fresh);
     }
     Disk.delete(fresh);
+    // Since that attempt, replay may have created a tablespace in a directory that it had claimed.
+    Set<Path> inUse = linkedFrom(data.path());
+    for (Path kept : data.kept()) {
+      inUse.addAll(linkedFrom(kept));
+    }
     for (String claimed : Disk.read(making).lines().filter(l -> l.startsWith("/")).toList()) {
-      clear(Path.of(claimed), "\\d+");
+      if (!inUse.contains(Disk.real(Path.of(claimed)))) {
+        clear(Path.of(claimed), "\\d+");
+      }
     }
     Disk.replace(making, "");
     return fresh;
