@@ -113,7 +113,8 @@ final class LeaseFiles {
       for (Address address : grantors) {
         long since = askedSince.getOrDefault(address, now);
         asked.put(address, since);
-        String[] words = Disk.read(host.state("grant." + address)).strip().split(" ", 3);
+        String[] words =
+            Disk.read(host.state("grant." + address)).split("\n")[0].strip().split(" ", 3);
         if (now - Math.max(since, Text.number(words[0])) >= UNANSWERED_MS) {
           String warning =
               ("fast failover needs a replication connection to the standby at %s: check its"

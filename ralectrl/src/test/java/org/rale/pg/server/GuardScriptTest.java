@@ -6,14 +6,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.cluster.Text;
+import org.rale.pg.rules.Action;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
 
@@ -25,6 +30,8 @@ class GuardScriptTest {
   private Path state;
   private Path data;
   private Process guard;
+  private long ttlMs = 1000;
+  private final Map<String, String> environment = new HashMap<>();
 
   @BeforeEach
   void prepare() throws Exception {
@@ -124,6 +131,205 @@ class GuardScriptTest {
     assertThat(root.resolve("postgresql.log")).hasContent("failed");
   }
 
+  @Test
+  void freezesAndThawsThePostmasterAndItsChildren() throws Exception {
+    write("deadline", 1);
+    lease(far(), 1, "-");
+    List<Long> family = startFamily();
+
+    lease(0, 1, "-");
+    awaitFrozen(family, true);
+    lease(far(), 1, "-");
+    awaitFrozen(family, false);
+
+    lease(0, 1, "-");
+    awaitFrozen(family, true);
+    write("deadline", far());
+    write("short_lease", "off");
+    awaitFrozen(family, false);
+    await(() -> Disk.read(root.resolve("out")).contains("runs again"));
+  }
+
+  @Test
+  void killsFrozenProcessesWithoutLettingThemRun() throws Exception {
+    write("deadline", far());
+    lease(far(), 1, "-");
+    List<Long> family = startFamily();
+    long expired = Uptime.now();
+    lease(0, 1, "-");
+
+    assertKilled(family.get(0), "the short lease was not renewed");
+    assertThat(Uptime.now() - expired).isGreaterThanOrEqualTo(Action.ShortLease.FROZEN_MS);
+    assertThat(Processes.status(family.get(1)).alive()).isFalse();
+    assertThat(root.resolve("ran")).doesNotExist();
+    assertThat(state.resolve("frozen")).hasContent("0");
+  }
+
+  @Test
+  void startsNoPrimaryAfterTheShortLease() throws Exception {
+    write("deadline", far());
+    lease(1, 1, "-");
+    start("true");
+
+    assertThat(exitCode()).isEqualTo(3);
+    assertThat(state.resolve("postmaster")).doesNotExist();
+  }
+
+  @Test
+  void needsTheTermFromEnoughOfTheCurrentGrantors() throws Exception {
+    fakePsql();
+    write("answer.a", 7);
+    write("answer.b", 7);
+    write("answer.c", "ERROR: unrecognized configuration parameter");
+    write("deadline", 1);
+    lease(far(), 2, "a:1,b:1,c:1");
+    List<Long> family = startFamily();
+    awaitQuestion("a", Uptime.now());
+    awaitQuestion("b", Uptime.now());
+
+    lease(0, 2, "a:1,b:1,c:1");
+    awaitQuestion("c", Uptime.now() + Action.ShortLease.FROZEN_MS + 1000);
+    awaitFrozen(family, false);
+    write("answer.b", 6);
+    awaitFrozen(family, true);
+    write("answer.c", 7);
+    awaitFrozen(family, false);
+    lease(0, 2, "b:1,c:1");
+
+    assertKilled(family.get(0), "the short lease was not renewed");
+    assertThat(Files.readAllLines(state.resolve("connections"))).hasSize(3);
+  }
+
+  @Test
+  void countsAGrantFromItsQuestion() throws Exception {
+    fakePsql();
+    write("answer.a", 7);
+    write("delay", 0.5);
+    write("deadline", 1);
+    lease(far(), 1, "a:1");
+    List<Long> family = startFamily();
+    awaitQuestion("a", Uptime.now());
+    lease(0, 1, "a:1");
+
+    assertKilled(family.get(0), "the short lease was not renewed");
+    assertThat(root.resolve("ran")).doesNotExist();
+  }
+
+  @Test
+  void reconnectsToAStandbyThatFallsSilent() throws Exception {
+    fakePsql();
+    write("answer.a", 7);
+    write("deadline", 1);
+    lease(far(), 1, "a:1");
+    startFamily();
+    awaitQuestion("a", Uptime.now());
+
+    write("delay", 4);
+    await(() -> Disk.read(state.resolve("grant.a:1")).contains("no answer"));
+    write("delay", 0);
+    awaitQuestion("a", Uptime.now());
+    assertThat(Files.readAllLines(state.resolve("connections"))).hasSizeGreaterThan(1);
+  }
+
+  @Test
+  void feedsTheWatchdogOnlyWhileAResetWouldComeInTime() throws Exception {
+    Path watchdog = Files.createFile(root.resolve("watchdog"));
+    environment.put("RALE_PG_WATCHDOG", watchdog.toString());
+    ttlMs = 60_000;
+    long postmaster = startSleeping();
+    assertThat(watchdog).isEmptyFile();
+    write("deadline", far());
+    await(() -> Disk.read(watchdog).startsWith("..."));
+
+    long near = Uptime.now() + ttlMs / 2;
+    write("deadline", near);
+    await(() -> Disk.read(state.resolve("armed")).startsWith(near + " "));
+    String fed = Disk.read(watchdog);
+    String report = Disk.read(state.resolve("armed"));
+    await(() -> !Disk.read(state.resolve("armed")).equals(report));
+    write("deadline", 1);
+
+    assertKilled(postmaster, "the lock was not renewed in time");
+    assertThat(watchdog).hasContent(fed + "V");
+  }
+
+  @Test
+  void startsNoPrimaryWithoutItsWatchdog() throws Exception {
+    environment.put("RALE_PG_WATCHDOG", root.resolve("missing").toString());
+    write("deadline", far());
+    start("true");
+
+    assertThat(exitCode()).isEqualTo(3);
+    assertThat(state.resolve("postmaster")).doesNotExist();
+    assertThat(root.resolve("missing")).doesNotExist();
+    assertThat(Disk.read(state.resolve("armed"))).contains("watchdog");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, 4", "5, 5", "6, refused", "'', refused"})
+  void acceptsNoLongerTimeoutThanItAskedFor(String actual, String expected) throws Exception {
+    program(
+        "wdctl", "echo 'Pre-timeout:    1 seconds'; echo 'Timeout:       " + actual + " seconds'");
+    String script =
+        "source \"$0\"; seconds=5; set_watchdog_timeout && echo $seconds || echo refused";
+    run(List.of("bash", "-c", script, SCRIPTS + "/guard-watchdog"));
+
+    assertThat(exitCode()).isZero();
+    assertThat(root.resolve("out")).hasContent(expected);
+  }
+
+  private static long far() {
+    return Uptime.now() + 600_000;
+  }
+
+  private void lease(long until, int required, String grantors) throws IOException {
+    write("short_lease", until + " 7 " + required + " " + grantors + " user=replicator");
+  }
+
+  /** Starts a postmaster with one child. It creates the file "ran" if it is ever thawed. */
+  private List<Long> startFamily() throws IOException {
+    Files.createSymbolicLink(root.resolve("postgres"), Path.of("/bin/sleep"));
+    start("bash", "-c", "cd data; trap ': >../ran' CONT; ../postgres 600 & until wait; do :; done");
+    await(() -> Processes.children(Disk.readNumber(state.resolve("postmaster"))).size() == 1);
+    long postmaster = Disk.readNumber(state.resolve("postmaster"));
+    return List.of(postmaster, Processes.children(postmaster).get(0));
+  }
+
+  private void awaitFrozen(List<Long> pids, boolean frozen) {
+    await(
+        () -> pids.stream().allMatch(pid -> Processes.status(pid).state() == (frozen ? 'T' : 'S')));
+    await(() -> Disk.read(state.resolve("frozen")).startsWith("1") == frozen);
+  }
+
+  /** Waits for the answer to a question that was sent after this time. */
+  private void awaitQuestion(String host, long after) {
+    Path file = state.resolve("grant." + host + ":1");
+    await(() -> Text.number(Disk.read(file).split(" ", 2)[0]) > after);
+  }
+
+  /** Answers with the file answer.HOST, after the seconds in the file "delay". */
+  private void fakePsql() throws IOException {
+    program(
+        "psql",
+        """
+        cd state; host=${3#host=}; host=${host%% *}; echo "$host" >>connections
+        while read -r line; do
+          case $line in
+            'SHOW rale.term;')
+              [[ ! -e delay ]] || sleep "$(<delay)"
+              read -r answer <"answer.$host"; echo "$answer" ;;
+            *) echo "${line#* }" ;;
+          esac
+        done
+        """);
+  }
+
+  private void program(String name, String script) throws IOException {
+    Path file = Files.writeString(root.resolve(name), "#!/bin/bash\n" + script);
+    assertThat(file.toFile().setExecutable(true)).isTrue();
+    environment.put("PATH", root + ":" + System.getenv("PATH"));
+  }
+
   private long startSleeping() throws IOException {
     start("sleep", "600");
     await(() -> Disk.readNumber(state.resolve("postmaster")) > 0);
@@ -132,9 +338,16 @@ class GuardScriptTest {
 
   private void start(String... postmaster) throws IOException {
     List<String> command = new ArrayList<>(List.of("bash", SCRIPTS + "/guard", state.toString()));
-    command.addAll(List.of(data.toString(), "1000", root + "/postgresql.log"));
+    command.addAll(List.of(data.toString(), Long.toString(ttlMs), root + "/postgresql.log"));
     command.addAll(List.of(postmaster));
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    run(command);
+  }
+
+  private void run(List<String> command) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(command).directory(root.toFile()).redirectErrorStream(true);
+    builder.environment().remove("RALE_PG_WATCHDOG");
+    builder.environment().putAll(environment);
     builder.environment().put("RALE_PG_NODE", "pg-1");
     guard = builder.redirectOutput(root.resolve("out").toFile()).start();
   }
