@@ -57,7 +57,7 @@ writer() { repeat "$1" "$2" env "PGSERVICEFILE=$lab_work/pg_service.conf" "$lab_
 
 # daemon NAME ARGUMENT...: starts a proxy on the clients' machine.
 daemon() {
-  (lab_as c "$@") >"$lab_work/$1.log" 2>&1 </dev/null &
+  (lab_as c "$@") >"$lab_work/$1.out" 2>&1 </dev/null &
   disown
 }
 
