@@ -122,8 +122,9 @@ final class Commits {
       Log promised = stint.upTo(stint.promised);
       long left = after == null ? 0 : after.shared(promised);
       if (stint.promised != 0 && before.shared(promised) > left) {
-        // A successor has reported all that it took over.
-        long inherited = known == null || known.stint() == stint ? 0 : known.shared(promised);
+        // A report on a later timeline vouches for all WAL before the fork.
+        long inherited =
+            known == null || known.timeline() == stint.timeline ? 0 : known.shared(promised);
         long required = Math.max(left, Math.max(stint.reported, inherited));
         stint.promised = stint.lastCommit(Math.min(stint.promised, required));
       }
