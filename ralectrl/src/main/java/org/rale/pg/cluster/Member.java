@@ -42,7 +42,8 @@ public record Member(
     boolean fast,
     long revoked,
     String problem,
-    List<String> warnings) {
+    List<String> warnings,
+    KeptSlots slots) {
 
   private static final int MAX_WARNINGS = 9;
 
@@ -128,7 +129,8 @@ public record Member(
         "1".equals(fields.get("fast")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
         Text.fromWord(fields.getOrDefault("says", "")),
-        List.copyOf(warnings));
+        List.copyOf(warnings),
+        KeptSlots.parse(fields));
   }
 
   /** Returns the value for the store. */
@@ -150,6 +152,7 @@ public record Member(
     if (revoked != 0) {
       text.append(" revoked=").append(revoked);
     }
+    text.append(slots.encode());
     if (!problem.isEmpty()) {
       text.append(" says=").append(Text.toWord(problem));
     }

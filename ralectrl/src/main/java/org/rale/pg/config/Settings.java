@@ -35,6 +35,7 @@ public record Settings(
     String onDemote,
     String cloneCommand,
     Policy policy,
+    SlotLimits slots,
     StoreSettings store) {
 
   /** The agent must have time to wait for a second, and for one attempt that fails. */
@@ -83,6 +84,7 @@ public record Settings(
         file.text("on_demote"),
         file.text("clone_command"),
         policy,
+        SlotLimits.of(file),
         StoreSettings.of(file, skipPlaceholders));
   }
 

@@ -47,6 +47,8 @@ final class SettingsFile {
           Map.entry("health_timeout", ""),
           Map.entry("primary_start_timeout", "30"),
           Map.entry("maximum_lag", "1048576"),
+          Map.entry("slot_size", "1GB"),
+          Map.entry("slot_timeout", "30min"),
           Map.entry("superuser", "postgres"),
           Map.entry("replication_user", "replicator"),
           Map.entry("passfile", ""),

@@ -96,6 +96,7 @@ final class Publisher {
         member.state() != stored.state()
             || member.after() != stored.after()
             || member.revoked() != stored.revoked()
+            || !member.slots().equals(stored.slots())
             || (member.lsn() != stored.lsn() && !isLeaderServing());
     // Texts are cut and cleaned in the store, so only the encoded forms can be compared.
     return (urgent || c.now - publishedAt >= POSITIONS_MS)
@@ -244,7 +245,8 @@ final class Publisher {
         c.policy.fast(),
         revoked,
         c.problem,
-        c.report.notes().warnings());
+        c.report.notes().warnings(),
+        c.report.notes().slots());
   }
 
   private Member.State state(boolean serving) {

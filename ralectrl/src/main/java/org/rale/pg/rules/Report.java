@@ -1,6 +1,7 @@
 package org.rale.pg.rules;
 
 import java.util.List;
+import org.rale.pg.cluster.KeptSlots;
 
 /**
  * All that one look at the local server has found.
@@ -29,7 +30,11 @@ public record Report(
    * @param warnings conditions that need attention, each with what to do
    */
   public record Notes(
-      List<String> pendingRestart, String settings, long archivedTimeline, List<String> warnings) {
-    public static final Notes NONE = new Notes(List.of(), "", 0, List.of());
+      List<String> pendingRestart,
+      String settings,
+      long archivedTimeline,
+      List<String> warnings,
+      KeptSlots slots) {
+    public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), KeptSlots.NONE);
   }
 }

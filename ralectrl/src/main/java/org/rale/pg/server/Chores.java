@@ -73,7 +73,10 @@ final class Chores {
         server instanceof Server.Standby standby
             ? !standby.streaming()
             : server instanceof Server.Unavailable unavailable && !unavailable.writable();
-    if (source != null && waiting && slotInterval.due()) {
+    if (source != null
+        && waiting
+        && slotInterval.due()
+        && !host.data().autoConf().isManaged(SlotSettings.SLOT_NAME)) {
       start("check primary_slot_name", () -> checkSlotName(source));
     }
   }
@@ -98,7 +101,7 @@ final class Chores {
   private void checkSlotName(Address source) throws IOException {
     try {
       String slot = host.configured("primary_slot_name", "");
-      if (!slot.matches("[a-z0-9_]+")) {
+      if (!slot.matches("[a-z0-9_]+") || host.data().autoConf().isManaged(SlotSettings.SLOT_NAME)) {
         return;
       }
       String usable =

@@ -63,6 +63,7 @@ record Configuration(
                 || '|.*_file|.*_directory|primary_.*|synchronous_standby_names|recovery_.*'
                 || '|restore_command|log_.*|logging_.*|syslog_.*|lc_messages'
                 || '|update_process_title|wal_(sender|receiver)_timeout)$')
+              and coalesce(current_setting('rale.' || name, true), '') = ''
               and name not in ('TimeZone', 'DateStyle', 'client_encoding', 'extra_float_digits')
           union all select 'pg_hba.conf', string_agg((to_jsonb(r)
               - array['line_number', 'rule_number', 'file_name'])::text, '' order by line_number)

@@ -105,6 +105,12 @@ final class Postmaster {
     return children;
   }
 
+  /** Returns whether a WAL receiver streams, which it may do before sessions are accepted. */
+  boolean receivesWal() {
+    return Processes.children(pid).stream()
+        .anyMatch(child -> title(child).startsWith("walreceiver streaming"));
+  }
+
   /** Finds the startup process and the checkpointer. If either was replaced, that was a crash. */
   void findChildren(boolean recovering) {
     if (Processes.status(checkpointer).alive()

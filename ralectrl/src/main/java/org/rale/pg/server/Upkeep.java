@@ -60,6 +60,7 @@ final class Upkeep {
   private final Host host;
   private final Monitor monitor;
   private final WalDirectory wal;
+  private final Slots slots;
   private final HistoryArchiver histories;
   private final Interval roleInterval = new Interval(5000);
   private final Interval historyInterval = new Interval(500);
@@ -74,7 +75,8 @@ final class Upkeep {
     void run(Session session) throws IOException, SQLException;
   }
 
-  Upkeep(Host host, Monitor monitor, WalDirectory wal) {
+  Upkeep(Host host, Monitor monitor, WalDirectory wal, Slots slots) {
+    this.slots = slots;
     this.host = host;
     this.monitor = monitor;
     this.wal = wal;
@@ -94,7 +96,8 @@ final class Upkeep {
         configuration == null ? List.of() : configuration.pendingRestart(),
         settings,
         histories.archivedTimeline(),
-        List.copyOf(all));
+        List.copyOf(all),
+        slots.kept());
   }
 
   /** Does what is due. */
@@ -103,6 +106,11 @@ final class Upkeep {
     boolean primary = report.server() instanceof Server.Primary;
     boolean promoting =
         !primary && (cluster.holder().equals(host.settings().node()) || cluster.has(Key.SUSPECT));
+    if (promoting) {
+      attempt("end the slot sync worker", slots::endSynchronization);
+    } else if (!primary && report.server() instanceof Server.Running running) {
+      watchSlot(running, cluster);
+    }
     if (configuration == null || promoting || report.server() instanceof Server.Unavailable) {
       return;
     }
@@ -115,6 +123,12 @@ final class Upkeep {
           "archive the history files",
           session -> histories.step(session, timeline, cluster.get(Key.ARCHIVED)));
     }
+    if (slots.isDue(report, cluster, configuration)) {
+      attempt(
+          "maintain the replication slots",
+          session -> slots.maintain(monitor, report, cluster, configuration));
+      warn("own slots", slots.warning());
+    }
     if (checkInterval.due()) {
       attempt("check the replication slots", session -> checkSlots(session, primary));
       attempt("check the archive", session -> checkArchive(session, configuration, primary));
@@ -122,6 +136,22 @@ final class Upkeep {
     if (reportInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       reportedLoad = configuration.loadedAt();
       attempt("read the settings", session -> settings = configuration.report(session));
+    }
+  }
+
+  /** It needs no session, because a standby may need WAL before it accepts one. */
+  private void watchSlot(Server.Running server, ClusterState cluster) {
+    if (server instanceof Server.Unavailable state
+        && (state.writable() || state.cause() != Server.Cause.STARTING)) {
+      return;
+    }
+    try {
+      if (slots.settings().watch(server, monitor.postmaster(), cluster)) {
+        monitor.postmaster().reload();
+      }
+      warn("primary_slot_name", "");
+    } catch (IOException e) {
+      warn("primary_slot_name", "rale-pg can't set primary_slot_name: " + Problem.of(e).text());
     }
   }
 
@@ -139,6 +169,9 @@ final class Upkeep {
     Set<String> idle = new HashSet<>();
     for (Session.Row slot : session.query(IDLE_SLOTS)) {
       String name = slot.text(0);
+      if (slot.isTrue(1) && slots.isOwn(name)) {
+        continue;
+      }
       String literal = Session.literal(name);
       String size = Text.size(slot.number(2));
       if (primary) {
@@ -194,12 +227,16 @@ final class Upkeep {
     } catch (IOException e) {
       warn(purpose, "rale-pg can't " + purpose + ": " + Problem.of(e).text());
     } catch (SQLException e) {
-      if (String.valueOf(e.getSQLState()).matches("08...|57P..|40001")) {
+      if (endsSession(e)) {
         monitor.disconnect();
       } else {
         warn(purpose, "rale-pg can't " + purpose + ": " + Session.describe(e));
       }
     }
+  }
+
+  static boolean endsSession(SQLException e) {
+    return String.valueOf(e.getSQLState()).matches("08...|57P..|40001");
   }
 
   /** Sets the warning on a topic, and logs it if it is new. An empty one clears it. */

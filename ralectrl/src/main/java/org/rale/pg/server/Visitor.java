@@ -33,6 +33,7 @@ final class Visitor {
   private final Starter starter;
   private final Observer observer;
   private final Chores chores;
+  private final Slots slots;
   private @Nullable Upkeep upkeep;
   private Observer.@Nullable Finding last;
   private boolean frozen;
@@ -54,6 +55,7 @@ final class Visitor {
     this.wal = new WalDirectory(host.data().file("pg_wal"));
     this.starter = new Starter(host, wal, guard, archive, log);
     this.observer = new Observer(host, guard, wal, archive, log);
+    this.slots = new Slots(host);
     this.chores = new Chores(host, log, replacement, background);
   }
 
@@ -70,7 +72,7 @@ final class Visitor {
       if (command instanceof Command.Reload) {
         reload(reloader.get());
       } else if (failure.isEmpty()) {
-        failure = attempt(command, fencesSeen);
+        failure = attempt(command, fencesSeen, cluster);
       }
     }
     // Read first, so that the data include all that a finished scan has found.
@@ -82,7 +84,7 @@ final class Visitor {
     if (monitor == null) {
       upkeep = null;
     } else if (upkeep == null || !upkeep.belongsTo(monitor)) {
-      upkeep = new Upkeep(host, monitor, wal);
+      upkeep = new Upkeep(host, monitor, wal, slots);
     }
     List<String> warnings = new ArrayList<>(chores.warnings());
     warnings.addAll(guard.warnings());
@@ -90,7 +92,9 @@ final class Visitor {
       warnings.add(0, observer.failure());
     }
     Report.Notes notes =
-        upkeep == null ? new Report.Notes(List.of(), "", 0, warnings) : upkeep.notes(warnings);
+        upkeep == null
+            ? new Report.Notes(List.of(), "", 0, warnings, slots.kept())
+            : upkeep.notes(warnings);
     boolean reinit = host.state("reinit").toFile().exists();
     Report report = new Report(last.server(), last.data(), reinit, scanning, failure, notes);
     inputs.accept(new Input.Visited(report));
@@ -113,6 +117,7 @@ final class Visitor {
 
   void thaw() {
     frozen = false;
+    slots.forget();
     observer.forget();
     chores.setConfirmed(false);
   }
@@ -125,9 +130,14 @@ final class Visitor {
   }
 
   /** Returns why the command failed; empty if it did not. */
-  private String attempt(Command command, long fencesSeen) {
+  private String attempt(Command command, long fencesSeen, ClusterState cluster) {
     try {
       observer.watch();
+      if (command instanceof Command.Follow follow) {
+        slots.settings().follow(follow.source(), false, cluster);
+      } else if (command instanceof Command.Start start && start.source() != null) {
+        slots.settings().follow(start.source(), true, cluster);
+      }
       execute(command, observer.monitor(), fencesSeen);
       return "";
     } catch (Problem e) {

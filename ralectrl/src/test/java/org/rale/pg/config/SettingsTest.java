@@ -63,6 +63,18 @@ class SettingsTest {
   }
 
   @Test
+  void slotLimitsHavePostgresUnits() throws Exception {
+    assertThat(Settings.read(file("")).slots()).isEqualTo(new SlotLimits(1 << 30, 1_800_000));
+    assertThat(Settings.read(file("slot_size = 64\nslot_timeout = 90\n")).slots())
+        .isEqualTo(new SlotLimits(64 << 20, 90_000));
+    assertThat(Settings.read(file("slot_size = 0\n")).slots().enabled()).isFalse();
+    for (String line :
+        List.of("slot_size = 1gb", "slot_size = 99999999999TB", "slot_timeout = 0")) {
+      assertThatThrownBy(() -> Settings.read(file(line + "\n"))).isInstanceOf(Failure.class);
+    }
+  }
+
+  @Test
   void keysHaveAnyCaseTheLastWinsAndNothingIsExpanded() throws Exception {
     Settings settings =
         Settings.read(file("TTL = 20\nTtl = '30' # s\non_promote = up ${HOME} \\\n  $(id)#1\n"));

@@ -4,12 +4,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Edits postgresql.auto.conf directly, because ALTER SYSTEM needs a running server. */
 public final class AutoConf {
+  /** Before a setting's name, it makes the name of the note that {@link #manage} leaves. */
+  private static final String NOTE = "rale.";
+
   private final Path file;
 
   public AutoConf(Path dataDirectory) {
@@ -34,10 +38,57 @@ public final class AutoConf {
     if (value.equals(get(name))) {
       return;
     }
+    write(with(read(), name, value));
+  }
+
+  /**
+   * Sets values that rale-pg may withdraw later, and returns whether the file has changed. An empty
+   * value withdraws. A note beside each tells it from the user's values; the note is a setting,
+   * because ALTER SYSTEM removes comments. It ends with | if an empty value was replaced.
+   */
+  public synchronized boolean manage(Map<String, String> values) throws IOException {
+    String before = read();
+    String text = before;
+    for (Map.Entry<String, String> each : values.entrySet()) {
+      String name = each.getKey();
+      String value = each.getValue();
+      if (value.isEmpty() && before.contains(NOTE + name)) {
+        text = with(isManaged(name) ? with(text, name, usersValue(name)) : text, NOTE + name, null);
+      } else if (!value.isEmpty() && !value.equals(get(name))) {
+        String note = usersValue(name) == null ? value : value + "|";
+        text = with(with(text, name, value), NOTE + name, note);
+      }
+    }
+    if (text.equals(before)) {
+      return false;
+    }
+    write(text);
+    return true;
+  }
+
+  /** Returns whether the setting has its value from {@link #manage}. */
+  public boolean isManaged(String name) {
+    String note = get(NOTE + name);
+    return note != null && note.replace("|", "").equals(get(name));
+  }
+
+  /** Returns what {@link #get} would without {@link #manage}. */
+  public @Nullable String usersValue(String name) {
+    if (!isManaged(name)) {
+      return get(name);
+    }
+    return String.valueOf(get(NOTE + name)).endsWith("|") ? "" : null;
+  }
+
+  /** Returns the text with this value for a setting, or with none if it is null. */
+  private static String with(String text, String name, @Nullable String value) {
+    String rest = assignments(name).matcher(text).replaceAll("");
+    if (value == null) {
+      return rest;
+    }
     String line = name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'\n";
     String added = new String(line.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-    String rest = assignments(name).matcher(read()).replaceAll("");
-    write(rest + (rest.isEmpty() || rest.endsWith("\n") ? "" : "\n") + added);
+    return rest + (rest.isEmpty() || rest.endsWith("\n") ? "" : "\n") + added;
   }
 
   /** Replaces a text wherever it occurs. */
@@ -55,6 +106,7 @@ public final class AutoConf {
   }
 
   private static Pattern assignments(String name) {
-    return Pattern.compile("(?dim)^[ \\t]*" + name + "(?=[ \\t='])[ \\t]*=?(.*)\\n?");
+    return Pattern.compile(
+        "(?dim)^[ \\t]*" + Pattern.quote(name) + "(?=[ \\t='])[ \\t]*=?(.*)\\n?");
   }
 }

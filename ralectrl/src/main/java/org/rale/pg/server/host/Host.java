@@ -113,7 +113,12 @@ public final class Host {
     return source == null
         ? ""
         : conninfo(
-            source, "application_name=" + settings.node() + " connect_timeout=2 keepalives_idle=5");
+            source,
+            "application_name="
+                + settings.node()
+                + " connect_timeout=2 keepalives_idle=5"
+                // The slot sync worker needs a database.
+                + (version >= 17 ? " dbname=postgres" : ""));
   }
 
   /** Returns a connection string for the replication role, with these further parameters. */

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,23 @@ class AutoConfTest {
 
     assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
         .isEqualTo(others + "work_mem = '4MB'\nwal_log_hints = 'on'\n");
+  }
+
+  @Test
+  void withdrawsOnlyItsOwnValues() throws IOException {
+    AutoConf conf = new AutoConf(data);
+    conf.set("emptied", "");
+    assertThat(conf.manage(Map.of("emptied", "a", "unset", "b", "overridden", "c"))).isTrue();
+    assertThat(conf.manage(Map.of("emptied", "a", "unset", "b", "absent", ""))).isFalse();
+    conf.manage(Map.of("emptied", "d"));
+    conf.set("overridden", "mine");
+    assertThat(conf.usersValue("unset")).isNull();
+    assertThat(conf.usersValue("overridden")).isEqualTo("mine");
+
+    conf.manage(Map.of("emptied", "", "unset", "", "overridden", ""));
+
+    assertThat(Files.readAllLines(data.resolve("postgresql.auto.conf")))
+        .containsExactlyInAnyOrder("emptied = ''", "overridden = 'mine'");
   }
 
   @Test

@@ -1,0 +1,27 @@
+package org.rale.pg.cluster;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The replication slots that a server reports, so that a standby knows without asking whether it
+ * can stream through one.
+ *
+ * @param names the usable physical slots that the server keeps for the others
+ * @param failover whether it has logical slots that standbys should synchronize
+ */
+public record KeptSlots(List<String> names, boolean failover) {
+  public static final KeptSlots NONE = new KeptSlots(List.of(), false);
+
+  static KeptSlots parse(Map<String, String> fields) {
+    String names = fields.getOrDefault("slots", "");
+    return new KeptSlots(
+        names.isEmpty() ? List.of() : List.of(names.split(",")), "1".equals(fields.get("logical")));
+  }
+
+  /** Returns the fields for a {@link Member}, each after a blank. */
+  String encode() {
+    return (names.isEmpty() ? "" : " slots=" + String.join(",", names))
+        + (failover ? " logical=1" : "");
+  }
+}

@@ -1,0 +1,170 @@
+package org.rale.pg.server;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.config.SlotLimits;
+
+/** Decides what to do about the physical slots that a server keeps for the others. It is pure. */
+final class SlotPlan {
+  static final String PREFIX = "rale_";
+
+  /**
+   * One of rale-pg's slots.
+   *
+   * @param restart where the WAL that it retains begins; 0 if it is invalidated
+   * @param active whether a WAL sender uses it
+   * @param holdsRows whether it has an xmin, from hot_standby_feedback
+   */
+  record Slot(String name, long restart, boolean active, boolean holdsRows) {}
+
+  /**
+   * Another server of the cluster.
+   *
+   * @param member its report; null if its agent does not run
+   * @param absentMs for how long it has neither been {@link #isPresent} nor used its slot
+   */
+  record Peer(String slot, @Nullable Member member, long absentMs) {}
+
+  /**
+   * The local server. Positions and sizes are in bytes.
+   *
+   * @param end how far it has written or replayed
+   * @param redo where its last checkpoint or restartpoint began. It keeps all WAL since then anyway
+   * @param keepBytes wal_keep_size
+   * @param freeBytes the free space for WAL
+   * @param capacity max_replication_slots, less the permanent slots of others
+   */
+  record Local(
+      boolean primary, Position end, long redo, long keepBytes, long freeBytes, long capacity) {}
+
+  sealed interface Step {}
+
+  /** Creates a slot that retains the WAL since the last checkpoint. */
+  record Create(String slot) implements Step {}
+
+  record Advance(String slot, long lsn) implements Step {}
+
+  /** Drops a slot, after ending its WAL sender. */
+  record Drop(String slot, String reason) implements Step {}
+
+  /** A slot is needed, but max_replication_slots is too low. */
+  record NoRoom(String slot) implements Step {}
+
+  private SlotPlan() {}
+
+  /**
+   * Returns the name of a server's slot, which has at most 56 bytes. It can't contain a hyphen, so
+   * a name with hyphens or underscores is followed by a bit mask that tells them apart.
+   */
+  static String slotName(String node) {
+    long hyphens = 0;
+    for (int index = 0; index < node.length(); index++) {
+      hyphens |= node.charAt(index) == '-' ? 1L << index : 0;
+    }
+    String plain = node.replace('-', '_');
+    return PREFIX + plain + (plain.contains("_") ? "_" + Long.toHexString(hyphens) : "");
+  }
+
+  /** Returns whether a server runs, or is on its way back. */
+  static boolean isPresent(@Nullable Member member) {
+    return member != null
+        && switch (member.state()) {
+          case DEAD, FOREIGN, HUNG, UNKNOWN -> false;
+          default -> true;
+        };
+  }
+
+  /** Returns the steps, in the order in which they must be taken. */
+  static List<Step> plan(Local local, List<Slot> slots, List<Peer> peers, SlotLimits limits) {
+    Map<String, Peer> bySlot = new HashMap<>();
+    peers.forEach(peer -> bySlot.put(peer.slot(), peer));
+    List<Step> steps = new ArrayList<>();
+    Set<String> kept = new HashSet<>();
+    // One slot stays free, because pg_basebackup needs it.
+    long room = local.capacity() - 1;
+    List<Slot> activeFirst = new ArrayList<>(slots);
+    activeFirst.sort(Comparator.comparing(slot -> !slot.active()));
+    for (Slot slot : activeFirst) {
+      Peer peer = bySlot.get(slot.name());
+      long needed = peer == null || slot.active() ? 0 : needed(local, peer.member());
+      String reason = reasonToDrop(local, slot, Math.max(slot.restart(), needed), peer, limits);
+      if (reason.isEmpty() && !slot.active() && kept.size() >= room) {
+        reason = "max_replication_slots is used up";
+      }
+      if (!reason.isEmpty()) {
+        steps.add(new Drop(slot.name(), reason));
+        continue;
+      }
+      kept.add(slot.name());
+      if (needed > slot.restart()) {
+        steps.add(new Advance(slot.name(), needed));
+      }
+    }
+    for (Peer peer : peers) {
+      if (limits.enabled() && !kept.contains(peer.slot()) && deserves(local, peer, limits)) {
+        boolean fits = kept.size() < room && kept.add(peer.slot());
+        steps.add(fits ? new Create(peer.slot()) : new NoRoom(peer.slot()));
+      }
+    }
+    return steps;
+  }
+
+  /** Returns where the WAL begins that a server may still ask for; 0 if that is not known. */
+  private static long needed(Local local, @Nullable Member member) {
+    // On another timeline, the position may lie beyond the fork.
+    if (member == null || member.timeline() != local.end().timeline()) {
+      return 0;
+    }
+    if (member.state() == Member.State.REPLICA) {
+      return Math.min(member.position().lsn(), local.end().lsn());
+    }
+    // After a failover, pg_rewind takes the primary back to the last checkpoint that both have.
+    return member.acceptsWrites() && !local.primary() ? local.redo() : 0;
+  }
+
+  /** Returns an empty text if the slot stays. */
+  private static String reasonToDrop(
+      Local local, Slot slot, long from, @Nullable Peer peer, SlotLimits limits) {
+    long retained = local.end().lsn() - from;
+    // Ending a stream is pointless while wal_keep_size retains the same WAL.
+    boolean costs = from < local.redo() && !(slot.active() && retained <= local.keepBytes());
+    if (!limits.enabled()) {
+      return "slot_size is 0";
+    } else if (peer == null) {
+      return "its server was forgotten";
+    } else if (slot.restart() == 0) {
+      return "PostgreSQL has invalidated it";
+    } else if (costs && retained > limits.bytes()) {
+      return "it retains %s of WAL, and the limit is %s"
+          .formatted(Text.size(retained), Text.size(limits.bytes()));
+    } else if (costs && local.redo() - from > local.freeBytes()) {
+      return "it retains more WAL than the disk has free space";
+    } else if (peer.absentMs() >= limits.timeoutMs()) {
+      return "its server has been absent for longer than slot_timeout";
+    } else if (slot.holdsRows() && !slot.active() && !local.primary()) {
+      // Nothing advances this xmin, and hot_standby_feedback would pass it on to the primary.
+      return "it would hold back vacuum on the primary";
+    }
+    return "";
+  }
+
+  /** A standby that is far behind would move its new slot back, and lose it again at once. */
+  private static boolean deserves(Local local, Peer peer, SlotLimits limits) {
+    Member member = peer.member();
+    if (member == null || member.state() != Member.State.REPLICA) {
+      return isPresent(member);
+    }
+    long lsn = member.position().lsn();
+    return lsn >= local.redo()
+        || local.end().lsn() - lsn <= Math.min(limits.bytes(), local.freeBytes()) / 2;
+  }
+}

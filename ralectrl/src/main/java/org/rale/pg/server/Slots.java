@@ -1,0 +1,299 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.KeptSlots;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.config.SlotLimits;
+import org.rale.pg.rules.Report;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.session.Session;
+
+/**
+ * Keeps a physical slot for each other server, as {@link SlotPlan} decides, and lets logical slots
+ * follow a failover. Only the visit thread uses it.
+ */
+final class Slots {
+  /** Lists rale-pg's slots in postgresql.auto.conf, since others may use the same prefix. */
+  private static final String REGISTER = "rale.slots";
+
+  private static final String FACTS =
+      """
+      select redo_lsn - '0/0', case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
+          else pg_current_wal_flush_lsn() end - '0/0',
+        pg_size_bytes(current_setting('wal_keep_size')), current_setting('max_replication_slots'),
+        pg_size_bytes(current_setting('max_slot_wal_keep_size')),
+        current_setting('wal_level') = 'logical',
+        current_setting('sync_replication_slots', true) = 'on'
+      from pg_control_checkpoint()
+      """;
+
+  private static final String LIST =
+      """
+      select slot_name, slot_type = 'physical',
+        case when wal_status <> 'lost' then restart_lsn - '0/0' end, active,
+        coalesce(s.xmin, catalog_xmin) is not null, application_name, %s
+      from pg_replication_slots s left join pg_stat_get_activity(null) a on a.pid = active_pid
+      where not temporary order by slot_name
+      """;
+
+  private final Host host;
+  private final SlotSettings settings;
+  private final Interval interval = new Interval(2000);
+  private Map<String, Long> absentSince = Map.of();
+  private List<Object> circumstances = List.of();
+  private Set<String> own = Set.of();
+  private KeptSlots kept = KeptSlots.NONE;
+  private boolean synchronizing;
+  private String warning = "";
+
+  Slots(Host host) {
+    this.host = host;
+    this.settings = new SlotSettings(host);
+    forget();
+  }
+
+  SlotSettings settings() {
+    return settings;
+  }
+
+  /** Returns what to report to the other servers. */
+  KeptSlots kept() {
+    return kept;
+  }
+
+  boolean isOwn(String slot) {
+    return own.contains(slot);
+  }
+
+  /** Returns what needs attention; empty if nothing does. */
+  String warning() {
+    return warning;
+  }
+
+  /** Starts from the data directory, so that a primary's first report names its slots. */
+  void forget() {
+    String register = Objects.requireNonNullElse(host.data().autoConf().get(REGISTER), "");
+    own = new TreeSet<>(List.of(register.split(",")));
+    own.removeIf(name -> !name.matches(SlotPlan.PREFIX + "[a-z0-9_]+"));
+    Path directory = host.data().file("pg_replslot");
+    kept =
+        new KeptSlots(
+            own.stream().filter(name -> Files.exists(directory.resolve(name))).toList(), false);
+  }
+
+  /** A promotion waits for the slot sync worker, which may be waiting for the lost primary. */
+  void endSynchronization(Session session) throws SQLException {
+    if (synchronizing) {
+      session.query(
+          "select pg_terminate_backend(pid) from pg_stat_activity"
+              + " where backend_type = 'slotsync worker'");
+    }
+  }
+
+  /** Returns whether to call {@link #maintain}: now and then, and at once after a change. */
+  boolean isDue(Report report, ClusterState cluster, Configuration configuration) {
+    List<Object> now = new ArrayList<>();
+    now.addAll(List.of(configuration.loadedAt(), host.settings().slots(), cluster.quorum()));
+    now.addAll(List.of(report.server() instanceof Server.Primary, cluster.servers().size()));
+    cluster.members().forEach(each -> now.addAll(List.of(each.state(), each.slots())));
+    boolean changed = !now.equals(circumstances);
+    circumstances = now;
+    // Before the store has been read, every server would seem to be forgotten.
+    return (interval.due() || changed) && !cluster.servers().isEmpty();
+  }
+
+  void maintain(Monitor monitor, Report report, ClusterState cluster, Configuration configuration)
+      throws IOException, SQLException {
+    Session session = monitor.session();
+    boolean primary = report.server() instanceof Server.Primary;
+    settings.read(session, configuration.loadedAt());
+    Session.Row facts = session.row(FACTS);
+    synchronizing = facts.isTrue(6);
+    List<Session.Row> rows = list(session);
+    Map<String, String> nodes = otherServers(cluster);
+    register(nodes.keySet(), rows);
+    List<SlotPlan.Slot> slots = new ArrayList<>();
+    for (Session.Row row : rows) {
+      if (row.isTrue(1) && isOwn(row.text(0))) {
+        slots.add(new SlotPlan.Slot(row.text(0), row.number(2), row.isTrue(3), row.isTrue(4)));
+      }
+    }
+    int foreign = rows.size() - slots.size();
+    SlotPlan.Local local =
+        new SlotPlan.Local(
+            primary,
+            new Position(report.data().wal().end().timeline(), facts.number(1)),
+            facts.number(0),
+            facts.number(2),
+            host.data().file("pg_wal").toFile().getUsableSpace(),
+            facts.number(3) - foreign);
+    List<SlotPlan.Step> steps =
+        SlotPlan.plan(local, slots, peers(nodes, slots, cluster), limits(facts));
+    warning = "";
+    for (SlotPlan.Step step : steps) {
+      take(session, step);
+    }
+    if (steps.stream().anyMatch(s -> s instanceof SlotPlan.Create || s instanceof SlotPlan.Drop)) {
+      rows = list(session);
+    }
+
+    List<String> usable = new ArrayList<>();
+    for (Session.Row row : rows) {
+      String node = nodes.get(row.text(0));
+      boolean occupied = row.isTrue(3) && !row.text(5).equals(node);
+      if (node != null && row.isTrue(1) && row.number(2) > 0 && !occupied) {
+        usable.add(row.text(0));
+      }
+    }
+    boolean enabled = host.settings().slots().enabled();
+    boolean failover = rows.stream().anyMatch(row -> row.isTrue(6));
+    kept = new KeptSlots(enabled ? List.copyOf(usable) : List.of(), enabled && failover);
+    Member leader = cluster.leader();
+    boolean logical =
+        enabled
+            && host.version() >= 17
+            && facts.isTrue(5)
+            && (failover
+                || (synchronizing && settings.isUsers(SlotSettings.SYNCHRONIZE))
+                || (leader != null && leader.slots().failover()));
+    if (report.server() instanceof Server.Standby standby
+        && standby.streaming()
+        && leader != null
+        && leader.acceptsWrites()
+        && leader.timeline() == local.end().timeline()) {
+      checkCopies(session, rows, logical);
+    }
+    if (settings.update(primary, logical, foreign == 0, usable, cluster)) {
+      monitor.postmaster().reload();
+    }
+  }
+
+  private List<Session.Row> list(Session session) throws SQLException {
+    return session.query(
+        LIST.formatted(host.version() >= 17 ? "failover, synced" : "false, false"));
+  }
+
+  /** Returns the names of the other servers, by the names of their slots. */
+  private Map<String, String> otherServers(ClusterState cluster) {
+    Map<String, String> nodes = new TreeMap<>();
+    for (KnownServer server : cluster.servers()) {
+      String name = server.name();
+      if (name.matches("[a-z0-9_-]{1,40}") && !name.equals(host.settings().node())) {
+        nodes.put(SlotPlan.slotName(name), name);
+      }
+    }
+    return nodes;
+  }
+
+  /** Records a slot before it is created, and until it has been dropped. */
+  private void register(Set<String> wanted, List<Session.Row> rows) {
+    Set<String> names = new TreeSet<>(host.settings().slots().enabled() ? wanted : Set.of());
+    for (Session.Row row : rows) {
+      if (isOwn(row.text(0)) || wanted.contains(row.text(0))) {
+        names.add(row.text(0));
+      }
+    }
+    own = names;
+    if (!names.isEmpty() || host.data().autoConf().get(REGISTER) != null) {
+      try {
+        host.data().autoConf().set(REGISTER, String.join(",", names));
+      } catch (IOException e) {
+        // Slots must be dropped even when the disk is full. The next call tries again.
+      }
+    }
+  }
+
+  private List<SlotPlan.Peer> peers(
+      Map<String, String> nodes, List<SlotPlan.Slot> slots, ClusterState cluster) {
+    long now = Uptime.now();
+    Map<String, Long> absent = new HashMap<>();
+    List<SlotPlan.Peer> peers = new ArrayList<>();
+    nodes.forEach(
+        (slot, node) -> {
+          Member member = cluster.member(node);
+          if (!SlotPlan.isPresent(member)
+              && slots.stream().noneMatch(each -> each.active() && each.name().equals(slot))) {
+            absent.put(slot, absentSince.getOrDefault(slot, now));
+          }
+          peers.add(new SlotPlan.Peer(slot, member, now - absent.getOrDefault(slot, now)));
+        });
+    absentSince = absent;
+    return peers;
+  }
+
+  /** Returns the configured limits, lowered to the user's max_slot_wal_keep_size. */
+  private SlotLimits limits(Session.Row facts) {
+    SlotLimits limits = host.settings().slots();
+    if (facts.text(4).startsWith("-") || !settings.isUsers(SlotSettings.KEEP_SIZE)) {
+      return limits;
+    }
+    return new SlotLimits(
+        Math.min(limits.bytes(), Math.max(1, facts.number(4))), limits.timeoutMs());
+  }
+
+  /** A step that fails becomes a warning, and does not hold up those for other slots. */
+  private void take(Session session, SlotPlan.Step step) throws SQLException {
+    try {
+      if (step instanceof SlotPlan.Create create) {
+        session.query("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
+      } else if (step instanceof SlotPlan.Advance advance) {
+        session.query(
+            "select pg_replication_slot_advance('%s', '%s')"
+                .formatted(advance.slot(), Position.format(advance.lsn())));
+      } else if (step instanceof SlotPlan.Drop drop) {
+        session.query(
+            """
+            select pg_terminate_backend(active_pid, 300) from pg_replication_slots
+              where slot_name = '%1$s';
+            select pg_drop_replication_slot('%1$s')
+            """
+                .formatted(drop.slot()));
+        host.log("the slot %s is dropped: %s".formatted(drop.slot(), drop.reason()));
+      } else if (step instanceof SlotPlan.NoRoom missing) {
+        warning =
+            "there is no room for the slot %s: raise max_replication_slots, or set slot_size to 0"
+                .formatted(missing.slot());
+      }
+    } catch (SQLException e) {
+      if (Upkeep.endsSession(e)) {
+        throw e;
+      }
+      // A standby may have connected since the slots were listed.
+      if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
+        warning = "rale-pg can't maintain a replication slot: " + Session.describe(e);
+      }
+    }
+  }
+
+  /** Looks after the failover slots of a standby that streams from the primary. */
+  private void checkCopies(Session session, List<Session.Row> rows, boolean logical)
+      throws SQLException {
+    for (Session.Row row : rows) {
+      String name = row.text(0);
+      if (row.isTrue(7) && !synchronizing && !logical) {
+        warning =
+            ("the slot %s is no longer synchronized, and retains WAL: set slot_size above 0, or"
+                    + " run rale-pg reinit here")
+                .formatted(name);
+      } else if (synchronizing && row.isTrue(6) && !row.isTrue(7) && !row.isTrue(3)) {
+        session.query("select pg_drop_replication_slot(" + Session.literal(name) + ")");
+        host.log("the logical slot %s is dropped, to be copied from the primary".formatted(name));
+      }
+    }
+  }
+}
