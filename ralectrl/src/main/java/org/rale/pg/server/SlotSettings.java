@@ -151,7 +151,9 @@ final class SlotSettings {
     long bytes = host.settings().slots().bytes();
     boolean bounded = bytes > 0 && onlyOwn && (!primary || cluster.term() != 0);
     values.put(KEEP_SIZE, bounded ? (((bytes - 1) >> 20) + 1) + "MB" : "");
-    values.put(SYNCHRONIZE, logical && !primary ? "on" : "");
+    // Without a slot's name, the postmaster would log a complaint whenever it wakes.
+    boolean named = conf.isManaged(SLOT_NAME) || isUsers(SLOT_NAME);
+    values.put(SYNCHRONIZE, logical && !primary && named ? "on" : "");
     values.put(FEEDBACK, logical && !primary ? "on" : "");
     // Logical senders wait for every slot in this list, even for a missing one.
     List<String> awaited = new ArrayList<>();

@@ -59,6 +59,10 @@ final class Slots {
   private Set<String> own = Set.of();
   private KeptSlots kept = KeptSlots.NONE;
   private boolean synchronizing;
+
+  /** A worker that waits for the primary outlasts sync_replication_slots. */
+  private boolean hasSynchronized;
+
   private String warning = "";
 
   Slots(Host host) {
@@ -98,7 +102,7 @@ final class Slots {
 
   /** A promotion waits for the slot sync worker, which may be waiting for the lost primary. */
   void endSynchronization(Session session) throws SQLException {
-    if (synchronizing) {
+    if (hasSynchronized) {
       session.query(
           "select pg_terminate_backend(pid) from pg_stat_activity"
               + " where backend_type = 'slotsync worker'");
@@ -124,6 +128,7 @@ final class Slots {
     settings.read(session, configuration.loadedAt());
     Session.Row facts = session.row(FACTS);
     synchronizing = facts.isTrue(6);
+    hasSynchronized |= synchronizing;
     List<Session.Row> rows = list(session);
     Map<String, String> nodes = otherServers(cluster);
     register(nodes.keySet(), rows);
