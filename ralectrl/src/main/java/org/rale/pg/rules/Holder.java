@@ -108,7 +108,7 @@ final class Holder {
         && reserved != 0
         && c.position().timeline() != reserved) {
       c.fence("it was promoted by hand, to a timeline that another server may have used");
-    } else if (c.health.failures() > 0
+    } else if (hasCrashed()
         && c.cluster.term() == token
         && !(server instanceof Server.Primary)
         && !c.isUnavailable(Server.Cause.SILENT)
@@ -129,6 +129,13 @@ final class Holder {
     } else if (!leading.carriesOnBlind()) {
       recover();
     }
+  }
+
+  /** A postmaster that is killed during a visit looks as if it were stopping, which is no failure. */
+  private boolean hasCrashed() {
+    return c.health.failures() > 0
+        || (c.server() instanceof Server.Stopped stopped
+            && stopped.ending() == Server.Ending.CRASHED);
   }
 
   /** Returns whether no other server could take the lock. */
