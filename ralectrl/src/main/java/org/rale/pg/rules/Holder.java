@@ -131,7 +131,9 @@ final class Holder {
     }
   }
 
-  /** A postmaster that is killed during a visit looks as if it were stopping, which is no failure. */
+  /**
+   * A postmaster that is killed during a visit looks as if it were stopping, which is no failure.
+   */
   private boolean hasCrashed() {
     return c.health.failures() > 0
         || (c.server() instanceof Server.Stopped stopped

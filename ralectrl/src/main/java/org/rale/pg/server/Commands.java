@@ -71,6 +71,7 @@ final class Commands {
 
   /** Reloads PostgreSQL's configuration, and returns the errors in it. */
   List<String> reload() {
+    monitor.setHurried(false);
     Configuration before = monitor.configuration();
     monitor.postmaster().reload();
     if (before == null || !monitor.hasSession()) {

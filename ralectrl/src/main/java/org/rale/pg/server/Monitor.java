@@ -26,6 +26,7 @@ import org.rale.pg.server.session.Session;
 
 /** Watches one run of PostgreSQL through a lasting session. Only the visit thread uses it. */
 final class Monitor {
+  private static final long HURRY_MS = 500;
   private static final String CANNOT_CONNECT_NOW = "57P03";
   private static final String SHUTDOWN_CLASS = "57";
 
@@ -83,6 +84,7 @@ final class Monitor {
   private @Nullable Session session;
   private @Nullable Configuration configuration;
   private boolean promoted;
+  private long hurriedUntil;
   private String conninfo = "";
   private @Nullable Address source;
 
@@ -108,6 +110,15 @@ final class Monitor {
   /** Returns the configuration as of the last successful look; null if there was none. */
   @Nullable Configuration configuration() {
     return configuration;
+  }
+
+  /** Sets whether a fast failover may be under way. Routine queries then wait for a moment. */
+  void setHurried(boolean hurried) {
+    hurriedUntil = hurried && host.settings().policy().fast() ? Uptime.now() + HURRY_MS : 0;
+  }
+
+  boolean isHurried() {
+    return hurriedUntil != 0 && Uptime.now() < hurriedUntil;
   }
 
   boolean hasSession() {
@@ -343,7 +354,7 @@ final class Monitor {
   }
 
   private Configuration readConfiguration(String loadedAt) throws SQLException {
-    if (configuration == null || !configuration.loadedAt().equals(loadedAt)) {
+    if (configuration == null || !(configuration.loadedAt().equals(loadedAt) || isHurried())) {
       configuration = Configuration.read(session());
       try {
         archive.setCommand(configuration.restoreCommand());

@@ -179,6 +179,7 @@ final class Visitor {
   private void executeOnRunning(Command command, Monitor monitor, long fencesSeen)
       throws IOException, SQLException, Problem {
     Commands commands = new Commands(host, monitor);
+    monitor.setHurried(true);
     if (command instanceof Command.Stop) {
       commands.stop();
     } else if (command instanceof Command.EndSenders end) {
