@@ -111,14 +111,14 @@ final class Upkeep {
     } else if (!primary && report.server() instanceof Server.Running running) {
       watchSlot(running, cluster);
     }
-    if (configuration == null
-        || promoting
-        || monitor.isHurried()
-        || report.server() instanceof Server.Unavailable) {
+    if (configuration == null || promoting || report.server() instanceof Server.Unavailable) {
       return;
     }
     if (primary && !hasRole && roleInterval.due()) {
       attempt("create the replication role", this::createRole);
+    }
+    if (monitor.isHurried()) {
+      return;
     }
     if (primary && historyInterval.due()) {
       long timeline = report.data().wal().end().timeline();

@@ -56,7 +56,7 @@ class SettingsTest {
                 false));
     assertThat(settings.fixed())
         .isEqualTo(
-            "main pg1 /srv/data %s 127.0.0.1 5432 * /var/run/postgresql /srv/data.rale 10 1500 postgres replicator"
+            "main pg1 /srv/data %s 127.0.0.1 5432 * /var/run/postgresql /srv/data.rale 10 1500 postgres off replicator"
                 .formatted(home));
     assertThat(settings.store())
         .isEqualTo(new StoreSettings(List.of("unix:/tmp/rale_7400.sock"), null, null));
