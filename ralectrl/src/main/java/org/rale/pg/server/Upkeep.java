@@ -104,8 +104,7 @@ final class Upkeep {
   void run(Report report, ClusterState cluster) {
     Configuration configuration = monitor.configuration();
     boolean primary = report.server() instanceof Server.Primary;
-    boolean promoting =
-        !primary && (cluster.holder().equals(host.settings().node()) || cluster.has(Key.SUSPECT));
+    boolean promoting = !primary && cluster.holder().equals(host.settings().node());
     if (promoting) {
       attempt("end the slot sync worker", slots::endSynchronization);
     } else if (!primary && report.server() instanceof Server.Running running) {
@@ -117,7 +116,7 @@ final class Upkeep {
     if (primary && !hasRole && roleInterval.due()) {
       attempt("create the replication role", this::createRole);
     }
-    if (monitor.isHurried()) {
+    if (monitor.isHurried() || (!primary && cluster.has(Key.SUSPECT))) {
       return;
     }
     if (primary && historyInterval.due()) {
