@@ -47,6 +47,9 @@ final class Takeover {
   private boolean detached;
   private long detachedAt = Context.LONG_AGO;
 
+  /** The term of the last {@link Command.Grant}; -1 if an earlier agent may have sent one. */
+  private long requested;
+
   private boolean mayGrant;
   private long withdrawnAt = Context.LONG_AGO;
   private long grantFailedAt = Context.LONG_AGO;
@@ -56,6 +59,7 @@ final class Takeover {
     this.recovery = recovery;
     // An earlier agent may have withdrawn a grant a moment ago.
     this.mayGrant = c.policy.fast();
+    this.requested = mayGrant ? -1 : 0;
   }
 
   /** Returns whether enough standbys run for one of them to be promoted. */
@@ -190,7 +194,7 @@ final class Takeover {
   /** Withdraws the grant, and returns whether no primary can still rely on it. */
   boolean hasWithdrawn(Server.Standby standby) {
     grant(standby, 0);
-    return standby.tie().grant() == 0 && (isReleased() || hasWaited(withdrawnAt));
+    return requested == 0 && standby.tie().grant() == 0 && (isReleased() || hasWaited(withdrawnAt));
   }
 
   private boolean hasWaited(long since) {
@@ -207,7 +211,8 @@ final class Takeover {
   }
 
   private void grant(Server.Standby standby, long term) {
-    if (standby.tie().grant() == term) {
+    // A grant that sessions don't see yet would take effect later, unless it is overwritten.
+    if (standby.tie().grant() == term && requested == term) {
       return;
     }
     if (!c.report.failure().isEmpty()) {
@@ -216,6 +221,7 @@ final class Takeover {
     }
     if (c.now - grantFailedAt >= GRANT_AGAIN_MS) {
       mayGrant = true;
+      requested = term;
       c.command(new Command.Grant(term));
     }
   }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** The first seeds of {@code scripts/sim --agent}. */
 final class AgentSimulationTest {
-  private static final int SEEDS = 500;
+  private static final int SEEDS = 700;
 
   @Test
   void noJudgeObjectsAndEveryRunEndsWithAFailover() {

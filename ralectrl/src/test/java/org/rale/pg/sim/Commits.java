@@ -7,6 +7,7 @@ import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Position;
 import org.rale.pg.cluster.Quorum;
+import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.sim.SimFailure;
 
@@ -80,9 +81,35 @@ final class Commits {
     }
   }
 
+  /** Demands that any standbys that can release a commit include as many as the store promises. */
+  void requireEnforced(ClusterState state) {
+    Machine primary = state.term() == 0 ? null : world.machine(state.get(Key.SYNC).word(0));
+    if (primary == null || !primary.isWritable() || !primary.disk.log.stint().managed) {
+      return;
+    }
+    String names = primary.postgres.syncCommit.configured();
+    if (names.equals(Command.NOBODY) || (names.isEmpty() && modes.contains(Policy.Mode.OFF))) {
+      return;
+    }
+    Quorum setting = SyncCommit.parse(names);
+    long others =
+        setting.standbys().stream().filter(name -> !state.quorum().contains(name)).count();
+    if (setting.required() - others < state.quorum().required()) {
+      throw new SimFailure(
+          "the store promises "
+              + state.quorum()
+              + ", but "
+              + primary
+              + " waits for ["
+              + names
+              + "]");
+    }
+  }
+
   void storeChanged(ClusterState before, ClusterState after) {
     if (latest != null && before.get(Key.SYNC).revision() != after.get(Key.SYNC).revision()) {
       requireOnStandby(latest, after);
+      requireEnforced(after);
     }
     if (before.has(Key.SYNC) && !after.has(Key.SYNC) && modes.contains(Policy.Mode.OFF)) {
       world.stints.forEach(stint -> stint.promised = 0);

@@ -50,7 +50,10 @@ final class Exchange {
     try {
       StoreCommand.Txn txn = Contracts.checked(store.client.prepare(update));
       boolean held = world.faults.holds(machine, update, () -> applyLate(txn));
-      if (held || isLost()) {
+      if (!held && machine.has(Trouble.STORE_READ_ONLY)) {
+        writeError = "raled refuses writes";
+        delay += 20;
+      } else if (held || isLost()) {
         writeError = "raled did not answer";
         delay = timeout();
         store.lateWritesUntil = world.now() + world.plan.ttlMs();

@@ -1,12 +1,17 @@
 package org.rale.pg.sim;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Key;
 import org.rale.sim.Dice;
 
 /** Carries out the faults that only seeds with fast failover have. */
 final class FastFaults {
   private final World world;
   private final Dice dice;
+
+  /** A primary whose WAL is to arrive just after a standby was told to detach. */
+  private @Nullable Machine returning;
 
   FastFaults(World world, Dice dice) {
     this.world = world;
@@ -25,15 +30,17 @@ final class FastFaults {
       }
       case STORE_PAUSED -> world.store.pause(pauseMs);
       case ONE_WAY_CUT, PARTIAL_CUT -> cut(machine, fault == Fault.PARTIAL_CUT, forMs);
-      case UNHEARD -> silence(machine, forMs);
-      case CLOCK_WRONG -> {
-        world.saw(Seen.CLOCK_WRONG);
-        world.clocksWereWrong = true;
-        machine.setClockRate(dice.pick(List.of(0.01, 0.2, 3.0, 6.0)));
-      }
+      case UNHEARD -> silence(forMs + 3000);
+      case CLOCK_WRONG -> spoilClock(machine, dice.pick(List.of(0.01, 0.2, 3.0, 6.0)));
       case FAST_CHANGED -> changeFailover(machine, forMs);
       default -> {}
     }
+  }
+
+  private void spoilClock(Machine machine, double rate) {
+    world.saw(Seen.CLOCK_WRONG);
+    world.clocksWereWrong = true;
+    machine.setClockRate(rate);
   }
 
   private void cut(Machine machine, boolean bothWays, long forMs) {
@@ -50,20 +57,71 @@ final class FastFaults {
     }
   }
 
-  /** The primary can't object to a challenge, and yet goes on with the standbys that hear it. */
-  private void silence(Machine victim, long forMs) {
+  /**
+   * Cuts standbys off from a primary that can't object. Other faults of the plan join in where they
+   * do most harm.
+   */
+  private void silence(long forMs) {
     Machine primary = world.primary();
-    if (primary == null) {
+    if (primary == null || world.store.state().term() == 0) {
       return;
     }
-    if (dice.chance(0.5)) {
-      world.faults.strike(Fault.STORE_CUT, primary, forMs);
-    } else {
-      world.faults.strike(Fault.AGENT_STOPPED, primary, forMs);
+    List<Fault> planned = world.plan.faults();
+    world.faults.strike(
+        dice.pick(List.of(Fault.STORE_CUT, Fault.AGENT_STOPPED, Fault.STORE_READ_ONLY)),
+        primary,
+        forMs);
+    if (planned.contains(Fault.CLOCK_WRONG)) {
+      spoilClock(primary, 0.01);
+    } else if (planned.contains(Fault.GUARD_STOPPED)) {
+      world.faults.strike(Fault.GUARD_STOPPED, primary, forMs);
     }
-    Machine standby = victim != primary ? victim : dice.pick(world.machines);
-    // If the cut ends during the challenge, this standby receives WAL again, too.
-    primary.dropTo(standby, dice.chance(0.5) ? forMs : dice.between(400, 1200));
+    boolean kills = planned.contains(Fault.POSTGRES_KILLED);
+    Machine hearing = kills || dice.chance(0.3) ? dice.pick(world.machines) : primary;
+    returning = planned.contains(Fault.SLOW_SIGNALS) ? primary : null;
+    for (Machine standby : world.machines) {
+      if (standby != hearing) {
+        primary.dropTo(standby, forMs);
+      }
+      if (returning != null && dice.chance(0.4)) {
+        standby.suffer(Trouble.SLOW_SIGNALS, forMs);
+      }
+    }
+    if (kills && hearing != primary) {
+      world.after(200, 1500, () -> loseWithWitness(primary, hearing));
+    }
+  }
+
+  /** Only one standby has the last commits. It restarts, or else reports before the others. */
+  private void loseWithWitness(Machine primary, Machine standby) {
+    if (!world.faults.isActive()) {
+      return;
+    }
+    long forMs = 2 * world.plan.ttlMs();
+    world.faults.strike(Fault.POWER_LOST, primary, forMs);
+    if (dice.chance(0.7)) {
+      world.faults.strike(Fault.SLOW_REPLAY, standby, forMs);
+      world.faults.strike(Fault.POSTGRES_KILLED, standby, 0);
+    } else {
+      for (Machine other : world.machines) {
+        if (other != standby) {
+          world.faults.strike(Fault.AGENT_PAUSED, other, 1500);
+        }
+      }
+    }
+  }
+
+  /** The challenger is held up meanwhile, so that it acts on this standby's report late. */
+  void detaching(Machine standby) {
+    Machine primary = returning;
+    Machine challenger = world.machine(world.store.state().get(Key.SUSPECT).value());
+    if (primary != null && challenger != null && challenger != standby) {
+      returning = null;
+      world.after(50, 250, () -> primary.deliverTo(standby));
+      if (world.faults.isActive()) {
+        world.faults.strike(Fault.AGENT_PAUSED, challenger, dice.between(100, 600));
+      }
+    }
   }
 
   /** Switches fast failover off or on, on one server for a while or on each in turn. */

@@ -60,8 +60,9 @@ enum Fault {
   STORE_PAUSED,
   ONE_WAY_CUT,
   PARTIAL_CUT,
-  /** A standby stops hearing a primary whose agent can't object. */
+  /** Standbys stop hearing a primary whose agent can't object. */
   UNHEARD,
+  STORE_READ_ONLY(Trouble.STORE_READ_ONLY),
   JITTER(Trouble.JITTER),
   SLOW_SIGNALS(Trouble.SLOW_SIGNALS),
   SLOW_DISK(Trouble.SLOW_CHECKPOINT, Trouble.SLOW_REPLAY, Trouble.SLOW_LINK, Trouble.VISITS_HANG),

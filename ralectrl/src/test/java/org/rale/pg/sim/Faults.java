@@ -53,7 +53,12 @@ final class Faults {
 
   void begin() {
     active = !world.plan.faults().isEmpty();
-    strikeAtRandom();
+    // This fault needs a whole cluster, which later faults seldom leave.
+    if (world.plan.faults().contains(Fault.UNHEARD) && !omitted.contains(Fault.UNHEARD)) {
+      strike(Fault.UNHEARD, world.machines.get(0), dice.between(0, 2 * world.plan.ttlMs()));
+    }
+    world.schedule.after(
+        world.plan.faults().contains(Fault.UNHEARD) ? 2000 : 0, this::strikeAtRandom);
   }
 
   void end() {
@@ -107,6 +112,8 @@ final class Faults {
   void aim(Moment moment, @Nullable Machine machine) {
     if (moment == Moment.SHUT_DOWN || (moment == Moment.SYNC_CHANGED && machine != null)) {
       takeSnapshot(machine);
+    } else if (moment == Moment.DETACHING) {
+      fastFaults.detaching(machine);
     }
     if (active && aimed < MOST_AIMED && dice.chance(world.plan.aim())) {
       aimed++;

@@ -118,6 +118,10 @@ final class Machine {
     dropsUntil[other.index] = Math.max(dropsUntil[other.index], world.now() + forMs);
   }
 
+  void deliverTo(Machine other) {
+    dropsUntil[other.index] = 0;
+  }
+
   void suspend(long forMs) {
     if (up) {
       suffer(Trouble.SUSPENDED, forMs);

@@ -60,9 +60,11 @@ record Plan(
         dice.pick(List.of(32L << 10, 256L << 10, 1L << 20)),
         theme != null ? theme.faults : List.copyOf(faults),
         // Fast failover takes ten times as many steps in each second.
-        fast ? dice.between(6_000, 14_000) : dice.between(30_000, 60_000),
+        !fast
+            ? dice.between(30_000, 60_000)
+            : theme != null ? ttl + 4000 : dice.between(6_000, 14_000),
         dice.pick(fast ? List.of(1_000L, 2_000L, 4_000L) : List.of(2_000L, 5_000L, 10_000L)),
-        theme != null ? 0.6 : dice.pick(List.of(0.0, 0.1, 0.3, 0.6)),
+        theme != null && !fast ? 0.6 : dice.pick(List.of(0.0, 0.1, 0.3, 0.6)),
         dice.pick(List.of(0.02, 0.2, 0.6)),
         theme != null ? theme.archive : dice.chance(0.6),
         fast,

@@ -1,10 +1,13 @@
 package org.rale.pg.sim;
 
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.Item;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCodec;
@@ -12,6 +15,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Update;
 import org.rale.ralectrl.output.Failure;
@@ -22,6 +26,7 @@ import org.rale.request.Response;
 /** The real {@link DStore} behind the real {@link ClusterStore}, with leases that expire. */
 final class Store implements ClusterStore.Channel {
   private static final List<Key> KEYS = List.of(Key.values());
+  private static final String PREFIX = ClusterStore.prefix("sim");
 
   /** Until when a write that has timed out may still be applied. */
   long lateWritesUntil;
@@ -30,6 +35,7 @@ final class Store implements ClusterStore.Channel {
 
   private final World world;
   private final DStore table = new DStore();
+  private final Map<String, Entry> entries = new HashMap<>();
   private final Map<Long, Long> expiries = new LinkedHashMap<>();
   private long nextExpiry = Long.MAX_VALUE;
   private ClusterState state = ClusterState.EMPTY;
@@ -145,9 +151,11 @@ final class Store implements ClusterStore.Channel {
         nextExpiry = Math.min(nextExpiry, world.now() + granted.ttlMs());
       } else if (outcome instanceof Outcome.LeaseEnded ended) {
         expiries.remove(ended.lease());
+        entries.keySet().removeIf(path -> table.get(Bytes.utf8(PREFIX + path)) == null);
         state = ended.deleted() > 0 ? client.read() : state;
       } else if (outcome instanceof Outcome.Txn txn && txn.succeeded()) {
-        state = client.read();
+        ((StoreCommand.Txn) command).then().forEach(this::reread);
+        state = new ClusterState(entries, state);
       }
     } catch (Failure | MalformedException e) {
       throw new IllegalStateException(e);
@@ -156,6 +164,18 @@ final class Store implements ClusterStore.Channel {
       announce(before);
     }
     return outcome;
+  }
+
+  /** Reading all keys after each update would take a fifth of a run's time. */
+  private void reread(TxnOp step) {
+    Bytes key = step instanceof TxnOp.Put put ? put.key() : ((TxnOp.Delete) step).key();
+    String path = key.toText().substring(PREFIX.length());
+    Item item = table.get(key);
+    if (item == null) {
+      entries.remove(path);
+    } else if (!path.startsWith("history/") && !path.startsWith(ClusterState.SETTINGS)) {
+      entries.put(path, new Entry(item.revision(), item.value().toText()));
+    }
   }
 
   private void announce(ClusterState before) {

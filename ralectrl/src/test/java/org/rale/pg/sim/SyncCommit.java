@@ -1,6 +1,7 @@
 package org.rale.pg.sim;
 
 import java.util.List;
+import org.rale.pg.cluster.Quorum;
 
 /**
  * Which commits of a primary may return. A new synchronous_standby_names reaches sessions, WAL
@@ -13,8 +14,7 @@ final class SyncCommit {
   private String configured;
   private String inSessions;
   private String inSenders;
-  private List<String> standbys = List.of();
-  private int required;
+  private Quorum awaited = Quorum.NONE;
   private boolean flag;
   private long sessionsAt;
   private long sendersAt;
@@ -53,17 +53,26 @@ final class SyncCommit {
     }
   }
 
-  /** Parses a single name, or {@code ANY 1 ("a","b")}. */
+  /** Parses a single name, or {@code ANY 1 ("a","b")}, independently of the agent. */
+  static Quorum parse(String names) {
+    if (!names.startsWith("ANY ")) {
+      return new Quorum(List.of(names), 1);
+    }
+    List<String> words = List.of(names.split("[ (\",)]+"));
+    return new Quorum(words.subList(2, words.size()), Integer.parseInt(words.get(1)));
+  }
+
   private void reloadSenders() {
     inSenders = configured;
-    boolean any = configured.startsWith("ANY ");
-    List<String> words = any ? List.of(configured.split("[ (\",)]+")) : List.of(configured);
-    required = any ? Integer.parseInt(words.get(1)) : 1;
-    standbys = any ? words.subList(2, words.size()) : words;
+    awaited = parse(configured);
+  }
+
+  String configured() {
+    return configured;
   }
 
   int required() {
-    return required;
+    return awaited.required();
   }
 
   /** The checkpointer reloads before an immediate checkpoint, but not during it. */
@@ -84,7 +93,7 @@ final class SyncCommit {
   }
 
   boolean counts(String standby) {
-    return standbys.contains(standby);
+    return awaited.contains(standby);
   }
 
   boolean waits() {
@@ -103,7 +112,7 @@ final class SyncCommit {
   long released() {
     long lsn = flag ? 0 : postgres.disk.log.end();
     for (Link link : postgres.senders) {
-      if (link.flushed > lsn && confirmations(link.flushed) >= required) {
+      if (link.flushed > lsn && confirmations(link.flushed) >= required()) {
         lsn = link.flushed;
       }
     }

@@ -31,14 +31,8 @@ enum Theme {
       Fault.POWER_LOST),
   LATE_WRITES(
       Policy.Mode.ON, false, Fault.SYNC_WRITE_HELD, Fault.POSTGRES_KILLED, Fault.STORE_FLAKY),
-  CHALLENGES(Policy.Mode.ON, false, Fault.UNHEARD, Fault.SLOW_SIGNALS, Fault.PARTIAL_CUT),
-  WRONG_CLOCKS(
-      Policy.Mode.ON,
-      false,
-      Fault.UNHEARD,
-      Fault.CLOCK_WRONG,
-      Fault.SLOW_SIGNALS,
-      Fault.GUARD_STOPPED),
+  CHALLENGES(Policy.Mode.ON, false, Fault.UNHEARD, Fault.AGENT_STOPPED),
+  LATE_RECEIVERS(Policy.Mode.ON, false, Fault.UNHEARD, Fault.SLOW_SIGNALS, Fault.CLOCK_WRONG),
   DETACHMENTS(
       Policy.Mode.ON,
       false,
@@ -49,11 +43,10 @@ enum Theme {
   QUORUMS(
       Policy.Mode.ON,
       false,
-      Fault.SERVICE_STOPPED,
       Fault.MAY_LEAD_CHANGED,
       Fault.SLOW_LINK,
-      Fault.BULK_LOAD,
-      Fault.FAST_CHANGED);
+      Fault.SLOW_DISK,
+      Fault.STORE_READ_ONLY);
 
   final Policy.Mode mode;
   final boolean archive;

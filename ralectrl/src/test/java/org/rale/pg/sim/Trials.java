@@ -112,7 +112,7 @@ final class Trials {
   /** Tries one piece of daily work. */
   void maintain() {
     long choice = world.plan.seed() % 9;
-    if (choice > 2 && fast.isWanted()) {
+    if (choice > 2 && choice < 7 && fast.isWanted()) {
       fast.disturb(calmDown(), choice - 3);
       return;
     }
@@ -181,7 +181,7 @@ final class Trials {
     Machine primary = calmDown();
     long limit = world.plan.ttlMs() + FAILOVER_SLACK_MS;
     List<Machine> standbys = world.machines.stream().filter(machine -> machine != primary).toList();
-    int turn = (int) (world.plan.seed() % (2 * OBSTACLES.size()));
+    int turn = (int) (world.plan.seed() % ((fast.isWanted() ? 4 : 2) * OBSTACLES.size()));
     Fault drawn = turn < OBSTACLES.size() ? OBSTACLES.get(turn) : Fault.POWER_LOST;
     // Between two crashes, a busy primary may get further ahead than a small maximum_lag allows.
     boolean tight =

@@ -7,6 +7,8 @@ enum Trouble {
   STORE_SLOW,
   /** Replies are lost, and writes are applied late. */
   STORE_FLAKY,
+  /** Updates fail, while renewals and reads succeed. */
+  STORE_READ_ONLY,
   /** Changes of keys are not announced. */
   WATCH_LOST,
   /** No other PostgreSQL reaches this one. */

@@ -123,6 +123,7 @@ final class Visits {
       world.faults.aim(Faults.Moment.DETACHING, machine);
     } else if (command instanceof Command.SetSyncNames set) {
       postgres.syncCommit.set(set.name());
+      world.commits.requireEnforced(world.store.state());
       world.faults.aim(Faults.Moment.SYNC_NAMES_SET, machine);
     } else if (command instanceof Command.UseArchive use) {
       recovery.useArchive = use.use();
