@@ -56,7 +56,8 @@ final class Publisher {
     Member member = member(serving, after, yields, revoked);
     Member stored = cluster.member(c.node());
     long current = c.lock.lease();
-    boolean reports = serving && mayHaveAcknowledged();
+    // A position within the shutdown record would look like WAL that was written after it.
+    boolean reports = serving && mayHaveAcknowledged() && !c.isUnavailable(Server.Cause.STOPPING);
     if (stored == null
         || lease != current
         || isDue(member, stored)
