@@ -137,11 +137,15 @@ final class Candidate {
   }
 
   private void startOrResume() {
+    // Its crash recovery would only compete with the promotion, and complicate the rewind.
+    if (defers()) {
+      return;
+    }
     if (!c.policy.mayLead()
         || !Eligibility.mayResume(c, unusedShutdown, false)
         || !Eligibility.obstacle(c).isEmpty()) {
       recovery.start(null);
-    } else if (!defers() && c.health.mayStart()) {
+    } else if (c.health.mayStart()) {
       acquire();
     }
   }

@@ -184,8 +184,8 @@ final class Takeover {
               .put(Key.SUSPECT.path(), c.node(), c.lock.lease()));
       return false;
     }
+    recovery.scanArchive();
     if (!hasWithdrawn(standby) || !(isReleased() || hasWaited(challengeSeenAt))) {
-      recovery.scanArchive();
       return false;
     }
     return c.cluster.quorum().neededForFailover() == 1 || (detach(standby) && isMostAdvanced());
@@ -193,8 +193,11 @@ final class Takeover {
 
   /** Withdraws the grant, and returns whether no primary can still rely on it. */
   boolean hasWithdrawn(Server.Standby standby) {
+    if (isReleased()) {
+      return true;
+    }
     grant(standby, 0);
-    return requested == 0 && standby.tie().grant() == 0 && (isReleased() || hasWaited(withdrawnAt));
+    return requested == 0 && standby.tie().grant() == 0 && hasWaited(withdrawnAt);
   }
 
   private boolean hasWaited(long since) {
