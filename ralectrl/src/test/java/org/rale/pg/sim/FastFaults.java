@@ -77,8 +77,8 @@ final class FastFaults {
       world.faults.strike(Fault.GUARD_STOPPED, primary, forMs);
     }
     boolean kills = planned.contains(Fault.POSTGRES_KILLED);
-    Machine hearing = kills || dice.chance(0.3) ? dice.pick(world.machines) : primary;
     returning = planned.contains(Fault.SLOW_SIGNALS) ? primary : null;
+    Machine hearing = kills || returning == null ? dice.pick(world.machines) : primary;
     for (Machine standby : world.machines) {
       if (standby != hearing) {
         primary.dropTo(standby, forMs);
@@ -111,15 +111,15 @@ final class FastFaults {
     }
   }
 
-  /** The challenger is held up meanwhile, so that it acts on this standby's report late. */
+  /** Lets WAL through again, and holds the challenger up so that it acts on an old report. */
   void detaching(Machine standby) {
     Machine primary = returning;
     Machine challenger = world.machine(world.store.state().get(Key.SUSPECT).value());
     if (primary != null && challenger != null && challenger != standby) {
       returning = null;
-      world.after(50, 250, () -> primary.deliverTo(standby));
-      if (world.faults.isActive()) {
-        world.faults.strike(Fault.AGENT_PAUSED, challenger, dice.between(100, 600));
+      world.after(100, 200, () -> primary.deliverTo(standby));
+      if (world.faults.isActive() && !standby.has(Trouble.SLOW_SIGNALS)) {
+        world.faults.strike(Fault.AGENT_PAUSED, challenger, dice.between(300, 550));
       }
     }
   }

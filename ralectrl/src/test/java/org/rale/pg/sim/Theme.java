@@ -64,7 +64,11 @@ enum Theme {
 
   /** Returns the sizes of clusters to choose from. */
   List<Integer> servers() {
-    return isFast() ? List.of(2, 3, 3, 3, 4, 4) : List.of(2, 2, 3);
+    return switch (this) {
+      case LATE_RECEIVERS, DETACHMENTS -> List.of(3, 3, 3, 3, 3, 4);
+      case QUORUMS -> List.of(3, 4, 4);
+      default -> List.of(2, 2, 3);
+    };
   }
 
   /** Returns the theme of a seed; null if it has none. */

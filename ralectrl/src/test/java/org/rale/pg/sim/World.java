@@ -116,14 +116,17 @@ final class World {
     return null;
   }
 
-  /** Returns the server that an agent has made writable, if there is one. */
+  /** Returns the server that an agent has made writable, and not a frozen predecessor. */
   @Nullable Machine primary() {
+    Machine primary = null;
     for (Machine machine : machines) {
-      if (machine.isWritable() && machine.disk.log.stint().managed) {
-        return machine;
+      if (machine.isWritable()
+          && machine.disk.log.stint().managed
+          && (primary == null || machine.disk.log.timeline() > primary.disk.log.timeline())) {
+        primary = machine;
       }
     }
-    return null;
+    return primary;
   }
 
   /** Returns the WAL that an agent's primary wrote up to a position; null if none did. */
