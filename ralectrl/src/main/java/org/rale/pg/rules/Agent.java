@@ -107,10 +107,14 @@ public final class Agent {
             ? each
             : null;
     long replayed = standby == null ? 0 : standby.replayed();
+    boolean answers =
+        c.server() instanceof Server.Primary
+            || c.isUnavailable(Server.Cause.REFUSING)
+            || c.isUnavailable(Server.Cause.SILENT);
+    // An agent that has restarted without the store can't announce the primary that it inherited.
+    boolean serves = roles.serving() || (!c.fresh && lock.held() && lock.armed() && c.writable());
     return new Standing(
-        roles.serving()
-            && !c.fencing()
-            && (c.server() instanceof Server.Primary || c.isUnavailable(Server.Cause.REFUSING)),
+        serves && answers && !c.fencing() && !c.health.hung(),
         standby != null,
         standby != null && standby.streaming(),
         c.cluster.quorum().contains(c.node()),

@@ -22,7 +22,9 @@ final class ShortLease {
   private final Context c;
   private boolean active;
   private long confirmedUntil = Context.LONG_AGO;
-  private Quorum grantors = Quorum.NONE;
+
+  /** The standbys that PostgreSQL waits for; null until this agent has seen the primary. */
+  private @Nullable Quorum enforced;
 
   /** What the guard was last told; null if an earlier agent told it. */
   private Action.@Nullable ShortLease told;
@@ -90,8 +92,10 @@ final class ShortLease {
   /** The standbys that can acknowledge a commit can also prevent a failover. */
   private Action.ShortLease current() {
     if (c.server() instanceof Server.Primary primary) {
-      grantors = Quorum.parseNames(primary.syncNames());
+      enforced = Quorum.parseNames(primary.syncNames());
     }
+    // A new agent must not take the standbys away from the guard that it has inherited.
+    Quorum grantors = enforced != null ? enforced : c.cluster.quorum();
     long term = c.cluster.term();
     List<Address> addresses = new ArrayList<>();
     if (c.lock.held() && term == c.lock.token() && grantors.implies(c.cluster.quorum())) {

@@ -144,8 +144,7 @@ final class SyncStandby {
     Quorum recorded = sync.word(0).equals(c.node()) ? c.cluster.quorum() : Quorum.NONE;
     int streaming = 0;
     for (Member member : c.cluster.members()) {
-      streaming +=
-          member.streaming() && (recorded.isEmpty() || recorded.contains(member.name())) ? 1 : 0;
+      streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
     }
     if (c.policy.mode() != Policy.Mode.ON || streaming >= Math.max(1, recorded.required())) {
       return;

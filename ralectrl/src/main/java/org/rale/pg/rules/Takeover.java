@@ -165,7 +165,13 @@ final class Takeover {
   boolean step(Server.Standby standby) {
     Entry suspect = c.cluster.get(Key.SUSPECT);
     boolean vacant = !c.cluster.has(Key.PRIMARY);
-    if (!applies() || c.paused() || !(vacant || (isTermOpen() && isPrimarySilent()))) {
+    // A standby that the guard has never reached is no witness for the primary either.
+    boolean silent =
+        isPrimarySilent()
+            || (suspect.exists()
+                && !suspect.value().equals(c.node())
+                && heardAt == Context.LONG_AGO);
+    if (!applies() || c.paused() || !(vacant || (isTermOpen() && silent))) {
       if (!suspect.exists()) {
         grant(standby, isTermOpen() ? c.cluster.term() : 0);
       } else if (suspect.value().equals(c.node())) {

@@ -108,6 +108,11 @@ public final class LocalServer implements AutoCloseable {
                 .formatted(parent, Host.user(), Host.user(), parent));
       }
       Disk.createPrivate(settings.stateDirectory());
+      if (settings.policy().fast() && !isInMemory(settings.stateDirectory())) {
+        log.accept(
+            "state_directory is on a disk, whose stalls can cause a needless failover: put it in"
+                + " /run");
+      }
       locks = new Locks(host);
       return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
     } catch (IOException e) {
@@ -119,6 +124,14 @@ public final class LocalServer implements AutoCloseable {
       locks.release();
     }
     throw Failure.of(ExitCode.FAILED, ErrorCode.INTERNAL, problem.text(), List.of(), null);
+  }
+
+  private static boolean isInMemory(Path directory) {
+    try {
+      return Files.getFileStore(directory).type().equals("tmpfs");
+    } catch (IOException e) {
+      return true; // A container may hide its mounts, and this is only advice.
+    }
   }
 
   /** See {@link Member#instance}. */

@@ -132,6 +132,10 @@ final class SlotPlan {
   }
 
   /** Returns an empty text if the slot stays. */
+  private static boolean streamsPast(@Nullable Member member, Slot slot) {
+    return member != null && member.streaming() && member.lsn() > slot.restart();
+  }
+
   private static String reasonToDrop(
       Local local, Slot slot, long from, @Nullable Peer peer, SlotLimits limits) {
     long retained = local.end().lsn() - from;
@@ -153,6 +157,8 @@ final class SlotPlan {
     } else if (slot.holdsRows() && !slot.active() && !local.primary()) {
       // Nothing advances this xmin, and hot_standby_feedback would pass it on to the primary.
       return "it would hold back vacuum on the primary";
+    } else if (slot.holdsRows() && !slot.active() && streamsPast(peer.member(), slot)) {
+      return "its server streams without it, and it would hold back vacuum";
     }
     return "";
   }

@@ -124,8 +124,12 @@ final class SlotSettings {
     } else if (postmaster.receivesWal()) {
       movedAt = now;
       return false;
-    } else if (uses && now - movedAt >= BLOCKED_MS) {
-      // The WAL sender of a lost connection occupies the slot until wal_sender_timeout, the ttl.
+    } else if (uses
+        && now - movedAt >= BLOCKED_MS
+        && !(cluster.quorum().required() > 1
+            && cluster.quorum().contains(host.settings().node()))) {
+      // The WAL sender of a lost connection occupies the slot until wal_sender_timeout, the ttl. In
+      // a quorum of several, a second sender would count as a second standby.
       avoided = true;
       avoidedUntil = now + 2 * host.settings().policy().ttlMs();
       host.log("no WAL arrives through the replication slot: trying without it");

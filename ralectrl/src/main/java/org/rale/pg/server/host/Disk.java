@@ -64,7 +64,9 @@ public final class Disk {
     while (bytes.hasRemaining()) {
       channel.write(bytes, bytes.position());
     }
-    channel.truncate(bytes.limit());
+    if (channel.size() > bytes.limit()) {
+      channel.truncate(bytes.limit());
+    }
   }
 
   /** Replaces a file atomically and durably, unless it has this text already. */
