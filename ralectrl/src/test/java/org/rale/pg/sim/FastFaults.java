@@ -118,7 +118,8 @@ final class FastFaults {
     if (primary != null && challenger != null && challenger != standby) {
       returning = null;
       world.after(100, 200, () -> primary.deliverTo(standby));
-      if (world.faults.isActive() && !standby.has(Trouble.SLOW_SIGNALS)) {
+      if (world.faults.isActive()) {
+        standby.suffer(Trouble.SLOW_SIGNALS, dice.chance(0.5) ? 1000 : 0);
         world.faults.strike(Fault.AGENT_PAUSED, challenger, dice.between(300, 550));
       }
     }

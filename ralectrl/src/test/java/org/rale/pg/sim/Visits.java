@@ -119,8 +119,8 @@ final class Visits {
     } else if (command instanceof Command.Grant grant) {
       postgres.grantor.set(grant.term());
     } else if (command instanceof Command.Detach) {
-      recovery.detach();
       world.faults.aim(Faults.Moment.DETACHING, machine);
+      recovery.detach();
     } else if (command instanceof Command.SetSyncNames set) {
       postgres.syncCommit.set(set.name());
       world.commits.requireEnforced(world.store.state());
