@@ -43,12 +43,15 @@ judge_moment="(split_part(pg_read_file('/proc/uptime'), ' ', 1)::numeric * 1000)
 # judge_insert VIA: the query of the load.
 judge_insert() { printf '%s' "insert into load (id, via) values (gen_random_uuid(), '$1') returning 'ack', id, $judge_moment, $judge_started"; }
 
+# On a standby an insert would end psql, and starting it twenty times a second takes most of a processor.
+judge_await_promotion='do $$ begin while pg_is_in_recovery() loop perform pg_sleep(0.02); commit; end loop; end $$;'
+
 judge_begin() {
   local n server
   for n in $lab_servers; do
     server="host=$lab_work/n$n/run port=$((lab_base + 20 + n))"
     psql_loop "$server" 0.02 "$lab_work/poll$n" "select 'poll', $judge_started, $judge_moment, pg_is_in_recovery()"
-    psql_loop "$server" 0.05 "$lab_work/acks$n" "$(judge_insert "n$n")"
+    psql_loop "$server" 0.05 "$lab_work/acks$n" "$judge_await_promotion $(judge_insert "n$n")"
   done
 }
 

@@ -216,6 +216,8 @@ demotes() {
 fault_end() {
   agent_down "$1" || return 1
   ! demotes "$1" || { echo "on_demote of n$1 runs on, and a supervisor would kill it"; return 1; }
+  # The first node's hook takes ten seconds. The pause in the writes is judged all the same.
+  began=$(now)
 }
 
 receivers_stream() {

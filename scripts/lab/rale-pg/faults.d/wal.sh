@@ -31,15 +31,21 @@ some_primary() {
 # The target of a switchover stands still from the moment at which the primary is about to stop, and what was on its
 # way to it is lost: PostgreSQL stops in order all the same, when it has waited for as long as wal_sender_timeout.
 fault_switchover_behind() {
-  local n=$1 s log=$lab_work/n$1/agent.log before asked since
+  local n=$1 s log=$lab_work/n$1/agent.log before asked since held
   s=${sync:-$((n % servers + 1))}
   receiver_of "$s" || { echo "n$s does not stream"; return 1; }
   before=$(grep -c 'switchover to' "$log")
   since=$(now)
+  # A stopped session holds the shutdown up until the receiver is stopped too.
+  lab_sql "$n" 'select pg_sleep(120)' 130 >/dev/null &
+  within_s 10 sleeps "$n" || { echo 'no session sleeps'; return 1; }
+  held=$(lab_sql "$n" "$sleeper")
+  signal STOP "$held"
   lab_pg "$n" switchover --to "pg-$s" &
   asked=$!
   within_s 30 said_more "$n" 'switchover to' "$before" || { echo "n$n does not begin"; return 1; }
   signal STOP "$receiver"
+  signal CONT "$held"
   within_s 40 lab_gone "$(<"$lab_work/n$n/pg/data.rale/postmaster")" || { echo "n$n does not stop"; return 1; }
   signal KILL "$(lab_postgres "$s")"
   wait "$asked"

@@ -26,6 +26,7 @@ final class Candidate {
   private long vacancy = -1;
 
   private long vacantSince;
+  private long lastHolderAwayAt;
   private long releasedAt = Context.LONG_AGO;
   private boolean unstuck;
 
@@ -45,6 +46,9 @@ final class Candidate {
       vacancy = current;
       vacantSince = c.now;
       unstuck = false;
+    }
+    if (c.cluster.member(c.cluster.get(Key.LAST).value()) == null) {
+      lastHolderAwayAt = c.now;
     }
   }
 
@@ -227,7 +231,9 @@ final class Candidate {
 
   /** Returns whether no other server has more WAL, or has had its time to take the lock. */
   private boolean isFirst() {
-    long waited = c.now - vacantSince;
+    // A primary that has just come back has the most WAL, and gets its own time to say so.
+    boolean back = c.cluster.member(c.cluster.get(Key.LAST).value()) != null;
+    long waited = c.now - Math.max(vacantSince, back ? lastHolderAwayAt : vacantSince);
     Position own = Publisher.comparablePosition(c);
     for (Member member : c.cluster.members()) {
       Member.State state = member.state();

@@ -48,9 +48,13 @@ class GuardScriptTest {
   }
 
   @AfterEach
-  void kill() {
-    guard.descendants().forEach(ProcessHandle::destroyForcibly);
-    guard.destroyForcibly();
+  void kill() throws InterruptedException {
+    List<ProcessHandle> children = guard.descendants().toList();
+    guard.destroyForcibly().waitFor();
+    children.forEach(ProcessHandle::destroyForcibly);
+    // The hook outlives the guard, and must not write while the directory is being removed.
+    long hook = Disk.readNumber(state.resolve("hook"));
+    assertThat(Processes.await(30_000, 5, () -> !Processes.status(hook).alive())).isTrue();
   }
 
   @Test
