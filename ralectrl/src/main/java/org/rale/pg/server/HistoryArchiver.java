@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
 import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.rules.Report;
@@ -26,9 +27,10 @@ final class HistoryArchiver {
   private final Set<String> submitted = new HashSet<>();
   private boolean done;
   private long archivedTimeline;
-  private String deferred = "";
+  private final TreeSet<String> deferred = new TreeSet<>();
+  private String retried = "";
   private long archivedAtDeferral;
-  private long failuresAtRetry = -1;
+  private long failuresAtRetry;
 
   HistoryArchiver(Host host, WalDirectory wal, Postmaster postmaster) {
     this.host = host;
@@ -55,7 +57,8 @@ final class HistoryArchiver {
             "select current_setting('archive_mode') <> 'off', archived_count, failed_count,"
                 + " last_failed_wal from pg_stat_archiver");
     boolean archiving = archiver.isTrue(0);
-    if (handleRefusal(archiver.number(1), archiver.number(2), archiver.text(3))) {
+    if (handleRefusal(archiver.number(1), archiver.number(2), archiver.text(3))
+        || deferred.contains(History.fileName(timeline))) {
       return;
     }
     // The newest comes first, so that a number that was kept free is never the highest one.
@@ -83,7 +86,7 @@ final class HistoryArchiver {
         return;
       }
     }
-    done = !archiving || !wal.hasReadyPartial();
+    done = !archiving || (deferred.isEmpty() && !wal.hasReadyPartial());
     archivedTimeline = done && archiving ? timeline : 0;
   }
 
@@ -92,29 +95,30 @@ final class HistoryArchiver {
    * and PostgreSQL would retry it forever, ahead of all WAL. Such a file is deferred until another
    * one has been archived. If it is refused again then, the archive has it.
    *
-   * @return whether a refusal is being handled
+   * @return whether other files must wait. They need not while a file is merely deferred
    */
   private boolean handleRefusal(long archived, long failures, String lastFailed)
       throws IOException {
-    if (deferred.isEmpty()) {
-      if (!lastFailed.matches("[0-9A-F]+\\.(history|partial)") || !isReady(lastFailed)) {
-        return false;
+    if (!retried.isEmpty()) {
+      if (!isReady(retried)) {
+        retried = "";
+      } else if (lastFailed.equals(retried) && failures != failuresAtRetry) {
+        withdraw(retried);
+        host.log("archive_command refuses only " + retried + ": it is in the archive already");
+        retried = "";
       }
+    } else if (lastFailed.matches("[0-9A-F]+\\.(history|partial)") && isReady(lastFailed)) {
       withdraw(lastFailed);
-      deferred = lastFailed;
+      deferred.add(lastFailed);
+      submitted.add(lastFailed);
       archivedAtDeferral = archived;
-      failuresAtRetry = -1;
-    } else if (failuresAtRetry < 0) {
-      if (archived != archivedAtDeferral) {
-        submit(deferred);
-        failuresAtRetry = failures;
-      }
-    } else if (!isReady(deferred)) {
-      deferred = "";
-    } else if (lastFailed.equals(deferred) && failures != failuresAtRetry) {
-      withdraw(deferred);
-      host.log("archive_command refuses only " + deferred + ": it is in the archive already");
-      deferred = "";
+    } else if (!deferred.isEmpty() && archived != archivedAtDeferral) {
+      retried = deferred.last();
+      deferred.remove(retried);
+      submit(retried);
+      failuresAtRetry = failures;
+    } else {
+      return false;
     }
     return true;
   }
