@@ -45,7 +45,7 @@ fault_absent() {
   signal KILL "${agent_pid[away]}" "$(lab_postgres "$away")"
   wal_written "$n" 8 || return 1
   if ((servers == 3)); then
-    within_s 60 on_record "$n" $((6 - n - away)) && lab_pg "$n" switchover --to "pg-$((6 - n - away))" || return 1
+    lab_pg "$n" switchover --to "pg-$((6 - n - away))" || return 1
     n=$((6 - n - away))
     wal_written "$n" 8 || return 1
   fi
