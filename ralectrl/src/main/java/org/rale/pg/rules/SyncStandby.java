@@ -40,6 +40,9 @@ final class SyncStandby {
   /** The revision for which a primary without a session was told to wait for no standby. */
   private long releasedAt;
 
+  /** The names that PostgreSQL was last told, until it reports them: the reload may come late. */
+  private @Nullable String requested;
+
   private @Nullable Barrier barrier;
   private long barrierFailedAt = Context.LONG_AGO;
 
@@ -118,7 +121,7 @@ final class SyncStandby {
     if (!sync.value().equals(bridge.encode(c.node(), term))
         || c.cluster.position().timeline() != c.position().timeline()
         || (sync.revision() != weakenedAt
-            && (!names.equals(wantedNames)
+            && (!isSettled(primary, wantedNames)
                 || (c.shortLease.active() && bridge.isEmpty() && !(fast && !wanted.isEmpty()))))) {
       weaken(recorded, bridge, term, publisher.acknowledged(primary, bridge));
       return false;
@@ -154,6 +157,7 @@ final class SyncStandby {
     } else if (releasedAt != weakenedAt) {
       releasedAt = weakenedAt;
       barrier = null;
+      requested = "";
       c.command(new Command.SetSyncNames(""));
     }
   }
@@ -253,13 +257,19 @@ final class SyncStandby {
             : quorum + (quorum.required() == 1 ? " is" : " are") + " synchronous");
   }
 
+  private boolean isSettled(Server.Primary primary, String names) {
+    return primary.syncNames().equals(names) && (requested == null || requested.equals(names));
+  }
+
   /** Sets synchronous_standby_names, and returns whether it had this value already. */
   private boolean waitFor(Server.Primary primary, String names) {
-    if (primary.syncNames().equals(names)) {
+    if (isSettled(primary, names)) {
+      requested = null;
       return true;
     }
     barrier = null;
     if (c.report.failure().isEmpty()) {
+      requested = names;
       c.command(new Command.SetSyncNames(names));
     } else {
       // The next report has no failure, so this is tried again in a moment.
