@@ -29,6 +29,7 @@ fault_agent_restart() {
   for m in $lab_servers; do
     [[ $(start_time "$m") == "${was[m]}" ]] || { echo "PostgreSQL of n$m was restarted"; return 1; }
   done
+  began=$(now)
 }
 
 # The standby's clients are ended first: the judge would take their answers for a second primary.

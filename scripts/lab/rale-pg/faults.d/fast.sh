@@ -14,6 +14,7 @@ undisturbed() {
     return 1
   fi
   ((gap < 2500)) || { echo "writes paused for $gap ms"; return 1; }
+  began=$(now)
 }
 
 fault_no_store() {
