@@ -202,7 +202,13 @@ final class Postgres {
 
   private void judgeStint() {
     world.timelines.opened(stint);
-    world.commits.opened(machine, stint);
+    // After a suspension, a promotion can end while the agent kills the server. It does not replace
+    // the primary that took over meanwhile, and its commits are judged against that one.
+    boolean overtaken =
+        world.stints.stream().anyMatch(s -> s.managed && s.timeline > stint.timeline);
+    if (!(overtaken && isDying())) {
+      world.commits.opened(machine, stint);
+    }
     if (world.plan.archive()) {
       world.archivedHistories.add(stint.timeline);
     }
