@@ -35,6 +35,7 @@ final class KeptData {
         && disk.role != Data.Role.UNMANAGED
         && Startup.canStream(disk, primary)
         && !machine.lacksWal
+        && machine.world.now() >= machine.lackedWalUntil
         && !machine.reinit
         && !machine.suspect) {
       throw new SimFailure(machine + " is cloned, although it could stream from " + disk);

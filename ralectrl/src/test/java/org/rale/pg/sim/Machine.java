@@ -48,6 +48,9 @@ final class Machine {
   /** Whether the last attempt to stream failed because of the WAL on either side. */
   boolean lacksWal;
 
+  /** Until when the agent may still act on a lack of WAL that has ended since its last visit. */
+  long lackedWalUntil;
+
   /** Until when faults give the agent a reason to stop a healthy PostgreSQL. */
   long disturbedUntil;
 

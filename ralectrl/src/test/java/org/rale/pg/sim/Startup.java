@@ -230,6 +230,9 @@ final class Startup {
         || machine.has(Trouble.WRONG_PASSWORD)) {
       return;
     }
+    if (machine.lacksWal) {
+      machine.lackedWalUntil = world.now() + 1000;
+    }
     machine.lacksWal = !canStream(disk, server.disk);
     if (machine.lacksWal) {
       return;
