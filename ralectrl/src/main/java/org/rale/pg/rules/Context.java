@@ -55,6 +55,9 @@ final class Context {
   /** The update that waits for the next exchange. */
   @Nullable Update update;
 
+  /** The last timeline that these data took without a reservation while it was still free. */
+  long registeredTimeline;
+
   boolean exited;
 
   private List<Action> actions = new ArrayList<>();

@@ -9,6 +9,8 @@ import org.rale.pg.cluster.Text;
 
 /** Decides whether the local data may become the primary's, and in which way. */
 final class Eligibility {
+  private static final long WAL_PAGE = 8192;
+
   private Eligibility() {}
 
   static boolean isOtherSystem(Context c) {
@@ -64,6 +66,12 @@ final class Eligibility {
           + ", and lacks the WAL of the last primary on timeline "
           + last.timeline();
     }
+    long timeline = wal.end().timeline();
+    if (timeline != c.registeredTimeline && isLookalike(c, timeline)) {
+      return "this server may not be promoted: it was promoted by hand to timeline "
+          + timeline
+          + ", and another server may have WAL under that number";
+    }
     KnownServer reporter = cluster.reporter();
     if (cluster.has(Key.SYNC)) {
       // The record names a server, but its disk may have been restored from a snapshot since.
@@ -75,13 +83,19 @@ final class Eligibility {
               + " of acknowledged WAL";
     }
     // The reported position may lie in a record that the primary never completed.
-    boolean own = reporter != null && reporter.name().equals(c.node());
+    boolean own = reporter != null && reporter.name().equals(c.node()) && !wasRestored(c, last);
     long missing = missing(wal, reporter != null && own ? reporter.acknowledged() : last);
     return missing <= c.policy.maximumLag()
         ? ""
         : "this server is too far behind to be promoted: it lacks "
             + Text.size(missing)
             + " of the last primary's WAL, more than maximum_lag";
+  }
+
+  /** Returns whether pg_wal lacked what this server had written, before recovery dropped any. */
+  private static boolean wasRestored(Context c, Position written) {
+    Position found = c.health.crashedAt();
+    return found.timeline() == written.timeline() && written.lsn() - found.lsn() > WAL_PAGE;
   }
 
   private static long missing(Wal wal, Position wanted) {

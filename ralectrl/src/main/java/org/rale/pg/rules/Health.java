@@ -1,5 +1,7 @@
 package org.rale.pg.rules;
 
+import org.rale.pg.cluster.Position;
+
 /** What a series of reports says about the server: whether it answers, advances or keeps ending. */
 final class Health {
   /** A server that has run this long without a crash has a clean record. */
@@ -23,12 +25,22 @@ final class Health {
   private int failures;
   private int starts;
   private String startProblem = "";
+  private Position crashedAt = Position.ZERO;
 
   Health(Context c) {
     this.c = c;
   }
 
+  /** Returns where pg_wal ended when the server was last found crashed, to within a page. */
+  Position crashedAt() {
+    return crashedAt;
+  }
+
   void observe(Report report) {
+    if (report.server() instanceof Server.Stopped stopped
+        && stopped.ending() == Server.Ending.CRASHED) {
+      crashedAt = report.data().wal().end();
+    }
     if (launching && !c.reportOutdated) {
       launching = false;
       startProblem = report.failure();

@@ -135,7 +135,8 @@ final class Publisher {
       c.write(
           Update.NONE
               .ifUnchanged(cluster, Key.TIMELINE, Key.SYSTEM)
-              .put(Key.TIMELINE, Long.toString(timeline)));
+              .put(Key.TIMELINE, Long.toString(timeline)),
+          () -> c.registeredTimeline = timeline);
     }
   }
 

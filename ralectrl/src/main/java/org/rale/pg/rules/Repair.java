@@ -187,7 +187,9 @@ final class Repair {
     if (isLookalike(found.primary(), fork) || fork.timeline() == 0) {
       plan("these data have a history of their own", new Job.Clone(from, null, found.commits()));
     } else if (hasDiverged(fork, found.commits())) {
-      boolean keep = found.commits() && mayHoldAcknowledged(fork);
+      // A server that was forced may have written on a shared timeline before the fork.
+      boolean forced = isAbandoned(fork) && c.position().isAfter(fork);
+      boolean keep = forced || (found.commits() && mayHoldAcknowledged(fork));
       boolean rewind = !keep && suspicion != Suspicion.REINIT && rewinds < MAX_REWINDS;
       plan(
           "this server has WAL beyond "
@@ -230,8 +232,7 @@ final class Repair {
 
   /** Returns whether commits beyond the fork are known, or likely, to have been acknowledged. */
   private boolean mayHoldAcknowledged(Position fork) {
-    if (c.data().role() == Data.Role.UNMANAGED
-        || c.cluster.get(Key.ABANDONED).number() >= fork.timeline()) {
+    if (c.data().role() == Data.Role.UNMANAGED || isAbandoned(fork)) {
       return true;
     }
     for (KnownServer server : c.cluster.servers()) {
@@ -240,6 +241,11 @@ final class Repair {
       }
     }
     return c.policy.mode() == Policy.Mode.OFF && isBeyond(lastFlushed, fork);
+  }
+
+  /** Returns whether a forced failover has given up WAL of the fork's timeline or a later one. */
+  private boolean isAbandoned(Position fork) {
+    return c.cluster.get(Key.ABANDONED).number() >= fork.timeline();
   }
 
   /** Returns whether the position lies beyond the fork on this server's side of it. */
