@@ -187,7 +187,11 @@ final class AgentLoop {
         report.scanningArchive(),
         report.failure(),
         new Report.Notes(
-            notes.pendingRestart(), notes.settings(), notes.archivedTimeline(), warnings, notes.slots()));
+            notes.pendingRestart(),
+            notes.settings(),
+            notes.archivedTimeline(),
+            warnings,
+            notes.slots()));
   }
 
   private void perform(Action action) {
