@@ -112,6 +112,7 @@ final class Operator {
     return state.quorum().standbys().stream()
             .map(world::machine)
             .filter(machine -> machine.up && machine.hasUsableData())
+            .filter(machine -> machine.disk.log.stint().managed)
             .count()
         >= state.quorum().neededForFailover();
   }
