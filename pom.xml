@@ -399,7 +399,9 @@
             <skipTests>${skipTests}</skipTests>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
-            <argLine>@{coverage.args} -Xmx1g ${test.jit.args} -XX:+UseSerialGC</argLine>
+            <!-- The programs raise the limit on certificate chains before their first use of TLS.
+                 In this JVM another test may have used TLS already. -->
+            <argLine>@{coverage.args} -Xmx1g ${test.jit.args} -XX:+UseSerialGC -Djdk.tls.maxCertificateChainLength=32</argLine>
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.parallel.enabled = true
