@@ -45,6 +45,7 @@ final class AgentLoop {
   private final LocalServer server;
   private final HealthPort health;
   private volatile Settings settings;
+  private boolean restarting;
 
   /** The inputs that wait for the loop. */
   private static final class Inbox {
@@ -116,7 +117,11 @@ final class AgentLoop {
     }
     int code = loop.loop();
     loop.health.close();
-    loop.server.close();
+    if (loop.restarting) {
+      loop.server.handOver();
+    } else {
+      loop.server.close();
+    }
     return code;
   }
 
@@ -155,6 +160,7 @@ final class AgentLoop {
       if (inbox.restart.getAndSet(false) && !stopping) {
         if (canRestart()) {
           log.accept("the agent ends for a restart, and leaves PostgreSQL running");
+          restarting = true;
           return ExitCode.DONE;
         }
         inbox.addOnce(new Input.StopRequested());

@@ -255,14 +255,27 @@ public final class LocalServer implements AutoCloseable {
   /** Cancels the job, and waits for it, for a fence and for the hooks. A guard keeps running. */
   @Override
   public void close() {
+    finishWork();
+    hooks.await();
+    locks.release();
+  }
+
+  /**
+   * Closes for a restart of the agent. Hooks are left to finish by themselves, because nothing
+   * renews the lock until the next agent runs.
+   */
+  public void handOver() {
+    finishWork();
+    locks.release();
+  }
+
+  private void finishWork() {
     cancel();
     CompletableFuture<?> idle =
         CompletableFuture.allOf(
             CompletableFuture.runAsync(visitor::disconnect, visits),
             CompletableFuture.runAsync(() -> {}, fences));
     Processes.await(CLOSE_MS, 5, () -> job == null && idle.isDone());
-    hooks.await();
-    locks.release();
   }
 
   private void finishJob(Job.Result result, boolean changedData) {
