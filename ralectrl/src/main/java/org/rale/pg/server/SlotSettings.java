@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Address;
 import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.AutoConf;
@@ -111,7 +112,8 @@ final class SlotSettings {
       avoided &= streaming;
       return false;
     }
-    if (streaming && !whileStreaming.due()) {
+    // A change restarts the WAL receiver, which could then miss the primary's shutdown checkpoint.
+    if (streaming && (cluster.has(Key.SWITCHOVER) || !whileStreaming.due())) {
       return false;
     }
     boolean uses = conf.isManaged(SLOT_NAME);
