@@ -41,7 +41,7 @@ public final class Main {
     } else if (arguments.verb().equals("--help")) {
       terminal.out().print(Arguments.USAGE);
     } else if (arguments.verb().equals("--version")) {
-      terminal.out().println("rale-pg " + Ralectrl.version());
+      terminal.out().println(Ralectrl.versionLine("rale-pg"));
     } else {
       for (Preloader preloader : Preloader.values()) {
         preloader.start();

@@ -111,7 +111,7 @@ public final class Ralectrl {
     GlobalOptions options = invocation.options();
     Command command = invocation.command();
     if (options.version()) {
-      output.line("ralectrl " + version());
+      output.line(versionLine("ralectrl"));
       return ExitCode.DONE;
     }
     if (options.help()) {
@@ -138,6 +138,11 @@ public final class Ralectrl {
   public static String version() {
     String version = Ralectrl.class.getPackage().getImplementationVersion();
     return version == null ? "(not packaged)" : version;
+  }
+
+  /** Returns the line of --version. Scripts rely on its second word being the release. */
+  public static String versionLine(String program) {
+    return program + " " + version() + " (Java " + Runtime.version() + ")";
   }
 
   /** Reports that standard input or output failed, if standard error still works. */

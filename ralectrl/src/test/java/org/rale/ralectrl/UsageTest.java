@@ -65,7 +65,9 @@ class UsageTest {
 
   @Test
   void versionIsOneLine() {
-    assertThat(new Program().run("--version").out()).matches("ralectrl [^\n]+\n");
+    assertThat(new Program().run("--version").out())
+        .matches("ralectrl [^\n]+\n")
+        .endsWith(" (Java " + Runtime.version() + ")\n");
     assertThat(new Program().run("PING", "-V").exit()).isZero();
   }
 

@@ -97,7 +97,7 @@ public record Main(
       return ExitCode.OK;
     }
     if (options.version) {
-      out.println("raled " + version());
+      out.println("raled " + version() + " (Java " + Runtime.version() + ")");
       return ExitCode.OK;
     }
     String conflict = findConflict(options);

@@ -119,7 +119,7 @@ class MainTest {
   @Test
   void versionIsOneLine() {
     assertThat(run("--version")).isZero();
-    assertThat(out()).matches("raled \\S.*\n");
+    assertThat(out()).matches("raled \\S.*\n").endsWith(" (Java " + Runtime.version() + ")\n");
   }
 
   @Test
