@@ -49,13 +49,20 @@ class ManualIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"raled,raled", "rale-pg,postgresql/rale-pg"})
+  @CsvSource({"raled,raled", "rale-pg,postgresql/rale-pg", "rale-restart,rale-restart"})
   void thePagesOfTheOthersHaveEachOptionOfTheirHelp(String name, String script) throws Exception {
     String help = run(SCRIPTS.resolve(script).toString(), "--help");
     List<String> options =
         Pattern.compile("--[a-z-]+").matcher(help).results().map(each -> each.group()).toList();
     assertThat(options).isNotEmpty();
     assertThat(page("man8/" + name + ".8")).contains(options);
+  }
+
+  @Test
+  void thePagesOfScriptsHaveTheirInstalledNamesAndTheirText() throws IOException {
+    assertThat(page("man8/rale-certificates.8"))
+        .contains("\nrale-certificates COMMAND", "\\fBrenew DIR", "ralectrl(1)", "rale-restart(8)");
+    assertThat(page("man8/rale-restart.8")).contains(".SH \"DESCRIPTION\"\nRestarts ");
   }
 
   @Test

@@ -8,8 +8,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Parses the {@code --help} output of rale-pg: a line {@code Usage: ...}, then the commands and
- * options, indented by two spaces and followed by their descriptions, then paragraphs.
+ * Parses the {@code --help} output of a program that does not use picocli: a line {@code Usage:
+ * ...}, paragraphs, and commands and options, indented by two spaces and followed by their
+ * descriptions.
  */
 final class HelpText {
   private static final Pattern ENTRY = Pattern.compile(" {2}(\\S+)(.*?)(?: {2,}(.*))?");
@@ -17,9 +18,10 @@ final class HelpText {
 
   private HelpText() {}
 
-  static CommandSpec parse(String name, String text) {
+  static CommandSpec parse(String name, String summary, String text) {
     CommandSpec program = CommandSpec.create().name(name);
-    // rale-pg takes an option's value only from the next word.
+    program.usageMessage().header(summary);
+    // These programs take an option's value only from the next word.
     program.parser().separator(" ");
     List<String> paragraphs = new ArrayList<>();
     List<String> lines = text.lines().toList();
@@ -27,8 +29,16 @@ final class HelpText {
       String line = lines.get(index);
       Matcher entry = ENTRY.matcher(line);
       if (line.startsWith("Usage: ")) {
-        program.usageMessage().customSynopsis(line.substring("Usage: ".length()));
+        // In a checkout a script may have another name.
+        program.usageMessage().customSynopsis(line.replaceFirst("Usage: \\S+", name));
       } else if (entry.matches()) {
+        String introduction = String.join("\n", paragraphs).strip();
+        if (!introduction.isEmpty()
+            && program.options().isEmpty()
+            && program.subcommands().isEmpty()) {
+          program.usageMessage().description(introduction.split("\n"));
+          paragraphs.clear();
+        }
         StringBuilder what = new StringBuilder(entry.group(3) == null ? "" : entry.group(3));
         while (index + 1 < lines.size() && lines.get(index + 1).startsWith("    ")) {
           what.append(what.isEmpty() ? "" : " ").append(lines.get(++index).strip());

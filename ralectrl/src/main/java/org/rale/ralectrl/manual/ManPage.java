@@ -5,7 +5,6 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -21,19 +20,21 @@ final class ManPage {
 
   private ManPage() {}
 
-  /**
-   * Returns the page.
-   *
-   * @param section 1 for user commands, 8 for administration commands
-   */
-  static String of(CommandSpec program, int section, String version) {
+  /** Returns the page of a program, which refers to those of all the others. */
+  static String of(CommandSpec program, List<CommandSpec> all, String version) {
     ManPage page = new ManPage();
-    page.write(program, section, version);
+    page.write(program, all, version);
     return page.page.toString();
   }
 
-  private void write(CommandSpec program, int section, String version) {
+  /** Returns 1 for a user command and 8 for an administration command. */
+  static int section(CommandSpec program) {
+    return program.name().equals("ralectrl") ? 1 : 8;
+  }
+
+  private void write(CommandSpec program, List<CommandSpec> all, String version) {
     String name = program.name();
+    int section = section(program);
     // Without a date: the same version gives the same page.
     macro("TH", name.toUpperCase(Locale.ROOT), Integer.toString(section), "", "RALE " + version);
     macro("SH", "NAME");
@@ -60,8 +61,9 @@ final class ManPage {
     text(footer);
     macro("SH", "SEE ALSO");
     line(
-        Stream.of("ralectrl(1)", "raled(8)", "rale-pg(8)")
-            .filter(page -> !page.startsWith(name + "("))
+        all.stream()
+            .filter(other -> !other.name().equals(name))
+            .map(other -> other.name() + "(" + section(other) + ")")
             .collect(Collectors.joining(", ")));
   }
 
@@ -69,7 +71,7 @@ final class ManPage {
     List<String> synopsis = List.of(command.usageMessage().customSynopsis());
     List<String> description = List.of(command.usageMessage().description());
     if (command.usageMessage().header().length == 0) {
-      // The text of a command of rale-pg explains its options.
+      // The text of a command from HelpText explains its options.
       item(String.join(" ", synopsis), String.join(" ", description));
       return;
     }

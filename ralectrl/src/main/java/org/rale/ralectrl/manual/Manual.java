@@ -1,9 +1,10 @@
 package org.rale.ralectrl.manual;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.rale.ralectrl.Ralectrl;
 import org.rale.ralectrl.commands.Usage;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,25 +16,32 @@ public final class Manual {
   private Manual() {}
 
   /**
-   * Writes the files. The help text of rale-pg comes from standard input.
+   * Writes the files.
    *
-   * @param arguments the directory in which to create {@code share}, and the version
+   * @param arguments the directory in which to create {@code share}, and the help texts of rale-pg,
+   *     rale-restart and rale-certificates
    */
   public static void main(String[] arguments) throws IOException, ClassNotFoundException {
     Path share = Path.of(arguments[0], "share");
-    String version = arguments[1];
-    CommandSpec ralectrl = Usage.definition();
     // Only the jar of raled has this class, so it can't be named in the source.
     CommandSpec raled = new CommandLine(Class.forName(RALED_OPTIONS)).getCommandSpec();
     raled.usageMessage().header("run a RALE node");
-    String help = new String(System.in.readAllBytes(), StandardCharsets.UTF_8);
-    CommandSpec ralePg = HelpText.parse("rale-pg", help);
-    ralePg.usageMessage().header("decide which PostgreSQL server is the primary");
+    List<CommandSpec> programs =
+        List.of(
+            Usage.definition(),
+            raled,
+            HelpText.parse(
+                "rale-pg", "decide which PostgreSQL server is the primary", arguments[1]),
+            HelpText.parse(
+                "rale-restart", "restart raled when the cluster can spare it", arguments[2]),
+            HelpText.parse(
+                "rale-certificates", "issue the TLS certificates of a RALE cluster", arguments[3]));
 
-    write(share.resolve("man/man1/ralectrl.1"), ManPage.of(ralectrl, 1, version));
-    write(share.resolve("man/man8/raled.8"), ManPage.of(raled, 8, version));
-    write(share.resolve("man/man8/rale-pg.8"), ManPage.of(ralePg, 8, version));
-    for (CommandSpec program : new CommandSpec[] {ralectrl, raled, ralePg}) {
+    for (CommandSpec program : programs) {
+      int section = ManPage.section(program);
+      write(
+          share.resolve("man/man" + section).resolve(program.name() + "." + section),
+          ManPage.of(program, programs, Ralectrl.version()));
       write(
           share.resolve("bash-completion/completions").resolve(program.name()),
           BashCompletion.of(program));
