@@ -79,6 +79,7 @@
     <jacoco-plugin.version>0.8.16</jacoco-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
+    <license-plugin.version>2.7.0</license-plugin.version>
     <!-- Later ones need Maven 3.9. -->
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
@@ -492,6 +493,29 @@
                 <includeScope>runtime</includeScope>
                 <outputDirectory>${project.build.directory}/lib</outputDirectory>
                 <overWriteSnapshots>true</overWriteSnapshots>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+
+        <!-- The licenses of the jars in target/lib, for scripts/install. -->
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>${license-plugin.version}</version>
+          <executions>
+            <execution>
+              <id>list-licenses</id>
+              <phase>package</phase>
+              <goals>
+                <goal>add-third-party</goal>
+              </goals>
+              <configuration>
+                <includedScopes>compile,runtime</includedScopes>
+                <excludedGroups>org\.rale</excludedGroups>
+                <failOnMissing>true</failOnMissing>
+                <force>true</force>
+                <outputDirectory>${project.build.directory}/licenses</outputDirectory>
               </configuration>
             </execution>
           </executions>
