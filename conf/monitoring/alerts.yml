@@ -9,7 +9,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} knows no leader, and serves neither writes nor linearizable reads"
-          runbook: "GET /ready on that node says who is missing and why: start the missing nodes, or repair the network to them."
+          runbook: "GET /ready on that node says which nodes are missing and why: start the missing nodes, or repair the network to them."
 
       - alert: RaleNoNode
         expr: absent(up{job="rale"} == 1)
@@ -17,8 +17,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "no node of RALE answers Prometheus"
-          runbook: "Start raled on each node (systemctl start raled). If they run, look at http_ip, http_port and the network between them and Prometheus."
+          summary: "no RALE node answers Prometheus"
+          runbook: "Start raled on each node (systemctl start raled). If they are running, check http_ip, http_port and the network between them and Prometheus."
 
       - alert: RaleQuorumAtRisk
         expr: >-
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "one more failure stops the cluster of {{ $labels.instance }}"
-          runbook: "ralectrl LIST --pretty shows who is offline: start it again, or replace it as docs/OPERATIONS.md says."
+          runbook: "ralectrl LIST --pretty shows which node is offline: start it again, or replace it as docs/OPERATIONS.md says."
 
       - alert: RaleMemberAway
         expr: up{job="rale"} == 0
@@ -47,7 +47,7 @@ groups:
           severity: critical
         annotations:
           summary: "the state of {{ $labels.instance }} is {{ $labels.state }}"
-          runbook: "GET /ready on that node says what to do; docs/OPERATIONS.md, Monitoring, has the steps for each state."
+          runbook: "GET /ready on that node says what to do; docs/MONITORING.md explains each state."
 
       - alert: RaleDiskSlow
         expr: histogram_quantile(0.99, rate(rale_sync_duration_seconds_bucket[5m])) > 0.1
@@ -55,7 +55,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "one sync in a hundred takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          summary: "the 99th percentile of syncs is {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           runbook: "Look for other programs that write to the disk of cluster.db (iostat -x 1), or move the data directory to a faster disk."
 
       - alert: RaleStoreNearlyFull
@@ -65,7 +65,7 @@ groups:
           severity: warning
         annotations:
           summary: "the data of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of max_size"
-          runbook: "Delete keys that nobody needs (ralectrl KEYS lists them), or raise max_size on all nodes and restart them one by one."
+          runbook: "Delete unused keys (ralectrl KEYS lists them), or raise max_size on all nodes and restart them one by one."
 
       - alert: RaleMemoryNearlyFull
         expr: rale_data_memory_bytes / rale_data_memory_limit_bytes > 0.8
@@ -82,7 +82,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of leader in 15 minutes"
-          runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; docs/ELECTIONS.md tells when to raise the timeouts."
+          runbook: "Compare round trips, loss and syncs of the nodes for a bad network, a slow disk or an overloaded host; docs/ELECTIONS.md explains when to raise the timeouts."
 
       - alert: RaleCertificateExpires
         expr: rale_certificate_expiry_timestamp_seconds - time() < 30 * 86400

@@ -4,7 +4,7 @@ import org.rale.raft.Entry;
 import org.rale.wire.EntryCodec;
 
 /**
- * The constants of the file format. See docs/CLUSTER_DB.md for a drawing. All integers are
+ * The constants of the file format. The package documentation has a drawing. All integers are
  * big-endian.
  */
 final class Layout {

@@ -14,7 +14,7 @@ import org.rale.wire.LeaseMessage.Summary;
 
 /**
  * Encodes and decodes the messages about leases: u8 kind, u64 term, then the fields in the order of
- * the record. docs/PEER_PROTOCOL.md lists them.
+ * the record. The package documentation lists them.
  */
 final class LeaseCodec {
   private static final int RENEWED = 1;

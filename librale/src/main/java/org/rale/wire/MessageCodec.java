@@ -26,7 +26,7 @@ import org.rale.raft.Message.VoteResponse;
 
 /**
  * Encodes and decodes the consensus messages: u8 kind, u64 term, then the fields in the order of
- * the record. docs/PEER_PROTOCOL.md lists them.
+ * the record. The package documentation lists them.
  */
 final class MessageCodec {
   private static final int PRE_VOTE_REQUEST = 1;

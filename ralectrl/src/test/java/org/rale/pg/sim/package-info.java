@@ -6,6 +6,51 @@
  * a {@code Postgres} and a {@code Disk}. {@code Faults} and {@code Operator} disturb them. The
  * judges are {@code OneWriter}, {@code Commits}, {@code KeptData}, {@code Timelines}, {@code
  * Contracts} and {@code Trials}. {@code PostgresModelIT} checks the model against PostgreSQL.
+ *
+ * <h2>The model</h2>
+ *
+ * <p>It has WAL with known content, timelines, delayed changes of {@code
+ * synchronous_standby_names}, streaming, replay, the archive, shutdown, pg_rewind and clones. Each
+ * machine's clock is off by up to 2 %. The model replaces {@code org.rale.pg.server}, so only tests
+ * with real servers cover that package.
+ *
+ * <p>A seed draws the mode, {@code ttl} and a few kinds of faults and commands ({@code Fault});
+ * some blocks of seeds have a fixed combination ({@code Theme}). Faults strike for 30 to 60
+ * simulated seconds, at random and just after events such as a promotion. Then they end, the
+ * cluster must recover, and it loses its primary.
+ *
+ * <p>Half of the seeds in the modes {@code on} and {@code strict} use fast failover. Their model
+ * adds {@code ANY k}, the guard's questions and its freeze ({@code Caller}, {@code Freezer}),
+ * grants, and receivers that acknowledge until they have ended. Their faults last about 10 seconds,
+ * and include suspended machines, one-way and partial partitions, short pauses, wildly wrong
+ * clocks, and reloads that toggle fast failover ({@code FastFaults}).
+ *
+ * <h2>The judges</h2>
+ *
+ * <ul>
+ *   <li>{@code OneWriter}: no two servers accept writes, except one promoted by hand, until it is
+ *       killed, and one whose guard and agent are both stopped. On a short lease, the old primary
+ *       must be frozen unless its guard is stopped or killed. A wildly wrong clock disables this
+ *       judge, but not {@code Commits}.
+ *   <li>{@code Commits}: with {@code on} and {@code strict}, a new primary and the required number
+ *       of standbys in the key {@code sync} have every acknowledged commit, unless the failover was
+ *       forced or a disk was replaced before the store could know. The key never promises more than
+ *       {@code synchronous_standby_names} enforces. With {@code off}, a new primary lacks at most
+ *       {@code maximum_lag}. A switchover loses no commit and leaves no gap in the archive.
+ *   <li>{@code FastTrials}: a pause or restart of one agent, a pause or outage of the store, or a
+ *       slow disk causes neither a freeze nor a failover. Commits continue through a store outage
+ *       longer than {@code ttl}, and through the loss of one of several standbys. They resume
+ *       within 2 s of losing the primary's machine, or 4.7 s if the standbys may remember a pause.
+ *   <li>{@code KeptData}: a rewind or clone keeps acknowledged commits that the primary lacks. A
+ *       server that can stream is not cloned.
+ *   <li>{@code Timelines}: agents never give one number to two histories.
+ *   <li>{@code Contracts}: an agent has one exchange, visit and job at a time, does not spin, and
+ *       aborts no promotion that is making progress.
+ *   <li>{@code Trials}: all standbys stream again within 120 s. A restart keeps unlogged tables.
+ *       Another server acknowledges within {@code ttl} + 3 s of the primary's loss, or somewhat
+ *       later if an obstacle was added. With {@code strict}, that needs a second standby that can
+ *       follow without a rewind; otherwise only the promotion is timed.
+ * </ul>
  */
 @NullMarked
 package org.rale.pg.sim;

@@ -1,6 +1,6 @@
 /**
  * The links and datagrams between nodes. {@link org.rale.raled.peer.NettyTransport} implements the
- * library's {@link org.rale.Transport} with them; docs/PEER_PROTOCOL.md has the formats.
+ * library's {@link org.rale.Transport} with them; {@code org.rale.wire} has the formats.
  *
  * <ul>
  *   <li>{@code PeerTable} has a {@code Peer} for each known node.
