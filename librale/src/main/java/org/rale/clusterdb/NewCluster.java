@@ -1,6 +1,7 @@
 package org.rale.clusterdb;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -17,8 +18,8 @@ import org.rale.wire.Identity;
 
 /**
  * Makes a new cluster of one node from the table of an old cluster: from a backup, or from the file
- * of a node that has lost its majority for good. The node must not be running, and the caller must
- * have locked its directory.
+ * of a node that has permanently lost its majority. The node must not be running, and the caller
+ * must have locked its directory.
  *
  * <ul>
  *   <li>The new file holds one snapshot, as of the last entry. So every entry of the old log counts
@@ -104,16 +105,22 @@ public final class NewCluster {
    *     backup or to something else
    */
   public static Source ofBackup(Storage storage, Path path) throws IOException, ClusterDbException {
-    String name = storage.describe(Layout.FILE);
-    if (storage.exists(Layout.FILE)) {
-      throw ClusterDbException.refused(
-          name,
-          "there is a file \"" + name + "\" already",
-          "A restore never overwrites an existing file.",
-          "If the backup was restored before, start without --restore. Otherwise name an empty"
-              + " directory, or move the file away.");
-    }
-    try (ClusterDbFile file = ClusterDbFile.open(path)) {
+    requireNoFile(storage);
+    return ofBackup(path, null);
+  }
+
+  /**
+   * Reads and checks all of a backup.
+   *
+   * @param opened the file, if it is open already; it is closed
+   * @throws ClusterDbException if it is a damaged backup or something else
+   */
+  public static Source ofBackup(Path path, @Nullable FileChannel opened)
+      throws IOException, ClusterDbException {
+    try (ClusterDbFile file =
+        opened == null
+            ? ClusterDbFile.open(path)
+            : ClusterDbFile.open(new FileStorage.File(path, opened), path.toString())) {
       if (!file.isBackup()) {
         throw ClusterDbException.refused(
             path.toString(),
@@ -126,6 +133,21 @@ public final class NewCluster {
                 + " it into its node's data directory and use --force-new-cluster.");
       }
       return read(file);
+    }
+  }
+
+  /**
+   * @throws ClusterDbException if the directory has a cluster.db
+   */
+  public static void requireNoFile(Storage storage) throws IOException, ClusterDbException {
+    String name = storage.describe(Layout.FILE);
+    if (storage.exists(Layout.FILE)) {
+      throw ClusterDbException.refused(
+          name,
+          "there is a file \"" + name + "\" already",
+          "A restore never overwrites an existing file.",
+          "If the backup was restored before, start without --restore. Otherwise add --replace,"
+              + " which sets the file aside.");
     }
   }
 
@@ -153,7 +175,7 @@ public final class NewCluster {
    * Writes the new cluster.db durably. It replaces the old one, if there is one.
    *
    * @param self the only member, with the addresses from the configuration. Its incarnation is
-   *     ignored, and drawn anew
+   *     ignored, and a new one is drawn
    * @param random draws the ids and the salt
    * @return the node's new identity
    */

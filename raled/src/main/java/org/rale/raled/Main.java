@@ -1,9 +1,12 @@
 package org.rale.raled;
 
 import java.io.BufferedReader;
+import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.Security;
@@ -26,6 +29,7 @@ import org.rale.raled.process.RuntimePreloader;
 import org.rale.raled.process.StartException;
 import org.rale.raled.process.UncaughtErrors;
 import org.rale.raled.startup.ConfigSearch;
+import org.rale.raled.startup.DataOwner;
 import org.rale.raled.startup.FreshStart;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
@@ -59,6 +63,16 @@ public record Main(
    * terminal.
    */
   static final String TERMINAL_PROPERTY = "rale.terminal";
+
+  /**
+   * The system property with which scripts/raled, run as root, asks whom to become for a repair.
+   * The answer is three lines that begin with "owner: ": {@code UID:GID}, the configuration file,
+   * and the backup, if any.
+   */
+  static final String ASK_OWNER_PROPERTY = "rale.askOwner";
+
+  /** The system property that scripts/raled sets if it has opened the backup as standard input. */
+  static final String BACKUP_OPENED_PROPERTY = "rale.backupOpened";
 
   /** Runs the daemon and exits with one of {@link ExitCode}. */
   public static void main(String[] args) {
@@ -138,6 +152,13 @@ public record Main(
       return "--check changes nothing: it can't be combined with --rejoin, --restore or"
           + " --force-new-cluster";
     }
+    if (options.exitWhenDone && (modes == 0 || options.daemon)) {
+      return "--exit-when-done requires --rejoin, --restore or --force-new-cluster, without"
+                 + " --daemon";
+    }
+    if (options.replace && options.restore == null && options.server == null) {
+      return "--replace requires --restore, or --rejoin with --server";
+    }
     if (options.server != null && !options.rejoin) {
       return "--server requires --rejoin";
     }
@@ -175,9 +196,16 @@ public record Main(
       // machine is not ready.
       return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
     }
+    if (Boolean.getBoolean(ASK_OWNER_PROPERTY)) {
+      return printOwner(options, file.get(), config);
+    }
     try {
       if (options.restore != null) {
-        new FreshStart(config, terminal, err).restore(options.restore);
+        FileChannel opened =
+            Boolean.getBoolean(BACKUP_OPENED_PROPERTY)
+                ? new FileInputStream(FileDescriptor.in).getChannel()
+                : null;
+        new FreshStart(config, terminal, err).restore(options.restore, opened, options.replace);
       } else if (options.forceNewCluster) {
         new FreshStart(config, terminal, err).force(options.confirm);
       }
@@ -185,7 +213,22 @@ public record Main(
       err.println("raled: " + e.getMessage());
       return e.exitCode();
     }
+    if (options.exitWhenDone && !options.rejoin) {
+      return ExitCode.OK;
+    }
     return serve(options, servers, file.get(), loaded, pidFile);
+  }
+
+  private int printOwner(Options options, Path file, NodeConfig config) {
+    try {
+      out.println("owner: " + DataOwner.of(config.dataDirectory()));
+    } catch (IOException e) {
+      err.println("raled: could not examine " + config.dataDirectory() + ": " + e);
+      return ExitCode.FAILED;
+    }
+    out.println("owner: " + file);
+    out.println("owner: " + (options.restore == null ? "" : options.restore));
+    return ExitCode.OK;
   }
 
   private int serve(
@@ -210,9 +253,22 @@ public record Main(
           options.rejoin
               ? new Rejoin(config.raleConfig(), servers, Rejoin.Timeouts.DEFAULT, config.security())
               : null;
-      Daemon daemon =
-          new Daemon(file, environment, config, nodeFactory.apply(config), rejoin, logs);
-      return daemon.run(pidFile, out, err);
+      Node node = nodeFactory.apply(config);
+      if (rejoin != null && options.replace) {
+        rejoin.allowOtherCluster();
+      }
+      if (rejoin != null && options.exitWhenDone) {
+        var unused = rejoin.done().thenRun(() -> node.requestStop(true));
+      }
+      int code = new Daemon(file, environment, config, node, rejoin, logs).run(pidFile, out, err);
+      if (code == ExitCode.OK
+          && options.exitWhenDone
+          && rejoin != null
+          && !rejoin.done().isDone()) {
+        err.println("raled: stopped before the node had rejoined: repeat the command");
+        return ExitCode.FAILED;
+      }
+      return code;
     } catch (RuntimeException | Error e) {
       // UncaughtErrors would find the logs closed.
       LoggerFactory.getLogger(Main.class).error("raled ends after an unexpected failure", e);

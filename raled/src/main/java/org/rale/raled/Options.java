@@ -16,6 +16,9 @@ import picocli.CommandLine.Option;
       "Without --config the first of these is read:",
       "  ~/.config/rale/raled.conf  /etc/rale/raled.conf  ./raled.conf",
       "",
+      "Run as root, --rejoin, --restore and --force-new-cluster become the owner",
+      "of the data directory. The old file is kept as cluster.db.old-TIME.",
+      "",
       "Signals: TERM and INT stop it gracefully, QUIT or a second one at once;",
       "HUP reloads the configuration; USR1 logs the status, USR2 the health.",
       "",
@@ -59,7 +62,7 @@ final class Options {
       names = "--rejoin",
       description =
           "Rejoin the cluster if cluster.db is damaged, lost, or refused by the other members: has"
-              + " this node removed, discards its data, and has it added again. Does nothing if"
+              + " this node removed, sets its data aside, and has it added again. Does nothing if"
               + " cluster.db is valid.")
   boolean rejoin;
 
@@ -76,7 +79,7 @@ final class Options {
       paramLabel = "BACKUP",
       description = {
         "Create a single-node cluster from a file written by ralectrl BACKUP, then start. The data"
-            + " directory must have no cluster.db."
+            + " directory must have no cluster.db, unless --replace is given."
       })
   @Nullable Path restore;
 
@@ -93,6 +96,21 @@ final class Options {
       paramLabel = "CLUSTER_ID",
       description = "With --force-new-cluster: do not ask, if this is the id of the old cluster.")
   @Nullable String confirm;
+
+  @Option(
+      names = "--replace",
+      description =
+          "With --restore: set an existing cluster.db aside, once the backup has been checked. With"
+              + " --rejoin --server: do so even if it belongs to another cluster, as after a"
+              + " restore.")
+  boolean replace;
+
+  @Option(
+      names = "--exit-when-done",
+      description =
+          "With --rejoin, --restore or --force-new-cluster: exit instead of serving, so that the"
+              + " service can be started.")
+  boolean exitWhenDone;
 
   @Option(
       names = {"-h", "--help"},

@@ -3,6 +3,8 @@ package org.rale.raled.startup;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Locale;
@@ -16,6 +18,7 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
+import org.rale.raled.startup.rejoin.OldFile;
 import org.rale.raled.startup.rejoin.Rejoin;
 import org.rale.wire.Identity;
 
@@ -23,25 +26,40 @@ import org.rale.wire.Identity;
  * Carries out {@code --restore} and {@code --force-new-cluster}: before the node starts, it writes
  * a {@code cluster.db} with a new cluster that has only this node.
  *
- * <p>Each option works only once, so it does no harm if it stays in a systemd unit. Later, {@code
- * --restore} finds an existing file, and the confirmation of {@code --force-new-cluster} names a
- * cluster that no longer exists.
+ * <p>Without {@code --replace}, each option works only once, so it does no harm if it stays in a
+ * systemd unit. Later, {@code --restore} finds an existing file, and the confirmation of {@code
+ * --force-new-cluster} names a cluster that no longer exists.
  *
  * @param terminal for questions to the operator, or null if there is no terminal
  */
 public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, PrintStream err) {
 
-  /** Founds a cluster from a backup. */
-  public void restore(Path backup) throws StartException {
+  /**
+   * Founds a cluster from a backup. The data directory is touched only when all of the backup has
+   * been read and checked.
+   *
+   * @param opened the backup, if root has opened it for this user
+   * @param replace whether an existing {@code cluster.db} is set aside
+   */
+  public void restore(Path backup, @Nullable FileChannel opened, boolean replace)
+      throws StartException {
     Preflight.requireFreePorts(config);
-    if (config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {
+    if (!replace
+        && config.founders().stream().anyMatch(founder -> founder.id() != config.nodeId())) {
       throw refusal(
-          "cluster_members lists other nodes, but a backup is restored on a single node. Remove"
+          "cluster_members lists other nodes, but a backup is restored on a single node. Add"
+              + " --replace, and let the others return with --rejoin --replace. Or remove"
               + " cluster_members from the configuration, restore, and then ADD the other nodes"
               + " with empty data directories.");
     }
-    try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
-      writeNewCluster(storage, NewCluster.ofBackup(storage, backup), "backup " + backup);
+    try {
+      NewCluster.Source source = NewCluster.ofBackup(backup, opened);
+      try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+        if (!replace) {
+          NewCluster.requireNoFile(storage);
+        }
+        writeNewCluster(storage, source, "backup " + backup);
+      }
     } catch (ClusterDbException | IOException e) {
       throw failure(e);
     }
@@ -98,17 +116,40 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
             config.dstorePort(),
             /* incarnation= */ 0,
             /* voter= */ true);
-    Rejoin.forget(storage);
-    Identity identity = NewCluster.write(storage, source, self, new SecureRandom());
+    int keys = source.table().size();
+    SecureRandom random = new SecureRandom();
+    NewCluster.Source marked = StaleKeys.mark(source, NewCluster.hex(random.nextLong()));
+    Path file = config.dataDirectory().resolve("cluster.db");
+    Path kept = storage.exists("cluster.db") ? OldFile.keep(config.dataDirectory()) : null;
+    Identity identity;
+    try {
+      Rejoin.forget(storage);
+      identity = NewCluster.write(storage, marked, self, random);
+    } catch (IOException e) {
+      // The second name would follow the file's later changes.
+      if (kept != null && Files.isSameFile(kept, file)) {
+        Files.delete(kept);
+      }
+      throw e;
+    }
+    if (kept != null) {
+      print("the previous cluster.db is kept as " + kept);
+    }
     print(
-        "node %d now forms cluster %s alone, with %d keys as of index %d of %s. ADD the other nodes,"
-                .formatted(
-                    config.nodeId(),
-                    NewCluster.hex(identity.clusterId()),
-                    source.table().size(),
-                    source.index(),
-                    origin)
-            + " with empty data directories");
+        "node %d now forms cluster %s alone, with %d keys as of index %d of %s"
+            .formatted(
+                config.nodeId(),
+                NewCluster.hex(identity.clusterId()),
+                keys,
+                source.index(),
+                origin));
+    print(
+        "when it runs, each other node returns with: raled --rejoin --replace --exit-when-done"
+            + " --server "
+            + MemberAddress.of(self));
+    if (marked.index() != source.index()) {
+      print("rale-pg promotes no server until all have reported their WAL: see rale-pg status");
+    }
   }
 
   /** Tells the operator what the file holds, and what may be missing in it. */
@@ -133,7 +174,7 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
             + " that the other members acknowledged. Check their files first (ralectrl DB check"
             + " FILE): the file with the highest last term, and then the highest index, loses the"
             + " least. Unacknowledged entries at the end of this file will take effect. The old"
-            + " members can return only by ADD, with empty data directories; stop any that are"
+            + " members can return only as new nodes; stop any that are"
             + " still running.");
   }
 

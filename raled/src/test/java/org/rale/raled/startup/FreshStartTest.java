@@ -14,10 +14,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -138,8 +140,13 @@ class FreshStartTest {
     }
   }
 
-  private Path backup() throws Exception {
+  private Path backup(String... moreKeys) throws Exception {
     DStore table = new DStore();
+    for (String key : moreKeys) {
+      table.apply(
+          table.appliedIndex() + 1,
+          StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), Bytes.utf8("1"))));
+    }
     table.apply(
         9, StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"))));
     Path path = dir.resolve("backup");
@@ -303,6 +310,67 @@ class FreshStartTest {
     assertThat(data).doesNotExist();
     configure("cluster_members = 1:one:127.0.0.1:7400:7401\n");
     assertThat(run(null, "--restore", backup)).isZero();
+  }
+
+  private List<Path> keptFiles() throws IOException {
+    try (Stream<Path> files = Files.list(data)) {
+      return files.filter(file -> file.toString().contains("cluster.db.old-")).sorted().toList();
+    }
+  }
+
+  @Test
+  void replaceKeepsEachOldFileAndExitWhenDoneStartsNoNode() throws Exception {
+    String backup = backup().toString();
+    configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:7410:7411\n");
+    aNodeOfThree();
+    byte[] before = bytes();
+    assertThat(run(null, "--restore", backup, "--replace", "--exit-when-done")).isZero();
+    assertThat(started()).isFalse();
+    assertThat(newCluster().lastIndex()).isEqualTo(9);
+    assertThat(err()).contains("is kept as " + keptFiles().get(0), "--rejoin --replace");
+    assertThat(run(null, "--restore", backup, "--replace", "--exit-when-done")).isZero();
+    assertThat(keptFiles()).hasSize(2);
+    assertThat(keptFiles().get(0)).hasBinaryContent(before);
+  }
+
+  @Test
+  void aForcedClusterKeepsTheOldFile() throws Exception {
+    aNodeOfThree();
+    byte[] before = bytes();
+    assertThat(run(OLD_ID + "\n", "--force-new-cluster", "--exit-when-done")).isZero();
+    assertThat(started()).isFalse();
+    assertThat(keptFiles().get(0)).hasBinaryContent(before);
+  }
+
+  @Test
+  void aBackupThatIsCutShortMovesNothing() throws Exception {
+    Path backup = backup();
+    byte[] whole = Files.readAllBytes(backup);
+    Files.write(backup, Arrays.copyOf(whole, 4096 + 40));
+    aNodeOfThree();
+    byte[] before = bytes();
+    assertThat(run(null, "--restore", backup.toString(), "--replace")).isEqualTo(ExitCode.BAD_DATA);
+    assertThat(bytes()).isEqualTo(before);
+    assertThat(keptFiles()).isEmpty();
+  }
+
+  @Test
+  void eachClusterOfRalePgIsToldOfTheRestore() throws Exception {
+    Path backup = backup("pg/a/system", "pg/b/system", "pg/c/node/system", "pg/d/other");
+    assertThat(run(null, "--restore", backup.toString())).isZero();
+    DStore table = newCluster().table();
+    assertThat(table.size()).isEqualTo(7);
+    assertThat(table.get(Bytes.utf8("pg/a/restored")).revision()).isEqualTo(10);
+    assertThat(table.get(Bytes.utf8("pg/b/restored")).revision()).isEqualTo(11);
+    assertThat(err()).contains("with 5 keys as of index 9", "see rale-pg status");
+  }
+
+  @Test
+  void replaceAndExitWhenDoneNeedARepair() {
+    assertThat(run(null, "--exit-when-done")).isEqualTo(ExitCode.USAGE);
+    assertThat(run(null, "--replace")).isEqualTo(ExitCode.USAGE);
+    assertThat(run(null, "--replace", "--rejoin")).isEqualTo(ExitCode.USAGE);
+    assertThat(err()).contains("--rejoin with --server");
   }
 
   @Test

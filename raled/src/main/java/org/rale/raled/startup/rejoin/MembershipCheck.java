@@ -25,11 +25,13 @@ import org.rale.request.Request;
  *
  * @param self this node, as its configuration describes it
  * @param clusterId its former cluster, or 0 if that is unknown
+ * @param anyCluster whether the servers may be in another cluster
  */
 record MembershipCheck(
     LocalData own,
     Request.Add self,
     long clusterId,
+    boolean anyCluster,
     MemberClient client,
     List<MemberAddress> servers) {
 
@@ -52,7 +54,8 @@ record MembershipCheck(
     List<String> reasons = new ArrayList<>();
     List<StartException> unusable = new ArrayList<>();
     for (MemberAddress server : servers) {
-      try (VerifiedMember member = VerifiedMember.connect(client, server, self.id(), clusterId)) {
+      try (VerifiedMember member =
+          VerifiedMember.connect(client, server, self.id(), anyCluster ? 0 : clusterId)) {
         return askLeaderOf(member);
       } catch (IOException e) {
         reasons.add(server + ": " + e.getMessage());
@@ -99,7 +102,7 @@ record MembershipCheck(
     if (known.isPresent() && isAccepted(known.get())) {
       return new Verdict(true, leader.clusterId(), others);
     }
-    if (known.isPresent() && clusterId == 0 && !isSelf(known.get())) {
+    if (known.isPresent() && clusterId != leader.clusterId() && !isSelf(known.get())) {
       throw possiblyOtherNode(leader, known.get());
     }
     long incarnation = known.isPresent() ? incarnationToRemove(known.get()) : anyIncarnation();

@@ -2,6 +2,7 @@ package org.rale.raled.startup.rejoin;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +39,8 @@ import org.slf4j.LoggerFactory;
  *       If the file is intact and the cluster accepts it, the node starts as usual.
  *   <li>Otherwise it asks the cluster to remove the node. Nothing is changed until that is
  *       committed.
- *   <li>It writes a {@link RejoinNote} that says where the cluster is, and then deletes the old
- *       file.
+ *   <li>It writes a {@link RejoinNote} that says where the cluster is, and then sets the old file
+ *       aside.
  *   <li>The node starts as a new one, and {@link #enter} asks the cluster to add it.
  * </ol>
  *
@@ -61,6 +63,9 @@ public final class Rejoin {
   private final Timeouts timeouts;
   private final SecurityContext security;
   private final CountDownLatch stop = new CountDownLatch(1);
+
+  private final CompletableFuture<Void> done = new CompletableFuture<>();
+  private boolean anyCluster;
 
   /** The cluster that {@link #enter} asks; null if the node need not be added. */
   private MembershipCheck.@Nullable Verdict toEnter;
@@ -89,6 +94,19 @@ public final class Rejoin {
     this.security = new SecurityContext(settings);
   }
 
+  /**
+   * Lets the node join the cluster of the given servers even if it belonged to another one. Call it
+   * before {@link #prepare}.
+   */
+  public void allowOtherCluster() {
+    anyCluster = true;
+  }
+
+  /** Completes when the node is a voting member again, or turns out not to need any of this. */
+  public CompletableFuture<Void> done() {
+    return done;
+  }
+
   /** Applies reloaded settings to later connections. */
   public void configure(SecuritySettings settings) {
     security.configure(settings);
@@ -111,7 +129,11 @@ public final class Rejoin {
   public boolean prepare() throws StartException {
     try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
       LocalData own = LocalData.read(storage, config.dataDirectory(), config.nodeId());
-      return own.state() != LocalData.State.NOT_OURS && prepare(storage, own);
+      boolean mustEnter = own.state() != LocalData.State.NOT_OURS && prepare(storage, own);
+      if (!mustEnter) {
+        done.complete(null);
+      }
+      return mustEnter;
     } catch (ClusterDbException e) {
       // Only a failed lock gets here: a damaged file is a reason to rejoin, not an error.
       throw new StartException(ExitCode.FAILED, StartException.describe(e), e);
@@ -137,7 +159,9 @@ public final class Rejoin {
     logState(own, servers);
     MembershipCheck.Verdict verdict;
     try (MemberClient client = MemberClient.standalone(security)) {
-      verdict = askUntilAgreed(new MembershipCheck(own, self(), clusterId, client, servers), own);
+      verdict =
+          askUntilAgreed(
+              new MembershipCheck(own, self(), clusterId, anyCluster, client, servers), own);
     } catch (IOException e) {
       return startWithoutAgreement(own, e.getMessage());
     }
@@ -199,8 +223,7 @@ public final class Rejoin {
 
   private MembershipCheck.Verdict askUntilAgreed(MembershipCheck agreement, LocalData own)
       throws IOException, StartException {
-    boolean healthy = own.isIntact() && own.inCluster();
-    Duration time = healthy ? timeouts.healthy() : timeouts.normal();
+    Duration time = mayStartAlone(own) ? timeouts.healthy() : timeouts.normal();
     long end = System.nanoTime() + time.toNanos();
     String lastReason = "";
     while (true) {
@@ -231,9 +254,14 @@ public final class Rejoin {
     }
   }
 
+  /** After a restore, two nodes that started with their files would revive the old cluster. */
+  private boolean mayStartAlone(LocalData own) {
+    return own.isIntact() && own.inCluster() && !anyCluster;
+  }
+
   private boolean startWithoutAgreement(LocalData own, @Nullable String reason)
       throws StartException {
-    if (own.isIntact() && own.inCluster()) {
+    if (mayStartAlone(own)) {
       log.warn("cluster.db is intact and no member has refused it: starting with it ({})", reason);
       return false;
     }
@@ -241,8 +269,8 @@ public final class Rejoin {
         ExitCode.FAILED,
         "the cluster did not agree. Its data is unchanged. ("
             + reason
-            + ") Bring a majority of the others up and try again; if a majority is lost for good,"
-            + " see raled --force-new-cluster. For the first start of a new cluster, omit"
+            + ") Bring a majority of the others up and try again; if a majority is permanently"
+            + " lost, see raled --force-new-cluster. For the first start of a new cluster, omit"
             + " --rejoin");
   }
 
@@ -270,8 +298,12 @@ public final class Rejoin {
     }
     // A file that is in no cluster is kept: it holds no vote, and no member knows it.
     if (storage.exists(LocalData.FILE) && !(own.isIntact() && !own.inCluster())) {
+      Path kept = OldFile.keep(config.dataDirectory());
       storage.delete(LocalData.FILE);
-      log.info("file \"{}\" was deleted", storage.describe(LocalData.FILE));
+      log.info(
+          "file \"{}\" was deleted; its contents are kept in \"{}\"",
+          storage.describe(LocalData.FILE),
+          kept);
     }
     storage.syncDirectory();
     toEnter = verdict;
@@ -311,6 +343,7 @@ public final class Rejoin {
     } catch (IOException e) {
       log.warn("could not delete {} from the data directory: {}", RejoinNote.FILE, e.toString());
     }
+    done.complete(null);
   }
 
   private boolean addUntilStopped(MembershipCheck.Verdict cluster) {

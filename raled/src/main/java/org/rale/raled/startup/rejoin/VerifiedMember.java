@@ -42,8 +42,8 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
         throw new StartException(
             ExitCode.USAGE,
             ("%s is in cluster %016x, and this node was in cluster %016x. Correct --server,"
-                    + " cluster_members or path; to give up the old cluster, empty the data"
-                    + " directory by hand")
+                    + " cluster_members or path; to give up the old cluster, as after a restore,"
+                    + " name a server with --server and add --replace")
                 .formatted(server, actual, clusterId));
       }
       if (status.text("state").equals("removed")) {

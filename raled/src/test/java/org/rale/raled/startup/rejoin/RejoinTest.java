@@ -305,6 +305,47 @@ class RejoinTest {
         "is in cluster 00000000000000c2, and this node was in cluster 00000000000000c1");
   }
 
+  private Rejoin replacing() {
+    Rejoin rejoin = rejoin(leader.server());
+    rejoin.allowOtherCluster();
+    return rejoin;
+  }
+
+  @Test
+  void withReplaceTheNodeJoinsAnotherClusterAndKeepsItsOldFile() throws Exception {
+    make(leaderAsMember(), self(5));
+    byte[] before = Files.readAllBytes(file());
+    leader.clusterId = 0xc2;
+    Rejoin rejoin = replacing();
+    assertThat(rejoin.prepare()).isTrue();
+    assertThat(file()).doesNotExist();
+    try (var kept = Files.newDirectoryStream(directory, "cluster.db.old-*")) {
+      assertThat(kept.iterator().next()).hasBinaryContent(before);
+    }
+    assertThat(rejoin.done()).isNotDone();
+    rejoin.enter();
+    assertThat(leader.asked(Request.Add.class)).hasSize(1);
+    assertThat(rejoin.done()).isDone();
+  }
+
+  @Test
+  void withReplaceAMemberKeepsItsFileButNeverStartsUnasked() throws Exception {
+    makeMember();
+    Rejoin rejoin = replacing();
+    assertThat(rejoin.prepare()).isFalse();
+    assertThat(rejoin.done()).isDone();
+    leader.close();
+    refused(replacing(), ExitCode.FAILED, "Its data is unchanged");
+  }
+
+  @Test
+  void S_06_replaceTakesNoOtherNodeOfItsIdOut() throws Exception {
+    makeMember();
+    leader.clusterId = 0xc2;
+    leader.members.put(3, new NodeInfo(3, "other", "127.0.0.1", 3, 4, "unknown", false, 77, false));
+    refused(replacing(), ExitCode.USAGE, "is not removed");
+  }
+
   @Test
   void oneServerOfAnotherClusterDoesNotKeepTheOthersFromBeingAsked() throws Exception {
     makeMember();

@@ -1,0 +1,44 @@
+package org.rale.raled.startup.rejoin;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+
+/** Sets a {@code cluster.db} aside before it is replaced or deleted. */
+public final class OldFile {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+
+  private OldFile() {}
+
+  /**
+   * Gives the file a second name, {@code cluster.db.old-TIME}, and returns it. So the directory is
+   * never without the file, whenever the process ends. The caller must have locked the directory.
+   */
+  public static Path keep(Path directory) throws IOException {
+    Path file = directory.resolve(LocalData.FILE);
+    String name = LocalData.FILE + ".old-" + TIME.format(Instant.now());
+    Path kept = directory.resolve(name);
+    for (int count = 2; Files.exists(kept, LinkOption.NOFOLLOW_LINKS); count++) {
+      kept = directory.resolve(name + "-" + count);
+    }
+    try {
+      return Files.createLink(kept, file);
+    } catch (FileSystemException noLink) {
+      // Some file systems have no hard links, and Linux allows none to another user's file.
+      try {
+        return Files.copy(file, kept);
+      } catch (IOException e) {
+        throw new IOException(
+            "could not keep \"%s\" as \"%s\" (%s). Move it away yourself, and repeat the command"
+                .formatted(file, kept, noLink.getReason()),
+            e);
+      }
+    }
+  }
+}
