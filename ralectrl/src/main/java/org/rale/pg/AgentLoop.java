@@ -44,6 +44,7 @@ final class AgentLoop {
   private final StoreThreads store;
   private final LocalServer server;
   private final HealthPort health;
+  private final RosterFile roster;
   private volatile Settings settings;
   private boolean restarting;
 
@@ -67,6 +68,7 @@ final class AgentLoop {
     store = new StoreThreads(settings, log);
     Path scripts = Path.of(System.getProperty(SCRIPTS, "."));
     server = LocalServer.open(settings, scripts, log, inbox.queue::add, this::cluster);
+    roster = new RosterFile(settings.dataDirectory(), log);
     health = new HealthPort(Uptime::now, server::frozen, log);
     try {
       health.configure(settings);
@@ -136,7 +138,8 @@ final class AgentLoop {
   }
 
   private int loop() throws InterruptedException {
-    Agent agent = new Agent(settings.policy(), server.instance(), server.inheritance());
+    Agent agent =
+        new Agent(settings.policy(), server.instance(), server.inheritance(), roster.read());
     store.start(() -> inbox.addOnce(new Input.StoreChanged()));
     boolean stopping = false;
     Input input = new Input.Tick();
@@ -217,6 +220,8 @@ final class AgentLoop {
       server.cancel();
     } else if (action instanceof Action.Promoted promoted) {
       server.promoted(promoted.token());
+    } else if (action instanceof Action.Remember remember) {
+      roster.write(remember.roster());
     } else {
       log.accept(((Action.Log) action).message());
     }

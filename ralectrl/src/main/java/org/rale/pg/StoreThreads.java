@@ -48,7 +48,7 @@ final class StoreThreads {
   /** Only the thread of the exchanges uses this. */
   private final ClusterStore store;
 
-  private interface Work {
+  interface Work {
     void run() throws InterruptedException;
   }
 
@@ -83,7 +83,8 @@ final class StoreThreads {
         });
   }
 
-  private static void repeat(String name, Work work) {
+  /** Starts a daemon thread that does the work over and over. */
+  static void repeat(String name, Work work) {
     Thread thread =
         new Thread(
             () -> {

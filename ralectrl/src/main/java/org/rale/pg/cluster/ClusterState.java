@@ -102,7 +102,18 @@ public final class ClusterState {
 
   /** Returns the report of the server that holds the lock, if there is one. */
   public @Nullable Member leader() {
-    return members.get(holder);
+    return isRestored() ? null : members.get(holder);
+  }
+
+  /**
+   * Returns whether the keys may be older than the database. That also ends when an administrator
+   * or an agent of commit 16c71bed has replaced the timeline and the position.
+   */
+  public boolean isRestored() {
+    long restored = get(Key.RESTORED).revision();
+    return restored != 0
+        && (get(Key.TIMELINE).revision() <= restored
+            || (has(Key.POSITION) && get(Key.POSITION).revision() <= restored));
   }
 
   /** Returns the last position that a primary reported; {@link Position#ZERO} if none. */

@@ -34,6 +34,11 @@ public enum Key {
   SYSTEM("system"),
   /** The timeline up to which the WAL archive has every history file. */
   ARCHIVED("archived"),
+  /**
+   * Identifies a restore of the store, until the agents have replaced the keys that it made stale.
+   * raled writes it, or an agent that finds the store empty.
+   */
+  RESTORED("restored"),
   /** A restart or reload: {@code VERB NODE LEASE}, then {@code done NODE TEXT}. */
   REQUEST("request");
 

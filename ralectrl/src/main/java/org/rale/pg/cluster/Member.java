@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param lagSeconds how long a standby has been behind the primary's reported position
  * @param yields whether the server has released the lock, and lets the others go first
  * @param fast whether the agent takes part in fast failover
- * @param revoked the revision of {@link Key#SUSPECT} for which the standby has stopped receiving
- *     WAL, otherwise 0. The position is then final, and on the last primary's timeline
+ * @param revoked the revision of {@link Key#SUSPECT} or {@link Key#RESTORED} for which the standby
+ *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
+ *     last primary's timeline
  * @param problem what the agent waits for; empty if nothing
  * @param warnings conditions that need attention, but don't hold the agent up
  */

@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Roster;
 import org.rale.pg.cluster.Update;
 
 /** What an {@link Agent} wants done. Actions are begun in order, and none is waited for. */
@@ -66,6 +67,9 @@ public sealed interface Action {
 
   /** Runs on_promote. The guard runs on_demote. */
   record Promoted(long token) implements Action {}
+
+  /** Keeps the roster on the disk, for the next agent. */
+  record Remember(Roster roster) implements Action {}
 
   record Log(String message) implements Action {}
 

@@ -4,6 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Roster;
 
 /**
  * The decisions of one agent.
@@ -54,11 +55,12 @@ public final class Agent {
   /**
    * @param instance see {@link Member#instance}
    * @param inheritance null if no PostgreSQL runs
+   * @param roster that of the last {@link Action.Remember}
    */
-  public Agent(Policy policy, String instance, @Nullable Inheritance inheritance) {
+  public Agent(Policy policy, String instance, @Nullable Inheritance inheritance, Roster roster) {
     c = new Context(policy, instance, inheritance);
     lock = c.lock;
-    roles = new Roles(c, inheritance != null);
+    roles = new Roles(c, inheritance != null, roster);
   }
 
   /**

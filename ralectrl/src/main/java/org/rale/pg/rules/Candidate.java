@@ -154,7 +154,8 @@ final class Candidate {
     }
   }
 
-  private void awaitSession() {
+  /** Waits for a server that runs but accepts no session, and helps it if it is stuck. */
+  void awaitSession() {
     if (c.health.stalledMs(vacantSince) < STALL_MS) {
       return;
     }

@@ -103,6 +103,7 @@ final class Context {
     if (next.get(Key.PRIMARY).revision() != cluster.get(Key.PRIMARY).revision()
         || next.get(Key.SWITCHOVER).revision() != cluster.get(Key.SWITCHOVER).revision()
         || next.get(Key.SUSPECT).revision() != cluster.get(Key.SUSPECT).revision()
+        || next.get(Key.RESTORED).revision() != cluster.get(Key.RESTORED).revision()
         || stateOf(next.leader()) != stateOf(cluster.leader())) {
       eventAt = now;
     }
@@ -246,7 +247,7 @@ final class Context {
 
   /**
    * Writes to the store. An update that is not confirmed may still be applied at any later time, so
-   * its conditions must make that harmless.
+   * its conditions must make that harmless. None is applied across a restore of the store.
    *
    * @param confirmed runs if the update is known to be applied, after the cluster was read again
    */
@@ -254,7 +255,7 @@ final class Context {
     if (update != null) {
       throw new IllegalStateException("two updates in one decision");
     }
-    update = next;
+    update = next.ifUnchanged(cluster, Key.RESTORED);
     onWritten = confirmed;
   }
 

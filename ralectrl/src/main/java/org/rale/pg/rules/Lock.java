@@ -74,7 +74,9 @@ final class Lock {
     lease = reply.lease();
     validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - c.policy.fenceMarginMs();
     held =
-        c.cluster.holder().equals(c.node()) && c.cluster.get(Key.PRIMARY).value().equals(value());
+        !c.cluster.isRestored()
+            && c.cluster.holder().equals(c.node())
+            && c.cluster.get(Key.PRIMARY).value().equals(value());
     if (held && armed) {
       c.emit(new Action.Deadline(validUntil));
     }

@@ -130,6 +130,7 @@ final class Publisher {
     }
     long timeline = c.position().timeline();
     if (cluster.has(Key.TIMELINE)
+        && !cluster.isRestored()
         && timeline > cluster.get(Key.TIMELINE).number()
         && !Eligibility.isOtherSystem(c)) {
       c.write(
@@ -219,7 +220,9 @@ final class Publisher {
   private Member member(boolean serving, long after, boolean yields, long revoked) {
     long last = c.cluster.position().timeline();
     Position position =
-        revoked == 0 ? comparablePosition(c) : new Position(last, c.data().wal().endOn(last));
+        c.cluster.isRestored()
+            ? c.position()
+            : revoked == 0 ? comparablePosition(c) : new Position(last, c.data().wal().endOn(last));
     Server.Standby standby =
         c.server() instanceof Server.Standby each && !c.replacingData() ? each : null;
     Server.Replay replay = standby == null ? Server.Replay.IDLE : standby.replay();

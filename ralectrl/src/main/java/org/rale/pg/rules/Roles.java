@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Roster;
 
 /** Attends to what every server needs, and passes the decision on according to the lock. */
 final class Roles {
@@ -12,6 +13,7 @@ final class Roles {
   private final Publisher publisher;
   private final Takeover takeover;
   private final Candidate candidate;
+  private final Restoration restoration;
   private final Holder holder;
   private final Follower follower;
   private final Requests requests;
@@ -21,7 +23,7 @@ final class Roles {
   /**
    * @param inherited whether PostgreSQL runs already
    */
-  Roles(Context c, boolean inherited) {
+  Roles(Context c, boolean inherited, Roster roster) {
     this.c = c;
     shutdown = new Shutdown(c);
     recovery = new Recovery(c);
@@ -29,6 +31,7 @@ final class Roles {
     publisher = new Publisher(c);
     takeover = new Takeover(c, recovery);
     candidate = new Candidate(c, recovery, shutdown, takeover);
+    restoration = new Restoration(c, recovery, takeover, candidate, roster);
     holder = new Holder(c, recovery, shutdown, candidate, publisher, succession, inherited);
     follower = new Follower(c, recovery, shutdown);
     requests = new Requests(c, shutdown);
@@ -61,6 +64,7 @@ final class Roles {
       holder.observe();
       candidate.observe();
       takeover.observe();
+      restoration.observe();
     }
     if (!c.replacingData() && attendToServer()) {
       c.hurry();
@@ -74,7 +78,8 @@ final class Roles {
       takeRole();
     }
     if (c.fresh && !c.acted() && !hasTwin()) {
-      publisher.step(holder.serving(), candidate.after(), candidate.yields(), takeover.revoked());
+      long revoked = c.cluster.isRestored() ? restoration.revoked() : takeover.revoked();
+      publisher.step(holder.serving(), candidate.after(), candidate.yields(), revoked);
     }
   }
 
@@ -130,7 +135,9 @@ final class Roles {
     if (c.acted()) {
       return;
     }
-    if (c.lock.held()) {
+    if (restoration.step()) {
+      follower.reset();
+    } else if (c.lock.held()) {
       follower.reset();
       holder.step();
     } else if (!c.cluster.has(Key.PRIMARY) || c.lock.leftBehind()) {

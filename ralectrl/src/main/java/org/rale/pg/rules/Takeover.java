@@ -249,6 +249,12 @@ final class Takeover {
     return detached;
   }
 
+  /** Cuts all ties to any primary, and returns whether the position is final. */
+  boolean isolate(Server.Standby standby) {
+    grant(standby, 0);
+    return detach(standby);
+  }
+
   private boolean isMostAdvanced() {
     Quorum quorum = c.cluster.quorum();
     long own = c.data().wal().endOn(c.cluster.position().timeline());

@@ -52,6 +52,7 @@ final class Commits {
     // After a change from mode off, the promise begins when the store names the primary.
     if (!modes.contains(Policy.Mode.OFF)
         || (primary.policy.mode() != Policy.Mode.OFF
+            && !world.restores.isPending()
             && world.store.state().get(Key.SYNC).word(0).equals(primary.name))) {
       stint.promised = stint.acknowledged;
       requireOnStandby(stint, world.store.state());
@@ -65,6 +66,7 @@ final class Commits {
   private void requireOnStandby(Stint stint, ClusterState state) {
     Quorum quorum = state.quorum();
     if (quorum.isEmpty()
+        || world.restores.isPending()
         || stint.promised <= stint.destroyed
         || !state.get(Key.SYNC).word(0).equals(stint.writer)) {
       return;
@@ -84,7 +86,10 @@ final class Commits {
   /** Demands that any standbys that can release a commit include as many as the store promises. */
   void requireEnforced(ClusterState state) {
     Machine primary = state.term() == 0 ? null : world.machine(state.get(Key.SYNC).word(0));
-    if (primary == null || !primary.isWritable() || !primary.disk.log.stint().managed) {
+    if (primary == null
+        || world.restores.isPending()
+        || !primary.isWritable()
+        || !primary.disk.log.stint().managed) {
       return;
     }
     String names = primary.postgres.syncCommit.configured();
@@ -143,6 +148,22 @@ final class Commits {
       long shared = kept.shared(stint.upTo(stint.end));
       stint.abandoned |= stint.managed && stint.promised > shared;
       stint.promised = Math.min(stint.promised, stint.lastCommit(shared));
+    }
+  }
+
+  /** The store has lost what it knew. */
+  void forget() {
+    known = null;
+    reported = Position.ZERO;
+    switchedTo = "";
+  }
+
+  /** Demands that the server which the agents chose after a restore lacks nothing, in any mode. */
+  void requireLatest(Log chosen) {
+    if (latest != null
+        && latest.acknowledged > latest.destroyed
+        && !chosen.contains(latest.upTo(latest.acknowledged))) {
+      throw new SimFailure("the restore loses the commit at " + latest.upTo(latest.acknowledged));
     }
   }
 

@@ -67,12 +67,17 @@ enum Fault {
   SLOW_SIGNALS(Trouble.SLOW_SIGNALS),
   SLOW_DISK(Trouble.SLOW_CHECKPOINT, Trouble.SLOW_REPLAY, Trouble.SLOW_LINK, Trouble.VISITS_HANG),
   CLOCK_WRONG,
-  FAST_CHANGED;
+  FAST_CHANGED,
+  /** The store is restored from a backup, forced from a node that lags, or emptied. */
+  STORE_RESTORED;
 
   static final long LONGEST_PAUSE_MS = 3000;
 
   /** The faults that only seeds with fast failover have. */
   static final Set<Fault> FAST = EnumSet.range(SUSPENDED, FAST_CHANGED);
+
+  /** The faults that affect every server. */
+  static final Set<Fault> OF_STORE = EnumSet.of(STORE_OUTAGE, STORE_PAUSED, STORE_RESTORED);
 
   /** The faults that are no reason to stop a promotion. */
   static final Set<Fault> HARMLESS =

@@ -188,13 +188,13 @@ final class Faults {
     fault.troubles.forEach(trouble -> machine.suffer(trouble, forMs));
     machine.suspect |= Fault.SUSPICIOUS.contains(fault);
     for (Machine each : world.machines) {
-      if (!Fault.HARMLESS.contains(fault)
-          && (each == machine || fault == Fault.STORE_OUTAGE || fault == Fault.STORE_PAUSED)) {
+      if (!Fault.HARMLESS.contains(fault) && (each == machine || Fault.OF_STORE.contains(fault))) {
         each.disturbedUntil = Math.max(each.disturbedUntil, until + world.plan.ttlMs());
       }
     }
     switch (fault) {
       case STORE_OUTAGE -> world.store.fail(forMs);
+      case STORE_RESTORED -> world.restores.strike(forMs);
       case SYNC_WRITE_HELD -> holdsSyncWrite = true;
       case RESTORE_HANGS -> world.timelines.excuseForeign();
       case POWER_LOST -> machine.losePower(forMs);
@@ -309,6 +309,7 @@ final class Faults {
   /** Leaves at least one usable copy of the database. */
   private void destroyData(Machine machine, boolean wipe, long downMs) {
     if (machine.disk == null
+        || world.restores.isStoreEmpty()
         || world.machines.stream().noneMatch(other -> other != machine && other.isSafeCopy())) {
       return;
     }
@@ -334,6 +335,7 @@ final class Faults {
     Machine primary = world.primary();
     if (primary == null
         || !world.plan.archive()
+        || world.restores.isPending()
         || world.now() - world.scannedAt < 3000
         || world.store.state().has(Key.SWITCHOVER)
         || world.store.state().get(Key.TIMELINE).number() != primary.disk.log.timeline()

@@ -2,6 +2,7 @@ package org.rale.pg.sim;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Roster;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Input;
@@ -39,6 +40,7 @@ final class Machine {
   /** The lease in the state directory. */
   long lease;
 
+  Roster roster = Roster.NONE;
   boolean reinit;
   boolean recoveryFailed;
 
@@ -194,7 +196,7 @@ final class Machine {
     }
     world.trace(this, "agent starts with", inheritance);
     policy = configured;
-    agent = new AgentProcess(this, new Agent(policy, instance(), inheritance));
+    agent = new AgentProcess(this, new Agent(policy, instance(), inheritance, roster));
     agent.deliver(new Input.Tick());
   }
 

@@ -128,7 +128,7 @@ final class Operator {
         || member == null
         || member.state() != Member.State.REPLICA
         || !target.hasUsableData()
-        || hasCandidate()) {
+        || (world.restores.isPending() ? !world.restores.needsOperator() : hasCandidate())) {
       return;
     }
     Position position = new Position(member.timeline(), Math.min(member.lsn(), member.replayed()));
@@ -139,12 +139,19 @@ final class Operator {
             .putFor(Key.HANDOVER, target.name, REQUEST_MS);
     world.saw(Seen.FORCED);
     world.trace(target, "FAILOVER IS FORCED at", position.encode());
+    if (!world.restores.isPending()) {
+      acceptLoss(target, position);
+    }
+    world.store.write(state.has(Key.SYNC) ? update.put(Key.SYNC, target.name + " -") : update);
+  }
+
+  /** Gives up the commits that the target lacks at this position. */
+  void acceptLoss(Machine target, Position position) {
     Log kept = world.logAt(position);
     world.commits.forced(
         target,
         kept != null && target.disk.log.contains(kept)
             ? kept
             : target.disk.log.cut(position.lsn()));
-    world.store.write(state.has(Key.SYNC) ? update.put(Key.SYNC, target.name + " -") : update);
   }
 }

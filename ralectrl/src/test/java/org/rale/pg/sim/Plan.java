@@ -1,6 +1,7 @@
 package org.rale.pg.sim;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Policy;
@@ -43,9 +44,15 @@ record Plan(
     double share = dice.pick(List.of(0.06, 0.12, 0.25, 0.6));
     List<Fault> faults = new ArrayList<>();
     for (Fault fault : Fault.values()) {
-      if (Fault.FAST.contains(fault) ? fast && dice.chance(share + 0.1) : dice.chance(share)) {
+      if (fault != Fault.STORE_RESTORED
+          && (Fault.FAST.contains(fault) ? fast && dice.chance(share + 0.1) : dice.chance(share))) {
         faults.add(fault);
       }
+    }
+    if (seed % 2000 >= 1500) {
+      // Only the store could tell that a disk is old, and only a clock keeps a missing primary out.
+      faults.removeAll(List.of(Fault.SNAPSHOT_RESTORED, Fault.CLOCK_WRONG));
+      faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.STORE_RESTORED));
     }
     if (faults.contains(Fault.CLOCK_WRONG)) {
       // Mode off and forced failovers keep the old primary out by its clock alone.

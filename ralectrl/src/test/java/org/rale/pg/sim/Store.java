@@ -1,5 +1,6 @@
 package org.rale.pg.sim;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,13 +35,15 @@ final class Store implements ClusterStore.Channel {
   final ClusterStore client = new ClusterStore(this, "sim");
 
   private final World world;
-  private final DStore table = new DStore();
+  private DStore table = new DStore();
+  private final List<Bytes> log = new ArrayList<>();
   private final Map<String, Entry> entries = new HashMap<>();
   private final Map<Long, Long> expiries = new LinkedHashMap<>();
   private long nextExpiry = Long.MAX_VALUE;
   private ClusterState state = ClusterState.EMPTY;
   private long downUntil;
   private long pausedUntil;
+  private long restores;
 
   Store(World world) {
     this.world = world;
@@ -76,6 +79,37 @@ final class Store implements ClusterStore.Channel {
     expiries.replaceAll((lease, at) -> at - spared);
     nextExpiry = 0;
     downUntil = 0;
+  }
+
+  /** Returns the number of changes so far. */
+  int changes() {
+    return log.size();
+  }
+
+  /** Goes back to the state after so many changes, and applies an update before any agent reads. */
+  void restore(int changes, Update update, long downMs) {
+    List<Bytes> backup = List.copyOf(log.subList(0, changes));
+    log.clear();
+    table = new DStore();
+    try {
+      for (Bytes command : backup) {
+        append(command);
+      }
+      append(StoreCodec.encode(client.prepare(update)));
+      // A new cluster never repeats the ids of leases.
+      append(StoreCodec.encode(new StoreCommand.SkipLeaseIds(++restores << 20)));
+      entries.clear();
+      for (Bytes key : table.keys(Bytes.utf8(PREFIX), Integer.MAX_VALUE)) {
+        reread(new TxnOp.Delete(key));
+      }
+    } catch (Failure | MalformedException e) {
+      throw new IllegalStateException(e);
+    }
+    state = new ClusterState(entries, null);
+    fail(downMs);
+    expiries.clear();
+    table.leases().forEach(lease -> expiries.put(lease.id(), downUntil + lease.ttlMs()));
+    nextExpiry = 0;
   }
 
   void expireLeases() {
@@ -145,7 +179,7 @@ final class Store implements ClusterStore.Channel {
     Outcome outcome;
     ClusterState before = state;
     try {
-      outcome = table.apply(table.appliedIndex() + 1, StoreCodec.encode(command));
+      outcome = append(StoreCodec.encode(command));
       if (outcome instanceof Outcome.LeaseGranted granted) {
         expiries.put(granted.lease(), world.now() + granted.ttlMs());
         nextExpiry = Math.min(nextExpiry, world.now() + granted.ttlMs());
@@ -166,6 +200,11 @@ final class Store implements ClusterStore.Channel {
     return outcome;
   }
 
+  private Outcome append(Bytes command) throws MalformedException {
+    log.add(command);
+    return table.apply(table.appliedIndex() + 1, command);
+  }
+
   /** Reading all keys after each update would take a fifth of a run's time. */
   private void reread(TxnOp step) {
     Bytes key = step instanceof TxnOp.Put put ? put.key() : ((TxnOp.Delete) step).key();
@@ -184,7 +223,10 @@ final class Store implements ClusterStore.Channel {
         world.trace("store", key, state.get(key));
       }
     }
-    world.commits.storeChanged(before, state);
+    world.restores.storeChanged(before, state);
+    if (!world.restores.isPending()) {
+      world.commits.storeChanged(before, state);
+    }
     world.faults.storeChanged(before, state);
     for (Machine machine : world.machines) {
       boolean hears = !machine.has(Trouble.WATCH_LOST) && !machine.has(Trouble.STORE_CUT);

@@ -46,7 +46,14 @@ enum Theme {
       Fault.MAY_LEAD_CHANGED,
       Fault.SLOW_LINK,
       Fault.SLOW_DISK,
-      Fault.STORE_READ_ONLY);
+      Fault.STORE_READ_ONLY),
+  RESTORES(
+      Policy.Mode.ON,
+      false,
+      Fault.STORE_RESTORED,
+      Fault.POWER_LOST,
+      Fault.NETWORK_CUT,
+      Fault.POSTGRES_KILLED);
 
   final Policy.Mode mode;
   final boolean archive;

@@ -52,6 +52,7 @@ final class Trials {
     ClusterState state = world.store.state();
     if (primary == null
         || !state.holder().equals(primary.name)
+        || world.restores.isPending()
         || state.has(Key.SWITCHOVER)
         || (state.has(Key.REQUEST) && !state.get(Key.REQUEST).word(0).equals("done"))
         || world.now() - primary.postgres.lastAcknowledgedAt > 500

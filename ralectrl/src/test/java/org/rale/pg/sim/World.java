@@ -33,6 +33,7 @@ final class World {
   final Commits commits = new Commits(this);
   final Timelines timelines = new Timelines(this);
   final Operator operator = new Operator(this);
+  final Restores restores = new Restores(this);
   final Faults faults;
 
   /** The events so far; null if the run is not traced. */

@@ -1,0 +1,278 @@
+package org.rale.pg.rules;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Position;
+import org.rale.pg.cluster.Quorum;
+import org.rale.pg.cluster.Roster;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.cluster.Update;
+
+/**
+ * What an agent does while the keys may be out of date, because the store was restored, forced or
+ * emptied. They then prove nothing about who has the acknowledged commits, so the servers do:
+ *
+ * <ol>
+ *   <li>No server holds the lock. Each becomes a standby without a source, and replays all its WAL.
+ *   <li>Each adds the servers and the timelines that the store lacks, and reports its position.
+ *   <li>When all have reported, the most advanced one replaces the keys, and is promoted as usual.
+ * </ol>
+ *
+ * <p>If a server can't report, only {@code rale-pg failover} chooses the primary.
+ */
+final class Restoration {
+  /** The numbers left to a missing server, which may have been promoted since the backup. */
+  private static final long SKIPPED_TIMELINES = 100;
+
+  private static final long HANDOVER_MS = 30_000;
+  private static final String OUTDATED = "raled was restored or emptied, ";
+
+  private final Context c;
+  private final Recovery recovery;
+  private final Takeover takeover;
+  private final Candidate candidate;
+  private Roster roster;
+
+  /** The value of {@link Key#RESTORED}, and when this agent first read it. */
+  private String restore = "";
+
+  private long restoreSeenAt;
+
+  /** The revision of {@link Key#POSITION} with which an administrator chose this server. */
+  private long chosenAt;
+
+  private boolean positionIsFinal;
+
+  Restoration(Context c, Recovery recovery, Takeover takeover, Candidate candidate, Roster roster) {
+    this.c = c;
+    this.recovery = recovery;
+    this.takeover = takeover;
+    this.candidate = candidate;
+    this.roster = roster;
+  }
+
+  void observe() {
+    ClusterState cluster = c.cluster;
+    positionIsFinal = false;
+    if (!restore.equals(cluster.get(Key.RESTORED).value())) {
+      restore = cluster.get(Key.RESTORED).value();
+      restoreSeenAt = c.now;
+      chosenAt = 0;
+    }
+    Entry handover = cluster.get(Key.HANDOVER);
+    if (handover.value().equals(c.node()) && handover.revision() > revision()) {
+      chosenAt = handover.revision();
+    }
+    Roster next = Eligibility.isOtherSystem(c) ? roster : roster.updatedBy(cluster);
+    if (!next.equals(roster)) {
+      roster = next;
+      c.emit(new Action.Remember(next));
+    }
+  }
+
+  /** Returns the value for {@link Member#revoked}. */
+  long revoked() {
+    return positionIsFinal ? revision() : 0;
+  }
+
+  private long revision() {
+    return c.cluster.get(Key.RESTORED).revision();
+  }
+
+  /** Returns whether the keys can't be relied on, so that nothing else may be decided. */
+  boolean step() {
+    ClusterState cluster = c.cluster;
+    if (cluster.isRestored()) {
+      c.hurry();
+      if (!c.replacingData() && !correctKeys()) {
+        c.cancel();
+        attendToServer();
+      }
+    } else if (cluster.has(Key.RESTORED)) {
+      c.write(Update.NONE.delete(Key.RESTORED));
+    } else if (!cluster.has(Key.SYSTEM) && !cluster.has(Key.TIMELINE) && isOnRoster()) {
+      c.log("raled has no record of this database, although it belonged to a cluster");
+      c.write(
+          Update.NONE
+              .ifUnchanged(cluster, Key.SYSTEM, Key.TIMELINE)
+              .put(Key.SYSTEM, roster.system())
+              .put(Key.RESTORED, c.node() + "-" + c.epochMs));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  private boolean isOnRoster() {
+    return !roster.system().isEmpty() && roster.system().equals(c.data().system());
+  }
+
+  /** Returns whether the store had to be corrected. That voids all reports, and any choice. */
+  private boolean correctKeys() {
+    ClusterState cluster = c.cluster;
+    if (cluster.holder().equals(c.node())) {
+      c.write(c.asHolder().delete(Key.PRIMARY));
+      return true;
+    }
+    if (Eligibility.isOtherSystem(c)) {
+      return false;
+    }
+    Update update = Update.NONE;
+    for (Map.Entry<String, Address> each : roster.servers().entrySet()) {
+      if (cluster.server(each.getKey()) == null) {
+        KnownServer server = new KnownServer(each.getKey(), each.getValue(), Position.ZERO);
+        update = update.put(ClusterState.SERVER + server.name(), server.encode(), 0);
+      }
+    }
+    long highest = Math.max(c.position().timeline(), c.data().highestTimeline());
+    if (highest > cluster.get(Key.TIMELINE).number()) {
+      update = update.put(Key.TIMELINE, Long.toString(highest));
+    }
+    if (update.changes().isEmpty()) {
+      return false;
+    }
+    c.write(update.ifUnchanged(cluster, Key.TIMELINE).put(Key.RESTORED, restore));
+    return true;
+  }
+
+  private void attendToServer() {
+    Server server = c.server();
+    if (c.paused()) {
+      c.tell(OUTDATED + "and no server is promoted during maintenance: run rale-pg resume");
+    } else if (server instanceof Server.Foreign foreign) {
+      c.tell(foreign.problem());
+    } else if (Eligibility.isOtherSystem(c)) {
+      c.tell(
+          Eligibility.otherSystem(c)
+              + ". If raled's backup is older than a pg_upgrade, run rale-pg adopt here");
+    } else if (server instanceof Server.Empty || c.data().role() == Data.Role.HALF_REWOUND) {
+      c.tell(OUTDATED + "and this server has no usable data: it needs a primary to clone");
+    } else if (server instanceof Server.Stopped) {
+      recovery.start(null);
+    } else if (server instanceof Server.Standby standby) {
+      stand(standby);
+    } else {
+      candidate.awaitSession();
+    }
+  }
+
+  private void stand(Server.Standby standby) {
+    // The timeline of a promotion by hand may be the highest, and yet lack acknowledged commits.
+    boolean byHand = c.data().role() == Data.Role.UNMANAGED;
+    positionIsFinal = takeover.isolate(standby) && !byHand;
+    Position own = new Position(c.position().timeline(), standby.replayed());
+    if (chosenAt > revision() && chosenAt == c.cluster.get(Key.POSITION).revision()) {
+      force();
+    } else if (byHand) {
+      c.tell(
+          OUTDATED
+              + "and this server accepted writes without an agent, so its WAL can't be compared:"
+              + " choose the primary with rale-pg failover --to NODE");
+    } else if (positionIsFinal) {
+      compare(own);
+    } else if (standby.replay() == Server.Replay.PAUSED) {
+      c.tell(OUTDATED + "and this server must replay its WAL: select pg_wal_replay_resume()");
+    } else {
+      c.problem = OUTDATED + "and this server is still replaying WAL";
+    }
+  }
+
+  private void compare(Position own) {
+    ClusterState cluster = c.cluster;
+    Set<String> silent = new TreeSet<>();
+    Position needed = Position.ZERO;
+    for (KnownServer server : cluster.servers()) {
+      silent.add(server.name());
+      needed = later(needed, server.acknowledged());
+    }
+    Member best = null;
+    for (Member member : cluster.members()) {
+      if (member.revoked() != revision()) {
+        silent.add(member.name());
+        continue;
+      }
+      silent.remove(member.name());
+      needed = later(needed, replayed(member));
+      if (member.mayLead() && (best == null || precedes(member, best))) {
+        best = member;
+      }
+    }
+    String command = "rale-pg failover --to " + (best == null ? "NODE" : best.name());
+    if (silent.contains(c.node())) {
+      c.problem = OUTDATED + "and the servers are comparing their WAL";
+    } else if (!silent.isEmpty()) {
+      c.tell(
+          OUTDATED
+              + "so any server may have the latest commits: waiting for "
+              + String.join(", ", silent)
+              + ". If those data are lost, run "
+              + command);
+    } else if (best == null || needed.isAfter(replayed(best))) {
+      c.tell(
+          OUTDATED
+              + "and no server that may lead has the WAL up to "
+              + needed
+              + ". Turn may_lead on where it is, or accept the loss with "
+              + command);
+    } else if (best.name().equals(c.node()) && !needed.isAfter(own)) {
+      c.log("of all servers, this one has the most WAL: up to " + own);
+      KnownServer self = new KnownServer(c.node(), c.policy.address(), own);
+      c.write(
+          replacement(cluster.get(Key.TIMELINE).number())
+              .put(Key.POSITION, own.encode())
+              .put(ClusterState.SERVER + c.node(), self.encode(), 0));
+    } else {
+      c.tell(best.name() + " has at least as much WAL, and goes first");
+    }
+  }
+
+  private static Position replayed(Member member) {
+    return new Position(member.timeline(), member.replayed());
+  }
+
+  private static Position later(Position one, Position other) {
+    return one.isAfter(other) ? one : other;
+  }
+
+  /** Among equals, the primary of the backup keeps its role. */
+  private boolean precedes(Member member, Member other) {
+    int order = replayed(member).compareTo(replayed(other));
+    return order > 0 || (order == 0 && member.name().equals(c.cluster.get(Key.LAST).value()));
+  }
+
+  private void force() {
+    // A missing server may still be the primary, on a lease that this store does not know.
+    if (c.now - restoreSeenAt < c.policy.ttlMs()) {
+      c.tell(OUTDATED + "so the promotion waits until any earlier lock has expired");
+    } else {
+      c.write(replacement(c.cluster.get(Key.TIMELINE).number() + SKIPPED_TIMELINES));
+    }
+  }
+
+  /**
+   * Returns the update after which only this server can be promoted, beyond this timeline. It is
+   * unknown what the earlier ones acknowledged, so a server that has diverged keeps its data.
+   */
+  private Update replacement(long timeline) {
+    ClusterState cluster = c.cluster;
+    String reason = Text.toWord("raled was restored or emptied");
+    return Update.NONE
+        .ifUnchanged(cluster, Key.TIMELINE, Key.POSITION, Key.PAUSE, Key.SYSTEM)
+        .delete(Key.RESTORED)
+        .delete(Key.PRIMARY)
+        .delete(Key.SUSPECT)
+        .delete(Key.SWITCHOVER)
+        .put(Key.REASON, cluster.get(Key.LAST).revision() + " " + reason)
+        .put(Key.TIMELINE, Long.toString(timeline))
+        .put(Key.ABANDONED, Long.toString(timeline))
+        .put(Key.SYNC, Quorum.NONE.encode(c.node(), 0))
+        .putFor(Key.HANDOVER, c.node(), HANDOVER_MS);
+  }
+}

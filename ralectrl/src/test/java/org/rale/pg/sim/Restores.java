@@ -1,0 +1,98 @@
+package org.rale.pg.sim;
+
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Update;
+import org.rale.pg.rules.Data;
+import org.rale.sim.SimFailure;
+
+/** Restores the store while the agents run, and judges how they get a primary again. */
+final class Restores {
+  private static final int MOST = 3;
+
+  private final World world;
+  private int count;
+  private boolean pending;
+  private boolean chosen;
+
+  Restores(World world) {
+    this.world = world;
+  }
+
+  /** Returns whether the keys are still those from before the restore. */
+  boolean isPending() {
+    return pending;
+  }
+
+  boolean isStoreEmpty() {
+    return pending && !world.store.state().has(Key.SYSTEM);
+  }
+
+  void strike(long downMs) {
+    // Two choices that know nothing of each other would skip to the same timeline.
+    if (count == MOST || chosen || !world.machines.stream().allMatch(this::knowsAll)) {
+      return;
+    }
+    count++;
+    int all = world.store.changes();
+    int kept =
+        switch (world.dice.below(4)) {
+          case 0 -> 0;
+          case 1 -> (int) world.dice.between(Math.max(0, all - 20), all);
+          default -> (int) world.dice.between(0, all);
+        };
+    pending = true;
+    world.commits.forget();
+    world.store.restore(kept, Update.NONE, downMs);
+    if (world.store.state().has(Key.SYSTEM)) {
+      Update update = Update.NONE.put(Key.RESTORED, "restore-" + count);
+      // A server may have been added after the backup.
+      String added = ClusterState.SERVER + world.dice.pick(world.machines).name;
+      world.store.restore(kept, world.dice.chance(0.3) ? update.delete(added) : update, downMs);
+    }
+    world.saw(isStoreEmpty() ? Seen.STORE_EMPTIED : Seen.STORE_RESTORED);
+    world.trace("store", "is restored to change " + kept + " of", all);
+  }
+
+  private boolean knowsAll(Machine machine) {
+    return machine.disk != null
+        && machine.roster.system().equals(machine.disk.system)
+        && machine.roster.servers().size() == world.machines.size();
+  }
+
+  /** Returns whether a server can't report its WAL, and the operator may choose the primary. */
+  boolean needsOperator() {
+    if (world.machines.stream().anyMatch(each -> each.isOnShortLease() && each.postgres != null)) {
+      // rale-pg failover says to stop such a primary first.
+      return false;
+    }
+    boolean needed = world.machines.stream().anyMatch(this::cannotReport);
+    chosen |= needed;
+    return needed;
+  }
+
+  private boolean cannotReport(Machine machine) {
+    return !machine.hasUsableData()
+        || machine.disk.role == Data.Role.UNMANAGED
+        || (world.faults.isActive() && world.store.state().member(machine.name) == null);
+  }
+
+  void storeChanged(ClusterState before, ClusterState after) {
+    if (!before.has(Key.RESTORED) || after.has(Key.RESTORED)) {
+      return;
+    }
+    pending = false;
+    Machine next = world.machine(after.get(Key.HANDOVER).value());
+    if (next == null) {
+      throw new SimFailure("the keys of the backup are trusted again");
+    } else if (next.disk == null) {
+      world.trace(next, "was chosen, but has lost its disk", "");
+    } else if (after.reporter() == null) {
+      world.saw(Seen.RESTORE_FORCED);
+      world.operator.acceptLoss(next, after.position());
+    } else {
+      world.saw(Seen.RESTORE_RESOLVED);
+      world.commits.requireLatest(next.disk.log);
+    }
+  }
+}
