@@ -1,5 +1,7 @@
 package org.rale;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.security.Security;
 import javax.crypto.Cipher;
@@ -37,6 +39,16 @@ public final class InstalledFiles {
     var unusedResource = ClassLoader.getSystemResource("org/rale/no-such-resource");
     // Reads conf/security/java.security, without which no host name can be looked up.
     var unusedProperty = Security.getProperty("networkaddress.cache.ttl");
+  }
+
+  /**
+   * Returns the script that issues certificates, which has another name in a checkout.
+   *
+   * @param bin the directory of the launchers
+   */
+  public static Path certificates(Path bin) {
+    Path installed = bin.resolve("rale-certificates");
+    return Files.exists(installed) ? installed : bin.resolve("certificates");
   }
 
   /** Reads the policy files of Java's cryptography, for a reload that turns on TLS or a secret. */

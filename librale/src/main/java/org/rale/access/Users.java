@@ -20,15 +20,24 @@ import org.rale.request.AccessRight.Kind;
  *     if nothing was stored yet
  * @param users by name
  * @param roles by name, without {@link AccessRequest#ADMIN}, which always exists
+ * @param invitations kept here because no client can read or write this document
  */
 public record Users(
-    Bytes nodeKey, NavigableMap<String, User> users, NavigableMap<String, Role> roles) {
+    Bytes nodeKey,
+    NavigableMap<String, User> users,
+    NavigableMap<String, Role> roles,
+    Invitations invitations) {
   /** No users and no roles. */
   public static final Users NONE = new Users(Bytes.EMPTY, new TreeMap<>(), new TreeMap<>());
 
   public Users {
     users = Collections.unmodifiableNavigableMap(new TreeMap<>(users));
     roles = Collections.unmodifiableNavigableMap(new TreeMap<>(roles));
+  }
+
+  /** Creates users and roles without invitations. */
+  public Users(Bytes nodeKey, NavigableMap<String, User> users, NavigableMap<String, Role> roles) {
+    this(nodeKey, users, roles, Invitations.NONE);
   }
 
   /**
@@ -126,29 +135,34 @@ public record Users(
   Users withUser(User user) {
     NavigableMap<String, User> next = new TreeMap<>(users);
     next.put(user.name(), user);
-    return new Users(nodeKey, next, roles);
+    return new Users(nodeKey, next, roles, invitations);
   }
 
   Users withoutUser(String name) {
     NavigableMap<String, User> next = new TreeMap<>(users);
     next.remove(name);
-    return new Users(nodeKey, next, roles);
+    return new Users(nodeKey, next, roles, invitations);
   }
 
   Users withRole(Role role) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
     next.put(role.name(), role);
-    return new Users(nodeKey, users, next);
+    return new Users(nodeKey, users, next, invitations);
   }
 
   Users withoutRole(String name) {
     NavigableMap<String, Role> next = new TreeMap<>(roles);
     next.remove(name);
-    return new Users(nodeKey, users, next);
+    return new Users(nodeKey, users, next, invitations);
   }
 
   /** Returns the same users and roles with another node key. */
   public Users withNodeKey(Bytes key) {
-    return new Users(key, users, roles);
+    return new Users(key, users, roles, invitations);
+  }
+
+  /** Returns the same users and roles with other invitations. */
+  public Users withInvitations(Invitations next) {
+    return new Users(nodeKey, users, roles, next);
   }
 }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.rale.access.Invitations.Invitation;
 import org.rale.access.Users.Role;
 import org.rale.access.Users.User;
 import org.rale.bytes.Bytes;
@@ -11,6 +12,7 @@ import org.rale.bytes.MalformedException;
 import org.rale.protocol.JsonLine;
 import org.rale.protocol.JsonObject;
 import org.rale.protocol.Rights;
+import org.rale.request.Limits;
 
 /** Writes and reads the JSON document in which the cluster stores users and roles. */
 public final class UsersFormat {
@@ -39,7 +41,26 @@ public final class UsersFormat {
       line.open('{').field("role", role.name());
       Rights.write(line, role.rights()).close('}');
     }
-    return Bytes.wrap(line.close(']').close('}').toByteArray());
+    line.close(']');
+    if (!users.invitations().equals(Invitations.NONE)) {
+      write(line, users.invitations());
+    }
+    return Bytes.wrap(line.close('}').toByteArray());
+  }
+
+  /** These members are optional, and earlier releases skip them, so they need no new version. */
+  private static void write(JsonLine line, Invitations invitations) {
+    line.field("last_node_id", invitations.lastNodeId()).name("invitations").open('[');
+    for (Invitation invitation : invitations.open()) {
+      line.open('{').base64("hash", invitation.hash()).field("expires_ms", invitation.expiresMs());
+      Invitations.Claim claim = invitation.claim();
+      if (claim != null) {
+        line.base64("machine", claim.machine()).field("node_id", claim.nodeId());
+        line.field("name", claim.name()).field("address", claim.address());
+      }
+      line.close('}');
+    }
+    line.close(']');
   }
 
   /**
@@ -64,7 +85,35 @@ public final class UsersFormat {
       String name = role.text("role");
       roles.put(name, new Role(name, Rights.read(role)));
     }
-    return new Users(document.bytes("node_key"), users, roles);
+    return new Users(document.bytes("node_key"), users, roles, invitations(document));
+  }
+
+  private static Invitations invitations(JsonObject document) throws MalformedException {
+    if (!document.has("invitations")) {
+      return Invitations.NONE;
+    }
+    List<Invitation> open = new ArrayList<>();
+    for (Object element : document.list("invitations")) {
+      JsonObject each = JsonObject.of(element);
+      Invitations.Claim claim =
+          each.has("node_id")
+              ? new Invitations.Claim(
+                  each.bytes("machine"),
+                  nodeId(each, "node_id"),
+                  each.text("name"),
+                  each.text("address"))
+              : null;
+      open.add(new Invitation(each.bytes("hash"), each.number("expires_ms"), claim));
+    }
+    return new Invitations(nodeId(document, "last_node_id"), open);
+  }
+
+  private static int nodeId(JsonObject object, String name) throws MalformedException {
+    long id = object.number(name);
+    if (id < 0 || id > Limits.MAX_NODE_ID) {
+      throw new MalformedException("a node id of " + id);
+    }
+    return (int) id;
   }
 
   private static User user(JsonObject user) throws MalformedException {

@@ -11,7 +11,9 @@ import org.rale.request.AccessRight.Kind;
 import org.rale.request.Limits;
 import org.rale.request.Secret;
 
-/** Parses the requests about users, roles and logging in. No message repeats a password. */
+/**
+ * Parses the requests about users, roles, logging in and joining. No message repeats a password.
+ */
 final class AccessCommands {
   private static final String READWRITE = "READWRITE";
 
@@ -21,6 +23,17 @@ final class AccessCommands {
     if (verb == Verb.USER_LIST || verb == Verb.ROLE_LIST) {
       end(verb, words);
       return list(verb);
+    }
+    if (verb == Verb.JOIN) {
+      throw badRequest("JOIN has only a JSON form", "run ralectrl JOIN on the new machine");
+    }
+    if (verb == Verb.TOKEN) {
+      long ttlMs =
+          words.atEnd() ? AccessRequest.CreateToken.DEFAULT_TTL_MS : Arguments.ttlMs(words.text());
+      if (!words.atEnd()) {
+        throw badRequest("too many arguments for " + verb, TextRequests.usage(verb));
+      }
+      return new AccessRequest.CreateToken(ttlMs);
     }
     boolean isUserCommand = verb == Verb.AUTH || verb.toString().startsWith("USER");
     String name =
@@ -56,6 +69,10 @@ final class AccessCommands {
   static AccessRequest parse(Verb verb, JsonFields fields) throws RefusedException {
     return switch (verb) {
       case USER_LIST, ROLE_LIST -> list(verb);
+      case TOKEN ->
+          new AccessRequest.CreateToken(
+              fields.number(JsonMember.TTL_MS, AccessRequest.CreateToken.DEFAULT_TTL_MS));
+      case JOIN -> join(fields);
       case AUTH -> new AccessRequest.Login(user(fields), password(fields));
       case USER_ADD ->
           new AccessRequest.AddUser(
@@ -89,6 +106,20 @@ final class AccessCommands {
     }
     return new AccessRequest.Login(
         name("user", text.substring(0, colon)), password(text.substring(colon + 1)));
+  }
+
+  private static AccessRequest join(JsonFields fields) throws RefusedException {
+    return new AccessRequest.Join(
+        password(fields.requiredText(JsonMember.SECRET)),
+        password(fields.requiredText(JsonMember.MACHINE)),
+        Arguments.nodeName(fields.requiredText(JsonMember.NAME)),
+        fields.flag(JsonMember.RENAME),
+        Arguments.host(fields.requiredText(JsonMember.IP)),
+        (int) fields.requiredNumber(JsonMember.RALE_PORT),
+        (int) fields.requiredNumber(JsonMember.DSTORE_PORT),
+        fields.has(JsonMember.REPLACE)
+            ? Arguments.nodeName(fields.requiredText(JsonMember.REPLACE))
+            : null);
   }
 
   private static AccessRequest list(Verb verb) {

@@ -6,6 +6,7 @@ import java.util.List;
 import org.rale.bytes.MalformedException;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
+import org.rale.request.Secret;
 
 /** Writes and reads replies about users, roles and logging in, as text and as JSON. */
 final class AccessReplies {
@@ -29,10 +30,25 @@ final class AccessReplies {
       line.name("roles").open('[');
       roles.roles().forEach(role -> role(line, role));
       line.close(']');
+    } else if (response instanceof AccessResponse.Token token) {
+      line.field("token", token.token().text()).field("expires", token.expires());
+    } else if (response instanceof AccessResponse.Admitted admitted) {
+      admitted(line, admitted);
     } else {
       throw new IllegalStateException("failures are written elsewhere: " + response);
     }
     return line.close('}').toByteArray();
+  }
+
+  private static void admitted(JsonLine line, AccessResponse.Admitted admitted) {
+    line.field("node_id", admitted.nodeId()).field("name", admitted.name());
+    line.field("authority", admitted.authority());
+    line.field("authority_key", admitted.authorityKey().text()).name("secrets").open('[');
+    admitted.secrets().forEach(secret -> line.string(secret.text()));
+    line.close(']');
+    if (admitted.replaced() != null) {
+      line.field("replaced", admitted.replaced());
+    }
   }
 
   private static void user(JsonLine line, AccessResponse.User user) {
@@ -64,6 +80,18 @@ final class AccessReplies {
         roles.add(new AccessResponse.Role(role.text("role"), Rights.read(role)));
       }
       return new AccessResponse.Roles(roles);
+    }
+    if (request instanceof AccessRequest.CreateToken) {
+      return new AccessResponse.Token(new Secret(fields.text("token")), fields.text("expires"));
+    }
+    if (request instanceof AccessRequest.Join) {
+      return new AccessResponse.Admitted(
+          (int) fields.number("node_id"),
+          fields.text("name"),
+          fields.text("authority"),
+          new Secret(fields.text("authority_key")),
+          fields.texts("secrets").stream().map(Secret::new).toList(),
+          fields.optionalText("replaced"));
     }
     return new AccessResponse.Done(fields.text("message"));
   }

@@ -162,7 +162,7 @@ record Arguments(int maxValueBytes) {
         (int) number("dstore_port", dstorePort, 1, 65_535));
   }
 
-  private static String nodeName(String name) throws RefusedException {
+  static String nodeName(String name) throws RefusedException {
     boolean valid = !name.isEmpty() && name.length() <= Limits.MAX_NAME_CHARS;
     for (int i = 0; valid && i < name.length(); i++) {
       char c = name.charAt(i);
@@ -176,7 +176,7 @@ record Arguments(int maxValueBytes) {
     return name;
   }
 
-  private static String host(String host) throws RefusedException {
+  static String host(String host) throws RefusedException {
     boolean bracketed = host.length() > 2 && host.startsWith("[") && host.endsWith("]");
     String bare = bracketed ? host.substring(1, host.length() - 1) : host;
     boolean valid = !bare.isEmpty() && bare.length() <= Limits.MAX_HOST_CHARS;

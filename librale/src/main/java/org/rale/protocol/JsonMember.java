@@ -59,6 +59,10 @@ enum JsonMember {
   RIGHT(Type.TEXT),
   FORCE(Type.FLAG),
   KEEP(Type.FLAG),
+  SECRET(Type.TEXT),
+  MACHINE(Type.TEXT),
+  RENAME(Type.FLAG),
+  REPLACE(Type.TEXT),
   TTL_MS(StoreLimits.MIN_LEASE_TTL_MS, StoreLimits.MAX_LEASE_TTL_MS);
 
   /** The type of a member's value. */

@@ -203,7 +203,9 @@ final class JsonRequests {
           ROLE_REMOVE,
           ROLE_GRANT,
           ROLE_REVOKE,
-          ROLE_LIST ->
+          ROLE_LIST,
+          TOKEN,
+          JOIN ->
           throw new IllegalStateException(verb + " has no request");
     };
   }

@@ -111,6 +111,16 @@ public final class RequestWriter {
       rights(command(line, Verb.ROLE_GRANT).field("role", grant.role()), grant.rights());
     } else if (request instanceof AccessRequest.RevokeRights revoke) {
       rights(command(line, Verb.ROLE_REVOKE).field("role", revoke.role()), revoke.rights());
+    } else if (request instanceof AccessRequest.CreateToken create) {
+      command(line, Verb.TOKEN).field("ttl_ms", create.ttlMs());
+    } else if (request instanceof AccessRequest.Join join) {
+      command(line, Verb.JOIN).field("secret", join.secret().text());
+      line.field("machine", join.machine().text());
+      line.field("name", join.name()).field("rename", join.rename()).field("ip", join.host());
+      line.field("rale_port", join.ralePort()).field("dstore_port", join.dstorePort());
+      if (join.replace() != null) {
+        line.field("replace", join.replace());
+      }
     } else {
       command(line, request instanceof AccessRequest.ListUsers ? Verb.USER_LIST : Verb.ROLE_LIST);
     }

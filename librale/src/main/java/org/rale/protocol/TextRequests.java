@@ -133,7 +133,9 @@ final class TextRequests {
           ROLE_REMOVE,
           ROLE_GRANT,
           ROLE_REVOKE,
-          ROLE_LIST ->
+          ROLE_LIST,
+          TOKEN,
+          JOIN ->
           throw new IllegalStateException(verb + " is parsed elsewhere");
     };
   }

@@ -20,6 +20,7 @@ import static org.rale.protocol.JsonMember.LEADER_ID;
 import static org.rale.protocol.JsonMember.LEASE;
 import static org.rale.protocol.JsonMember.LIMIT;
 import static org.rale.protocol.JsonMember.LOCAL;
+import static org.rale.protocol.JsonMember.MACHINE;
 import static org.rale.protocol.JsonMember.NAME;
 import static org.rale.protocol.JsonMember.NODE_ID;
 import static org.rale.protocol.JsonMember.PASSWORD;
@@ -27,10 +28,13 @@ import static org.rale.protocol.JsonMember.PIECE;
 import static org.rale.protocol.JsonMember.PREFIX;
 import static org.rale.protocol.JsonMember.PREFIX_BASE64;
 import static org.rale.protocol.JsonMember.RALE_PORT;
+import static org.rale.protocol.JsonMember.RENAME;
+import static org.rale.protocol.JsonMember.REPLACE;
 import static org.rale.protocol.JsonMember.RETRY;
 import static org.rale.protocol.JsonMember.REVISION;
 import static org.rale.protocol.JsonMember.RIGHT;
 import static org.rale.protocol.JsonMember.ROLE;
+import static org.rale.protocol.JsonMember.SECRET;
 import static org.rale.protocol.JsonMember.SEQUENCE;
 import static org.rale.protocol.JsonMember.SINCE;
 import static org.rale.protocol.JsonMember.START;
@@ -100,6 +104,8 @@ enum Verb {
   ROLE_GRANT("ROLE GRANT role READ|WRITE|READWRITE [prefix]", ROLE, RIGHT, PREFIX, PREFIX_BASE64),
   ROLE_REVOKE("ROLE REVOKE role READ|WRITE|READWRITE [prefix]", ROLE, RIGHT, PREFIX, PREFIX_BASE64),
   ROLE_LIST("ROLE LIST"),
+  TOKEN("TOKEN [ttl]", TTL_MS),
+  JOIN("JOIN (in JSON)", SECRET, MACHINE, NAME, RENAME, IP, RALE_PORT, DSTORE_PORT, REPLACE),
   PING("PING"),
   STATUS("STATUS"),
   LIST("LIST"),
@@ -158,7 +164,11 @@ enum Verb {
 
   /** Returns whether the command is an {@link org.rale.request.AccessRequest}. */
   boolean isAccess() {
-    return this == AUTH || startsWithWord(USER_WORD) || startsWithWord(ROLE_WORD);
+    return this == AUTH
+        || this == TOKEN
+        || this == JOIN
+        || startsWithWord(USER_WORD)
+        || startsWithWord(ROLE_WORD);
   }
 
   /** Returns how to write the command as text. */

@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request about users, roles and logging in. It is none of {@link Request}, because the daemon
- * carries it out before anything reaches the table.
+ * A request about users, roles, logging in and joining. It is none of {@link Request}, because the
+ * daemon carries it out before anything reaches the table.
  */
 public sealed interface AccessRequest {
   /** The role that every cluster has, and that allows everything. */
@@ -16,7 +16,11 @@ public sealed interface AccessRequest {
 
   /** Returns whether the request changes users or roles. */
   default boolean changes() {
-    return !(this instanceof Login || this instanceof ListUsers || this instanceof ListRoles);
+    return !(this instanceof Login
+        || this instanceof ListUsers
+        || this instanceof ListRoles
+        || this instanceof CreateToken
+        || this instanceof Join);
   }
 
   /** Makes the connection one of this user. */
@@ -80,4 +84,33 @@ public sealed interface AccessRequest {
 
   /** Returns all roles. */
   record ListRoles() implements AccessRequest {}
+
+  /**
+   * Creates a token with which one machine can join the cluster.
+   *
+   * @param ttlMs how long it is valid, from a second to a day
+   */
+  record CreateToken(long ttlMs) implements AccessRequest {
+    public static final long DEFAULT_TTL_MS = 3_600_000;
+  }
+
+  /**
+   * Exchanges a token for all that a new node needs, and removes the member that it replaces. It
+   * needs no login, and the same machine may repeat it until the node is a member.
+   *
+   * @param secret the secret part of the token
+   * @param machine a random text by which the server recognizes a repetition
+   * @param rename whether the server may vary the name if it is taken
+   * @param replace the name of a member to remove, or null
+   */
+  record Join(
+      Secret secret,
+      Secret machine,
+      String name,
+      boolean rename,
+      String host,
+      int ralePort,
+      int dstorePort,
+      @Nullable String replace)
+      implements AccessRequest {}
 }

@@ -1,6 +1,7 @@
 package org.rale.request;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The reply to an {@link AccessRequest}. */
 public sealed interface AccessResponse {
@@ -40,6 +41,34 @@ public sealed interface AccessResponse {
   record Role(String name, List<AccessRight> rights) {
     public Role {
       rights = List.copyOf(rights);
+    }
+  }
+
+  /**
+   * A new token for joining.
+   *
+   * @param expires in ISO 8601
+   */
+  record Token(Secret token, String expires) implements AccessResponse {}
+
+  /**
+   * All that a new node needs.
+   *
+   * @param authority the authority's certificate, in PEM
+   * @param authorityKey its private key, in PEM
+   * @param secrets the shared secrets, the current one first
+   * @param replaced the name of the member that was removed, or null
+   */
+  record Admitted(
+      int nodeId,
+      String name,
+      String authority,
+      Secret authorityKey,
+      List<Secret> secrets,
+      @Nullable String replaced)
+      implements AccessResponse {
+    public Admitted {
+      secrets = List.copyOf(secrets);
     }
   }
 

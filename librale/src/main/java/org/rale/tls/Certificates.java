@@ -133,7 +133,7 @@ public final class Certificates {
     }
   }
 
-  private static boolean isAddress(String host) {
+  static boolean isAddress(String host) {
     return host.contains(":") || IPV4.matcher(host).matches();
   }
 

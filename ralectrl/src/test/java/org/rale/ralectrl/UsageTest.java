@@ -43,6 +43,9 @@ class UsageTest {
         "TRANSFER",
         "TXN",
         "USER",
+        "INIT",
+        "JOIN",
+        "TOKEN",
         "WAIT",
         "WATCH",
         "WATCH-LEADER"
@@ -180,9 +183,9 @@ class UsageTest {
         .failed(
             2,
             "ralectrl: error: %s\n".formatted(message)
-                + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, GET, HELP, KEYS,"
-                + " LEADER, LEASE, LIST, LOCK, PING, PUT, REMOVE, ROLE, START, STATUS, STOP,"
-                + " TRANSFER, TXN, USER, WAIT, WATCH, WATCH-LEADER.\n");
+                + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, GET, HELP, INIT,"
+                + " JOIN, KEYS, LEADER, LEASE, LIST, LOCK, PING, PUT, REMOVE, ROLE, START, STATUS,"
+                + " STOP, TOKEN, TRANSFER, TXN, USER, WAIT, WATCH, WATCH-LEADER.\n");
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,6 +21,8 @@ import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.LackException;
 import org.rale.raled.auth.Access;
+import org.rale.raled.authority.Joins;
+import org.rale.raled.authority.Renewal;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.hooks.Hooks;
 import org.rale.raled.http.AllowedHosts;
@@ -82,6 +85,8 @@ public final class RaleNode implements Node {
   private final LeaderAge leaderAge = new LeaderAge();
   private final AtomicLong turns = new AtomicLong();
   private final Access access;
+  private final Joins joins;
+  private final Renewal renewal = new Renewal();
   private volatile boolean graceful = true;
   private volatile boolean failed;
   private volatile @Nullable Network network;
@@ -100,6 +105,8 @@ public final class RaleNode implements Node {
             this::appliedIndex,
             config.security().requireAuth(),
             "ralectrl --socket " + config.controlSocket() + " USER add NAME --role admin");
+    this.joins = new Joins(handler(0), security, config, Clock.systemUTC());
+    access.serveJoins(joins);
   }
 
   @Override
@@ -113,6 +120,7 @@ public final class RaleNode implements Node {
     }
     Network net = bind();
     network = net;
+    renewal.configure(config);
     net.open(new SessionFactory(access, this::handler, HeapBudget.clientBytes(), System::nanoTime));
     if (config.httpPort() != 0) {
       HttpPort starting = StartupRoutes.port(progress::refusal, () -> http != null);
@@ -317,6 +325,9 @@ public final class RaleNode implements Node {
     if (security.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).isPresent()) {
       fields.add(Response.Field.of("certificate_warning", "renew_it"));
     }
+    if (security.tls().isPresent()) {
+      fields.addAll(renewal.fields());
+    }
     return fields;
   }
 
@@ -372,6 +383,8 @@ public final class RaleNode implements Node {
   public void reload(NodeConfig next) {
     hooks.configure(next.hooks());
     names.configure(next);
+    joins.configure(next);
+    renewal.configure(next);
     access.require(next.security().requireAuth());
     Network net = network;
     if (net != null) {
@@ -429,6 +442,8 @@ public final class RaleNode implements Node {
     } finally {
       net.close();
       access.close();
+      joins.close();
+      renewal.close();
       // Only now, because the last hook reports that this node no longer leads.
       hooks.stop(graceful || failed ? HOOKS_TIMEOUT : Duration.ZERO);
     }

@@ -34,7 +34,7 @@ final class ArchitectureTest {
           List.of("limits", "security.seal"),
           List.of("security"),
           List.of("config", "auth", "members", "peer.udp"),
-          List.of("log", "hooks", "process", "session"),
+          List.of("log", "hooks", "process", "session", "authority"),
           List.of("text", "http", "peer"),
           List.of("postgres"),
           List.of("etcd.service", "monitoring", "page", "listen"),

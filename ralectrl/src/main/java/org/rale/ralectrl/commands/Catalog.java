@@ -24,6 +24,9 @@ public final class Catalog {
           "STATUS",
           "LIST",
           "PING",
+          "INIT",
+          "TOKEN",
+          "JOIN",
           "ADD",
           "REMOVE",
           "TRANSFER",
@@ -61,6 +64,9 @@ public final class Catalog {
       case "STATUS" -> new StatusCommand();
       case "LIST" -> new ListCommand();
       case "PING" -> new PingCommand();
+      case "INIT" -> new InitCommand();
+      case "TOKEN" -> new TokenCommand();
+      case "JOIN" -> new JoinCommand();
       case "ADD" -> new AddCommand();
       case "REMOVE" -> new RemoveCommand();
       case "TRANSFER" -> new TransferCommand();

@@ -33,7 +33,10 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
           "FILE", "Use the control socket of the node with this configuration.", "-c", "--config");
   private static final Option TIMEOUT =
       Option.text(
-          "SECONDS", "Overall timeout (5; 60 for ADD, START, STOP and WAIT).", "-t", "--timeout");
+          "SECONDS",
+          "Overall timeout (5; 60 for ADD, INIT, JOIN, START, STOP, TOKEN and WAIT).",
+          "-t",
+          "--timeout");
   private static final Option OUTPUT =
       Option.text("text|json", "The format of results and errors (text).", "-o", "--output");
   private static final Option API_KEY =

@@ -21,7 +21,7 @@ public final class Passwords {
    * Set by scripts/ralectrl if standard input is a terminal. Java provides a console only if
    * standard output is a terminal too.
    */
-  private static final String TERMINAL_INPUT = "rale.terminal.input";
+  static final String TERMINAL_INPUT = "rale.terminal.input";
 
   private Passwords() {}
 

@@ -27,6 +27,7 @@ import org.rale.settings.PrivateFile;
 import org.rale.settings.Problem;
 import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
+import org.rale.tls.JoinToken;
 import org.rale.tls.OwnCertificate;
 
 /** The trusted CAs and the client certificate, which all TLS connections of this program share. */
@@ -56,6 +57,17 @@ public final class TlsContext {
       KeyManager[] own = certificate == null ? null : own(certificate, files.key(), authorities);
       String source = trusted == null ? "Java's default trust store" : trusted.toString();
       context.init(own, new TrustManager[] {new ServerCheck(authorities, source)}, null);
+      return new TlsContext(context);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java runtime does not support TLS", e);
+    }
+  }
+
+  /** Returns a context without a client certificate that trusts only the token's authority. */
+  public static TlsContext pinnedBy(JoinToken token) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[] {new PinnedCheck(token)}, null);
       return new TlsContext(context);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java runtime does not support TLS", e);
@@ -99,7 +111,12 @@ public final class TlsContext {
     };
   }
 
-  private static List<X509Certificate> certificates(Path file) throws Failure {
+  /**
+   * Reads the certificates of a PEM file.
+   *
+   * @throws Failure if it has none
+   */
+  public static List<X509Certificate> certificates(Path file) throws Failure {
     try {
       return pem(file).certificates();
     } catch (BadValueException e) {

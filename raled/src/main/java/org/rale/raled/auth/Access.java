@@ -79,6 +79,8 @@ public final class Access implements AutoCloseable {
 
   private volatile boolean looking;
 
+  private volatile JoinHandler joins = JoinHandler.NONE;
+
   /** Used by the node's loop alone. */
   private long lookAgainNanos = System.nanoTime();
 
@@ -97,6 +99,11 @@ public final class Access implements AutoCloseable {
     this.administration = new UserAdministration(node, users, logins, random);
     this.required = required;
     this.firstUserCommand = firstUserCommand;
+  }
+
+  /** Passes TOKEN and JOIN to this handler from now on. */
+  public void serveJoins(JoinHandler handler) {
+    joins = handler;
   }
 
   /** Applies the setting {@code require_auth}. */
@@ -217,6 +224,10 @@ public final class Access implements AutoCloseable {
       reply.accept(new AccessResponse.Refused(refusal));
       return;
     }
+    if (request instanceof AccessRequest.CreateToken) {
+      joins.submit(caller, from, request, reply);
+      return;
+    }
     administration.submit(
         request,
         required || caller.equals(Caller.OWNER) ? caller : Caller.NODE,
@@ -229,6 +240,25 @@ public final class Access implements AutoCloseable {
             log.info("{} (by {})", refused.failure().message(), name(caller, from));
           }
           reply.accept(response);
+        });
+  }
+
+  /** Carries out a JOIN. A wrong token is counted, logged and delayed like a wrong password. */
+  void join(SocketAddress from, AccessRequest.Join join, Consumer<AccessResponse> reply) {
+    joins.submit(
+        Caller.NOBODY,
+        from,
+        join,
+        response -> {
+          if (response instanceof AccessResponse.Refused refused) {
+            if (refused.failure().code() == ErrorCode.FORBIDDEN) {
+              logins.noteFailure(
+                  from, Logins.host(from) + " could not join: " + refused.failure().message());
+            }
+            logins.delay(() -> reply.accept(response));
+          } else {
+            reply.accept(response);
+          }
         });
   }
 

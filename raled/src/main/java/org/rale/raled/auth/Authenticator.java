@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.limits.AnonymousConnections;
+import org.rale.raled.security.Tls;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 
@@ -131,6 +132,23 @@ public final class Authenticator {
             reply.accept(new AccessResponse.Refused(((LoginResult.Refused) result).failure()));
           }
         });
+  }
+
+  /**
+   * Checks a token for joining. The connection stays anonymous.
+   *
+   * @param reply called on any thread
+   */
+  public void join(AccessRequest.Join join, Consumer<AccessResponse> reply) {
+    if (Tls.isUsedOn(channel)) {
+      access.join(address, join, reply);
+    } else {
+      reply.accept(
+          new AccessResponse.Refused(
+              Permissions.forbidden(
+                  "JOIN needs TLS, because its reply contains keys",
+                  "run ralectrl JOIN on the new machine")));
+    }
   }
 
   private boolean isKnownUser(Caller candidate) {

@@ -133,9 +133,14 @@ final class Logins implements AutoCloseable {
         });
   }
 
-  private void fail(Login login, SocketAddress from, Consumer<LoginResult> reply) {
+  /** Counts and logs an attempt with wrong credentials. */
+  void noteFailure(SocketAddress from, String message) {
     counters.loginsFailed.increment();
-    failures.warn(
+    failures.warn(from, message);
+  }
+
+  private void fail(Login login, SocketAddress from, Consumer<LoginResult> reply) {
+    noteFailure(
         from,
         "%s could not log in as \"%s\": there is no such user, or the password is wrong"
             .formatted(host(from), login.user()));
@@ -159,8 +164,12 @@ final class Logins implements AutoCloseable {
 
   private void refuse(Failed failure, Consumer<LoginResult> reply) {
     LoginResult refused = new LoginResult.Refused(failure);
-    timer.schedule(
-        FatalErrors.guarded(() -> reply.accept(refused)), REFUSAL_MS, TimeUnit.MILLISECONDS);
+    delay(() -> reply.accept(refused));
+  }
+
+  /** Delivers a refusal after a pause. */
+  void delay(Runnable refusal) {
+    timer.schedule(FatalErrors.guarded(refusal), REFUSAL_MS, TimeUnit.MILLISECONDS);
   }
 
   private Caller.@Nullable User remembered(Login login) {

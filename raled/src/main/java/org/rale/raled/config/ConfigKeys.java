@@ -308,6 +308,14 @@ final class ConfigKeys {
           "The root or intermediate CAs, in PEM, that verify the certificates of other"
               + " nodes and clients.",
           RELOADABLE);
+  static final ConfigKey<Path> TLS_CA_KEY_FILE =
+      SECURITY.define(
+          "tls_ca_key_file",
+          Kinds.FILE,
+          "",
+          "The authority's ca.key, with ca.crt beside it. While it exists, the node renews the"
+              + " certificates in that directory, and serves TOKEN and JOIN.",
+          RELOADABLE);
   static final ConfigKey<Optional<SharedSecret>> SHARED_SECRET =
       SECURITY.define(
           "shared_secret",

@@ -160,6 +160,13 @@ public record NodeConfig(
     return settings.get(ConfigKeys.HTTP_HOST_NAMES);
   }
 
+  /** The authority's private key, which may be missing; reloadable. Empty without TLS. */
+  public Optional<Path> authorityKey() {
+    return Optional.of(settings.get(ConfigKeys.TLS_CA_KEY_FILE))
+        .filter(file -> !file.toString().isEmpty() && security.tls().isPresent())
+        .map(Path::toAbsolutePath);
+  }
+
   /** The part of the configuration that the library needs. */
   public RaleConfig raleConfig() {
     return new RaleConfig(

@@ -10,6 +10,7 @@ import static org.rale.raled.config.ConfigKeys.REQUIRE_AUTH;
 import static org.rale.raled.config.ConfigKeys.SHARED_SECRET;
 import static org.rale.raled.config.ConfigKeys.SHARED_SECRET_FILE;
 import static org.rale.raled.config.ConfigKeys.TLS_CA_FILE;
+import static org.rale.raled.config.ConfigKeys.TLS_CA_KEY_FILE;
 import static org.rale.raled.config.ConfigKeys.TLS_CERT_FILE;
 import static org.rale.raled.config.ConfigKeys.TLS_KEY_FILE;
 
@@ -83,7 +84,22 @@ record SecurityReader(Settings settings, List<Problem> problems) {
               + ", the address at which other nodes reach this node",
           "They will reject it. Issue a certificate that includes this name.");
     }
-    return tls;
+    Optional<Path> authorityKey = file(TLS_CA_KEY_FILE);
+    authorityKey.ifPresent(this::checkAuthorityKey);
+    // A joining machine knows only the authority's fingerprint, so it needs the certificate.
+    return authorityKey.isEmpty() ? tls : tls.map(TlsCredentials::withAuthorityInChain);
+  }
+
+  private void checkAuthorityKey(Path key) {
+    if (!key.endsWith("ca.key")) {
+      fail(
+          settings.firstPlace(TLS_CA_KEY_FILE),
+          "tls_ca_key_file must name a file ca.key",
+          "rale-certificates expects ca.key and ca.crt in one directory.",
+          "Rename the file.");
+    } else if (Files.exists(key)) {
+      checkPrivate(TLS_CA_KEY_FILE, key);
+    }
   }
 
   private Optional<Path> file(ConfigKey<Path> key) {

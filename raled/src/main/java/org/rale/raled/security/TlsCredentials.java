@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.rale.tls.Authorities;
 import org.rale.tls.Certificates;
 
 /**
@@ -28,6 +29,12 @@ public record TlsCredentials(
 
   public X509Certificate certificate() {
     return chain.get(0);
+  }
+
+  /** The same credentials, with a chain that ends in the trusted certificate that issued it. */
+  public TlsCredentials withAuthorityInChain() {
+    return new TlsCredentials(
+        new Authorities(authorities).path(chain, Instant.now()).orElse(chain), key, authorities);
   }
 
   /** The earliest expiry in the node's chain, including its authority. */

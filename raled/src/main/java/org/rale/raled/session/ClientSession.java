@@ -244,6 +244,8 @@ public final class ClientSession {
       Consumer<AccessResponse> answered = response -> execute(() -> finish(response));
       if (request instanceof AccessRequest.Login login) {
         authenticator.logIn(login, answered);
+      } else if (request instanceof AccessRequest.Join join) {
+        authenticator.join(join, answered);
       } else {
         shared.access.administer(caller, authenticator.address(), request, timeoutMs, answered);
       }

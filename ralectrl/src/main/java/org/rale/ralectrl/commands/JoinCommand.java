@@ -1,0 +1,222 @@
+package org.rale.ralectrl.commands;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.setup.Machine;
+import org.rale.ralectrl.setup.Members;
+import org.rale.ralectrl.setup.NodeFile;
+import org.rale.ralectrl.setup.Progress.Step;
+import org.rale.ralectrl.tls.TlsContext;
+import org.rale.ralectrl.tls.TlsFiles;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Secret;
+import org.rale.settings.EditorText;
+import org.rale.settings.Place;
+import org.rale.settings.Problem;
+import org.rale.settings.SecretLine;
+import org.rale.tls.JoinToken;
+
+final class JoinCommand implements Command {
+  private static final Option REPLACE =
+      Option.text("NAME", "Remove this member first. It must be down.", "--replace");
+
+  @Override
+  public Syntax syntax() {
+    List<Option> options = new ArrayList<>(SetupOptions.ALL);
+    options.add(REPLACE);
+    return new Syntax(
+        "JOIN",
+        "set up this machine as a further node, or in place of a dead one",
+        List.of("ralectrl [GLOBAL OPTIONS] JOIN TOKEN|@FILE|- [--replace NAME] [OPTIONS]"),
+        List.of(
+            "Gets the cluster's keys with a token from INIT or TOKEN, starts a node, and waits"
+                + " until it is a voting member. If a member with this name or address is down, the"
+                + " new node replaces it. A live member is never replaced.",
+            SetupOptions.FILES),
+        new Syntax.Positions(
+            "TOKEN", "The token; @FILE reads it from a file, and - from standard input."),
+        options);
+  }
+
+  @Override
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
+    if (arguments.positions().size() != 1) {
+      throw CommandValues.usageError(
+          "JOIN", "expected 1 TOKEN, got " + arguments.positions().size());
+    }
+    JoinToken token = token(arguments.positions().get(0), context);
+    String replace =
+        arguments.has(REPLACE)
+            ? SetupOptions.name(REPLACE.name(), arguments.text(REPLACE, ""))
+            : null;
+    NodeSetup.run("JOIN", arguments, context, setup -> join(setup, token, replace));
+  }
+
+  private static JoinToken token(String argument, CommandContext context)
+      throws Failure, IOException {
+    String hint = "Copy it again, or get a new one with ralectrl TOKEN on any node.";
+    List<Problem> problems = new ArrayList<>();
+    String text = argument;
+    if (argument.equals("-")) {
+      text = EditorText.read(context.input(), new Place("standard input", 0), problems).orElse("");
+    } else if (argument.startsWith("@")) {
+      text =
+          EditorText.read(ServerSelection.path("@FILE", argument.substring(1)), problems)
+              .orElse("");
+    }
+    if (!problems.isEmpty()) {
+      throw Failure.usage(
+          problems.get(0).place() + ": " + problems.get(0).message(),
+          "Specify a text file that contains the token.");
+    }
+    try {
+      // A terminal or a mail may have wrapped the word, or the whole command was copied.
+      return JoinToken.parse(
+          SecretLine.secret(text).replaceAll("\\s", "").replaceFirst("(?i)^ralectrlJOIN", ""));
+    } catch (IllegalArgumentException e) {
+      throw Failure.of(
+          ExitCode.USAGE,
+          ErrorCode.BAD_REQUEST,
+          "the token is not valid",
+          List.of(String.valueOf(e.getMessage())),
+          hint);
+    }
+  }
+
+  private static void join(NodeSetup setup, JoinToken token, @Nullable String replace)
+      throws Failure, IOException {
+    Machine machine = setup.machine();
+    Path authority = machine.tls("ca.crt");
+    boolean hasAuthority = Files.exists(authority);
+    if (hasAuthority && TlsContext.certificates(authority).stream().noneMatch(token::pins)) {
+      throw NodeSetup.refusal(
+          "this machine has the certificates of another cluster than the token's",
+          setup.startOver());
+    }
+    Members members = new Members(token, machine.timeout());
+    String replaced = null;
+    if (setup.progress().step() != Step.ENTER || !setup.isConfigured() || !hasAuthority) {
+      if (setup.hasData()) {
+        boolean started = setup.start();
+        if (!setup.state().equals("no_cluster")) {
+          setup.reportFinished(started);
+          return;
+        }
+      }
+      replaced = writeFiles(setup, members, token, replace);
+    }
+    NodeFile node = setup.startUnfinished();
+    members.add(
+        node,
+        TlsContext.of(new TlsFiles(authority, machine.tls("node.crt"), machine.tls("node.key"))),
+        machine
+            .run("", "cat", machine.tls("secret").toString())
+            .lines()
+            .map(SecretLine::secret)
+            .filter(secret -> !secret.isEmpty())
+            .toList());
+    setup.awaitLeader(machine.timeout());
+    report(setup, node, replaced);
+    setup.progress().end();
+  }
+
+  /** Returns the name of the member that was removed, or null. */
+  private static @Nullable String writeFiles(
+      NodeSetup setup, Members members, JoinToken token, @Nullable String replace)
+      throws Failure, IOException {
+    Machine machine = setup.machine();
+    setup.requireUnedited();
+    if (setup.isConfigured()) {
+      setup.stop();
+    }
+    NodeFile node = setup.plan(token.servers());
+    boolean first = setup.progress().step() == Step.NONE;
+    setup.progress().begin(Step.CLAIM);
+    AccessResponse.Admitted admitted;
+    try {
+      admitted =
+          members.join(
+              new AccessRequest.Join(
+                  new Secret(token.secret()),
+                  setup.progress().machine(),
+                  node.name(),
+                  /* rename= */ !setup.options().arguments().has(SetupOptions.NAME),
+                  node.address(),
+                  node.ralePort(),
+                  node.dstorePort(),
+                  replace));
+    } catch (Failure e) {
+      if (first && e.code() == ErrorCode.FORBIDDEN) {
+        setup.progress().end();
+      }
+      throw e;
+    }
+    if (replace != null
+        && first
+        && admitted.replaced() == null
+        && !setup.context().output().isJson()) {
+      setup.context().output().note("no member is named " + replace + ", so none was removed");
+    }
+    if (setup.hasData()) {
+      // The node has just said that this file is in no cluster. It holds only the former node id.
+      machine.run("", "rm", setup.dataFile().toString());
+    }
+    machine.makeDirectories(node.data());
+    if (Files.notExists(machine.tls("ca.crt"))) {
+      machine.writeTls("ca.crt", "644", admitted.authority());
+    }
+    machine.writeTls("ca.key", "600", admitted.authorityKey().text());
+    machine.writeTls(
+        "secret",
+        "600",
+        admitted.secrets().stream()
+            .map(secret -> line(secret.text()))
+            .collect(Collectors.joining()));
+    setup.configure(
+        node.withIdentity(admitted.nodeId(), SetupOptions.name("the node name", admitted.name())));
+    setup.progress().begin(Step.ENTER);
+    return admitted.replaced();
+  }
+
+  private static String line(String secret) {
+    return (SecretLine.secret(secret).equals(secret) && !secret.startsWith("#")
+            ? secret
+            : '"' + secret + '"')
+        + "\n";
+  }
+
+  private static void report(NodeSetup setup, NodeFile node, @Nullable String replaced)
+      throws Failure, IOException {
+    int size =
+        setup
+            .ask(new Request.ListNodes(), setup.machine().timeout())
+            .as(Response.Nodes.class)
+            .nodes()
+            .size();
+    JsonLine json = setup.json(node, /* changed= */ true).field("members", size);
+    if (replaced != null) {
+      json.field("replaced", replaced);
+    }
+    setup.print(
+        json,
+        "%s has joined%s. The cluster has %d members%s.\n\n%s"
+            .formatted(
+                NodeSetup.describe(node),
+                replaced == null ? "" : " in place of " + replaced,
+                size,
+                size < 3 ? ", and survives the loss of one only after a third has joined" : "",
+                setup.advice()));
+  }
+}

@@ -1,0 +1,357 @@
+package org.rale.ralectrl.commands;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.rale.bytes.Bytes;
+import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.client.ClusterClient;
+import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.setup.LocalNetwork;
+import org.rale.ralectrl.setup.Machine;
+import org.rale.ralectrl.setup.NodeFile;
+import org.rale.ralectrl.setup.NodeFile.Author;
+import org.rale.ralectrl.setup.Progress;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** The steps that INIT and JOIN share. Each can be repeated. */
+record NodeSetup(Machine machine, Progress progress, SetupOptions options, CommandContext context) {
+  /** How long a member may take to find its leader. */
+  private static final Duration LEADER_WAIT = Duration.ofSeconds(10);
+
+  /** The work of one of the two commands. */
+  interface Work {
+    void run(NodeSetup setup) throws Failure, IOException;
+  }
+
+  static void run(String command, ParsedArguments arguments, CommandContext context, Work work)
+      throws Failure {
+    GlobalOptions global = context.options();
+    if (global.server() != null
+        || global.socket() != null
+        || global.host() != null
+        || global.port() != null) {
+      throw CommandValues.usageError(
+          command,
+          "it sets up this machine, so --server, --socket, --host and --port do not apply");
+    }
+    String config = global.config();
+    try {
+      Machine machine =
+          Machine.of(
+              config == null ? null : ServerSelection.path("--config", config),
+              Launcher.raled(context.environment()),
+              context.timeout(CommandContext.LONG_TIMEOUT));
+      try (Progress progress = Progress.lock(machine.config())) {
+        NodeSetup setup = new NodeSetup(machine, progress, new SetupOptions(arguments), context);
+        setup.requireOwnFiles();
+        work.run(setup);
+      }
+    } catch (IOException e) {
+      throw Failure.of(
+          ExitCode.FAILED,
+          ErrorCode.INTERNAL,
+          "could not set up this machine",
+          List.of(e.toString()),
+          "Correct that, and repeat the command.");
+    }
+  }
+
+  private void requireOwnFiles() throws Failure, IOException {
+    if (NodeFile.author(machine) == Author.USER) {
+      throw edited();
+    }
+    if (!isConfigured() && hasData()) {
+      throw refusal(
+          dataFile() + " already exists, and is not overwritten",
+          "If that node is no longer needed, stop it and move "
+              + machine.home()
+              + " and its data away.");
+    }
+  }
+
+  boolean isConfigured() throws IOException {
+    return NodeFile.author(machine) != Author.NOBODY;
+  }
+
+  void requireUnedited() throws Failure, IOException {
+    if (NodeFile.author(machine) == Author.SETUP_THEN_USER) {
+      throw edited();
+    }
+  }
+
+  private Failure edited() {
+    return refusal(
+        machine.config() + " has been edited, and is not overwritten",
+        "Move it away, and repeat the command. To keep it, start raled yourself, and use ADD or"
+            + " raled --rejoin.");
+  }
+
+  boolean hasData() throws Failure, IOException {
+    return Files.exists(dataFile());
+  }
+
+  Path dataFile() throws Failure, IOException {
+    return (isConfigured() ? configured().data() : options.data(machine.home().resolve("data")))
+        .resolve("cluster.db");
+  }
+
+  /** Reads the configuration, with raled's defaults for settings that the user has removed. */
+  NodeFile configured() throws Failure {
+    ConfigFile file = ConfigFile.read(machine.config(), context.environment());
+    return new NodeFile(
+        ValueParser.nodeId("node_id", setting(file, "1", "node_id")),
+        setting(file, "default", "node_name"),
+        setting(file, "127.0.0.1", "node_ip"),
+        ValueParser.port("rale_port", setting(file, "5001", "rale_port")),
+        ValueParser.port("dstore_port", setting(file, "6001", "dstore_port")),
+        (int) ValueParser.number("http_port", setting(file, "0", "http_port"), 0, 65_535),
+        machine
+            .home()
+            .resolve(ServerSelection.path("path", setting(file, "db1", "path", "data_dir"))));
+  }
+
+  private static String setting(ConfigFile file, String otherwise, String... names) throws Failure {
+    return Objects.requireNonNullElse(file.setting(List.of(names)), otherwise);
+  }
+
+  /**
+   * Chooses the settings of a node that does not run, and checks that it could.
+   *
+   * @param members the servers that the node must reach; empty for the first node
+   */
+  NodeFile plan(List<InetSocketAddress> members) throws Failure, IOException {
+    requireUnedited();
+    NodeFile node;
+    if (isConfigured()) {
+      node = options.applyTo(configured());
+    } else {
+      Optional<String> route = LocalNetwork.routeTo(members);
+      boolean canAsk = context.terminal() && Boolean.getBoolean(Passwords.TERMINAL_INPUT);
+      node =
+          options.choose(
+              options.address(
+                  route.isPresent() ? List.of(route.get()) : LocalNetwork.addresses(),
+                  canAsk,
+                  context),
+              machine.home());
+    }
+    if (!node.data().resolve("cluster.db").equals(dataFile())
+        && Files.exists(node.data().resolve("cluster.db"))) {
+      throw refusal(
+          node.data() + " already contains a cluster.db", "Choose another --data-directory.");
+    }
+    LocalNetwork.requireFree(node);
+    machine.requirePrograms();
+    return node;
+  }
+
+  /** Issues the certificate, writes the configuration, and enables the service. */
+  void configure(NodeFile node) throws Failure, IOException {
+    machine.issueCertificate(node.name(), node.address());
+    node.write(machine);
+    if (machine.hasSystemd()) {
+      machine.systemctl("enable", "raled");
+    }
+  }
+
+  /** Starts a node whose set-up is unfinished, with any options that the user has corrected. */
+  NodeFile startUnfinished() throws Failure, IOException {
+    if (hasData()) {
+      start();
+    }
+    if (!options.applyTo(configured()).equals(configured())) {
+      if (hasData() && !state().equals("no_cluster")) {
+        throw otherOptions();
+      }
+      requireUnedited();
+      stop();
+      NodeFile node = plan(List.of());
+      machine.makeDirectories(node.data());
+      configure(node);
+    }
+    start();
+    return configured();
+  }
+
+  /** Starts the node, and returns whether it was not running. */
+  boolean start() throws Failure, IOException {
+    boolean stopped = running().isEmpty();
+    if (stopped) {
+      machine.start();
+    }
+    return stopped;
+  }
+
+  void stop() throws Failure, IOException {
+    if (machine.hasSystemd()) {
+      machine.systemctl("stop", "raled");
+    }
+    Optional<LocalNode> node = running();
+    if (node.isPresent()) {
+      node.get().stop(Deadline.in(machine.timeout()));
+    }
+  }
+
+  private Optional<LocalNode> running() throws Failure {
+    try {
+      return Optional.of(LocalNode.find(socket(), Deadline.in(machine.timeout())));
+    } catch (Failure e) {
+      if (e.code() == ErrorCode.NODE_UNREACHABLE) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  ServerAddress.Unix socket() throws Failure {
+    return NodeAddresses.of(machine.config(), context.environment()).socket();
+  }
+
+  ServerReply ask(Request request, Duration timeout) throws Failure {
+    return new ClusterClient(List.of(socket()), ConnectionSecurity.OPEN, timeout).ask(request);
+  }
+
+  /** Returns the field {@code state} of the node, once it has read its data. */
+  String state() throws Failure {
+    Deadline deadline = Deadline.in(machine.timeout());
+    while (true) {
+      String state =
+          ask(new Request.Status(), machine.timeout())
+              .as(Response.StatusReport.class)
+              .fields()
+              .stream()
+              .filter(field -> field.name().equals("state"))
+              .map(Response.Field::value)
+              .findFirst()
+              .orElse("");
+      if (!state.equals("starting") || deadline.isOver()) {
+        return state;
+      }
+      LocalNode.pause();
+    }
+  }
+
+  /**
+   * Waits until the node serves a linearizable read. Its own data can't tell whether it is a
+   * member: it may have been replaced while it was down.
+   */
+  void awaitLeader(Duration time) throws Failure {
+    Deadline deadline = Deadline.in(time);
+    while (true) {
+      try {
+        ask(new Request.Keys(Bytes.EMPTY, 1), time);
+        return;
+      } catch (Failure e) {
+        if (deadline.isOver()) {
+          throw Failure.of(
+              e.exitCode(),
+              e.code(),
+              "this machine has the data of a node, but that node has no leader",
+              List.of(e.text()),
+              "If other members are down, start them. If this node was replaced or the cluster was restored, use raled --rejoin; or stop raled, move %s away, and JOIN with a new token."
+                  .formatted(configured().data()));
+        }
+        LocalNode.pause();
+      }
+    }
+  }
+
+  /** Reports that an earlier run has done everything, except perhaps to start the node. */
+  void reportFinished(boolean started) throws Failure, IOException {
+    NodeFile node = configured();
+    if (!options.applyTo(node).equals(node)) {
+      throw otherOptions();
+    }
+    awaitLeader(LEADER_WAIT);
+    progress.end();
+    print(
+        json(node, started).name("tokens").open('[').close(']'),
+        "%s is already a member; %s."
+                .formatted(describe(node), started ? "it was started" : "nothing was changed")
+            + "\nTo add a machine, get a token with: ralectrl TOKEN"
+            + configOption());
+  }
+
+  private Failure otherOptions() {
+    return refusal(
+        "this machine is already a node, with other settings than the options say",
+        "See " + machine.config() + ". " + startOver());
+  }
+
+  String startOver() {
+    return "To set the machine up from scratch, stop raled, and move %s, %s and the data directory away."
+        .formatted(machine.config(), machine.tls(""));
+  }
+
+  static Failure refusal(String message, String hint) {
+    return Failure.of(ExitCode.FAILED, ErrorCode.BAD_REQUEST, message, List.of(), hint);
+  }
+
+  static String describe(NodeFile node) {
+    return "Node %d (%s at %s)"
+        .formatted(
+            node.id(), node.name(), new ServerAddress.Tcp(node.address(), node.dstorePort()));
+  }
+
+  /** The option that commands for this node need, with a leading space; empty if they need none. */
+  String configOption() {
+    String path = machine.config().toString();
+    return machine.packaged()
+        ? ""
+        : " --config "
+            + (path.matches("[A-Za-z0-9/._-]+") ? path : "'" + path.replace("'", "'\\''") + "'");
+  }
+
+  /** What a new node's user should know. */
+  String advice() {
+    return """
+    Once there are three nodes, run "rale-pg setup" on each database server, then "ralectrl DOCTOR%s".
+    Remote clients need %s and a login. To create the first:
+      ralectrl USER add NAME --role admin%s
+    The key of the certificate authority is %s, on every node.
+    To take it off the nodes, move that file from each to a safe place. TOKEN, JOIN and the renewal
+    of certificates then wait until you put it back.\
+    """
+        .formatted(configOption(), machine.tls("ca.crt"), configOption(), machine.tls("ca.key"));
+  }
+
+  /** Begins the result in JSON. */
+  JsonLine json(NodeFile node, boolean changed) {
+    return new JsonLine(512)
+        .open('{')
+        .field("status", "ok")
+        .field("changed", changed)
+        .field("node_id", node.id())
+        .field("name", node.name())
+        .field("address", node.address())
+        .field("rale_port", node.ralePort())
+        .field("dstore_port", node.dstorePort())
+        .field("http_port", node.httpPort())
+        .field("config", machine.config().toString())
+        .field("tls_ca_file", machine.tls("ca.crt").toString())
+        .field("tls_ca_key_file", machine.tls("ca.key").toString());
+  }
+
+  void print(JsonLine json, String text) throws IOException {
+    context
+        .output()
+        .line(
+            context.output().isJson()
+                ? new String(json.close('}').toByteArray(), StandardCharsets.UTF_8)
+                : text);
+  }
+}

@@ -1,0 +1,142 @@
+package org.rale.ralectrl.commands;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.setup.LocalNetwork;
+import org.rale.ralectrl.setup.NodeFile;
+
+/** The options that INIT and JOIN share, and the values that are chosen in their absence. */
+record SetupOptions(ParsedArguments arguments) {
+  static final Option ADDRESS =
+      Option.text("ADDRESS", "The address at which the other nodes reach this one.", "--address");
+  static final Option NAME = Option.text("NAME", "The node name (the host name).", "--name");
+  private static final Option RALE_PORT =
+      Option.text("PORT", "The UDP port (7400, or one below --dstore-port).", "--rale-port");
+  private static final Option DSTORE_PORT =
+      Option.text("PORT", "The TCP port (7401, or one above --rale-port).", "--dstore-port");
+  private static final Option HTTP_PORT =
+      Option.text(
+          "PORT",
+          "The port for etcd clients and monitoring, on 127.0.0.1; 0 for none (2379 if it is free"
+              + " and the TCP port is 7401).",
+          "--http-port");
+  static final Option DATA =
+      Option.text("DIR", "The data directory (/var/lib/rale/data).", "--data-directory");
+
+  static final List<Option> ALL = List.of(ADDRESS, NAME, RALE_PORT, DSTORE_PORT, HTTP_PORT, DATA);
+
+  static final String FILES =
+      "As root, it writes /etc/rale/raled.conf and /var/lib/rale, and starts the service. With"
+          + " --config DIR/NAME.conf, it writes that file and DIR/NAME, and starts raled --daemon"
+          + " as you. It overwrites neither data nor an edited file, and can be repeated after an"
+          + " interruption.";
+
+  private static final int DEFAULT_RALE_PORT = 7400;
+  private static final int DEFAULT_HTTP_PORT = 2379;
+
+  /** Returns the settings of a node that has none yet. */
+  NodeFile choose(String address, Path home) throws Failure, IOException {
+    int dstore = port(DSTORE_PORT, Math.min(65_535, port(RALE_PORT, DEFAULT_RALE_PORT) + 1));
+    boolean http =
+        dstore == DEFAULT_RALE_PORT + 1 && LocalNetwork.isFree("127.0.0.1", DEFAULT_HTTP_PORT);
+    return applyTo(
+        new NodeFile(
+            1,
+            LocalNetwork.nodeName(),
+            address,
+            Math.max(1, dstore - 1),
+            dstore,
+            http ? DEFAULT_HTTP_PORT : 0,
+            home.resolve("data")));
+  }
+
+  /** Returns the settings with the options that were given. */
+  NodeFile applyTo(NodeFile node) throws Failure {
+    return new NodeFile(
+        node.id(),
+        arguments.has(NAME) ? name(NAME.name(), arguments.text(NAME, "")) : node.name(),
+        arguments.has(ADDRESS) ? address(arguments.text(ADDRESS, "")) : node.address(),
+        port(RALE_PORT, node.ralePort()),
+        port(DSTORE_PORT, node.dstorePort()),
+        port(HTTP_PORT, node.httpPort()),
+        data(node.data()));
+  }
+
+  Path data(Path otherwise) throws Failure {
+    String text = arguments.text(DATA);
+    if (text != null && text.chars().anyMatch(Character::isISOControl)) {
+      throw Failure.usage(
+          "invalid value for %s: \"%s\"".formatted(DATA.name(), text),
+          "Use a path without control characters.");
+    }
+    return text == null
+        ? otherwise
+        : ServerSelection.path(DATA.name(), text).toAbsolutePath().normalize();
+  }
+
+  private int port(Option option, int otherwise) throws Failure {
+    String text = arguments.text(option);
+    return text == null
+        ? otherwise
+        : (int) ValueParser.number(option.name(), text, option.equals(HTTP_PORT) ? 0 : 1, 65_535);
+  }
+
+  static String name(String option, String text) throws Failure {
+    if (!text.matches("[A-Za-z0-9][A-Za-z0-9_-]{0,63}")) {
+      throw Failure.usage(
+          "invalid value for %s: \"%s\"".formatted(option, text),
+          "Use 1 to 64 letters, digits, _ and -, beginning with a letter or a digit.");
+    }
+    return text;
+  }
+
+  private static String address(String text) throws Failure {
+    String bare = text.replaceFirst("^\\[(.*)]$", "$1");
+    boolean ipv6 = bare.matches("[0-9A-Fa-f.]*(:[0-9A-Fa-f.]*){2,7}");
+    boolean ipv4 = bare.matches("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
+    boolean host = bare.matches("[A-Za-z0-9_][A-Za-z0-9._-]{0,252}") && !bare.matches("[0-9.]+");
+    if (!(ipv6 || ipv4 || host) || bare.matches("[0:.]+")) {
+      throw Failure.usage(
+          "invalid value for --address: \"%s\"".formatted(text),
+          "Specify one address or host name of this machine, without a port.");
+    }
+    return bare;
+  }
+
+  /**
+   * Returns the option, else the only candidate, else the user's choice.
+   *
+   * @param canAsk whether there is a terminal
+   */
+  String address(List<String> candidates, boolean canAsk, CommandContext context)
+      throws Failure, IOException {
+    String given = arguments.text(ADDRESS);
+    if (given != null) {
+      return address(given);
+    }
+    if (candidates.size() == 1) {
+      return candidates.get(0);
+    }
+    String found =
+        candidates.isEmpty()
+            ? "this machine has only loopback addresses"
+            : "this machine has several addresses: " + String.join(", ", candidates);
+    if (canAsk) {
+      context.output().note(found);
+      context.output().progress("Address at which the other nodes reach this one: ");
+      String answer =
+          new BufferedReader(new InputStreamReader(context.input(), StandardCharsets.UTF_8))
+              .readLine();
+      if (answer != null && !answer.isBlank()) {
+        return address(answer.strip());
+      }
+    }
+    throw Failure.usage(
+        found, "Use --address to specify the one at which the other nodes reach this machine.");
+  }
+}

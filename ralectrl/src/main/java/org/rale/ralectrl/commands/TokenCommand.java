@@ -1,0 +1,81 @@
+package org.rale.ralectrl.commands;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.rale.ralectrl.client.AccessClient;
+import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Output;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.ErrorCode;
+
+final class TokenCommand implements Command {
+  static final Option TTL =
+      Option.text("SECONDS", "How long a token is valid, at most a day (3600).", "--ttl");
+
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "TOKEN",
+        "create a token with which one machine can JOIN",
+        List.of("ralectrl [GLOBAL OPTIONS] TOKEN [--ttl SECONDS]"),
+        List.of(
+            "Prints a token that works once. Its holder gets the keys of the cluster, so treat it"
+                + " like a password. Only administrators may create one, on a node that has the"
+                + " authority's key."),
+        null,
+        List.of(TTL));
+  }
+
+  @Override
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
+    AccessResponse.Token token =
+        create(
+            context.servers(),
+            context.access(),
+            context.timeout(CommandContext.LONG_TIMEOUT),
+            ttlMs(arguments));
+    Output output = context.output();
+    if (output.isJson()) {
+      output.line(
+          "{\"status\":\"ok\",\"changed\":true,\"token\":%s,\"expires\":%s}"
+              .formatted(Output.quoted(token.token().text()), Output.quoted(token.expires())));
+    } else {
+      output.line(token.token().text());
+      output.note(
+          "give this token to JOIN on the new machine; it works once, until " + token.expires());
+    }
+  }
+
+  static long ttlMs(ParsedArguments arguments) throws Failure {
+    String text = arguments.text(TTL);
+    return text == null
+        ? AccessRequest.CreateToken.DEFAULT_TTL_MS
+        : ValueParser.ttlMs(TTL.name(), text);
+  }
+
+  static AccessResponse.Token create(
+      List<ServerAddress> servers, ConnectionSecurity access, Duration timeout, long ttlMs)
+      throws Failure {
+    try {
+      return (AccessResponse.Token)
+          new AccessClient(servers, access, timeout)
+              .ask(new AccessRequest.CreateToken(ttlMs))
+              .response();
+    } catch (Failure e) {
+      if (e.code() == ErrorCode.UNKNOWN_COMMAND) {
+        throw Failure.of(
+            ExitCode.FAILED,
+            ErrorCode.NOT_SUPPORTED,
+            "the server runs a release without TOKEN and JOIN",
+            List.of(),
+            "Update all members first, or add the node with ADD.");
+      }
+      throw e;
+    }
+  }
+}

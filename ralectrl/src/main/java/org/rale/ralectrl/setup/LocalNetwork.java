@@ -1,0 +1,121 @@
+package org.rale.ralectrl.setup;
+
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Limits;
+
+/** This machine's name, addresses and free ports. Nothing here sends a packet to another node. */
+public final class LocalNetwork {
+  private LocalNetwork() {}
+
+  /** Returns the host name, as a valid node name. */
+  public static String nodeName() throws IOException {
+    Path kernel = Path.of("/proc/sys/kernel/hostname");
+    return nodeName(
+        Files.exists(kernel) ? Files.readString(kernel) : InetAddress.getLocalHost().getHostName());
+  }
+
+  static String nodeName(String hostName) {
+    String name =
+        hostName
+            .strip()
+            .replaceFirst("\\..*", "")
+            .replaceAll("[^A-Za-z0-9_-]", "-")
+            .replaceFirst("^[_-]+", "");
+    return name.isEmpty()
+        ? "node"
+        : name.substring(0, Math.min(name.length(), Limits.MAX_NAME_CHARS));
+  }
+
+  /** Returns the addresses that other machines may reach: those of IPv4 if there are any. */
+  public static List<String> addresses() throws SocketException {
+    List<InetAddress> all = new ArrayList<>();
+    for (NetworkInterface each : Collections.list(NetworkInterface.getNetworkInterfaces())) {
+      if (each.isUp()) {
+        all.addAll(Collections.list(each.getInetAddresses()));
+      }
+    }
+    all.removeIf(address -> address.isLoopbackAddress() || address.isLinkLocalAddress());
+    boolean ipv4 = all.stream().anyMatch(Inet4Address.class::isInstance);
+    return all.stream()
+        .filter(address -> !ipv4 || address instanceof Inet4Address)
+        .map(LocalNetwork::text)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Returns the address from which this machine reaches the first server that it has a route to.
+   */
+  public static Optional<String> routeTo(List<InetSocketAddress> servers) {
+    for (InetSocketAddress server : servers) {
+      try (DatagramSocket socket = new DatagramSocket()) {
+        socket.connect(new InetSocketAddress(server.getHostString(), server.getPort()));
+        if (!socket.getLocalAddress().isAnyLocalAddress()) {
+          return Optional.of(text(socket.getLocalAddress()));
+        }
+      } catch (SocketException e) {
+        // There may be a route to the next one.
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static String text(InetAddress address) {
+    return address.getHostAddress().replaceFirst("%.*", "");
+  }
+
+  /** Fails unless raled could listen as the file says. */
+  public static void requireFree(NodeFile node) throws Failure {
+    if (!isFree(node.address(), 0)) {
+      throw Failure.usage(
+          node.address() + " is not an address of this machine", "Specify one with --address.");
+    }
+    try {
+      new DatagramSocket(new InetSocketAddress(node.address(), node.ralePort())).close();
+    } catch (SocketException e) {
+      throw inUse("UDP", node.ralePort(), "--rale-port");
+    }
+    if (!isFree(node.address(), node.dstorePort())) {
+      throw inUse("TCP", node.dstorePort(), "--dstore-port");
+    }
+    if (node.httpPort() == node.dstorePort() || !isFree("127.0.0.1", node.httpPort())) {
+      throw inUse("TCP", node.httpPort(), "--http-port");
+    }
+  }
+
+  /** Whether this TCP port can be bound. */
+  public static boolean isFree(String address, int port) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(address, port));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static Failure inUse(String protocol, int port, String option) {
+    return Failure.of(
+        ExitCode.FAILED,
+        ErrorCode.BAD_REQUEST,
+        "%s port %d is in use, or is not permitted".formatted(protocol, port),
+        List.of(),
+        "Stop the program that uses it, or choose another with " + option + ".");
+  }
+}

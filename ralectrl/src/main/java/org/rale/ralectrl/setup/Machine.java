@@ -1,0 +1,312 @@
+package org.rale.ralectrl.setup;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalLookupService;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.InstalledFiles;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+
+/**
+ * The paths, the user and the service of the node that is being set up.
+ *
+ * <p>With the package, {@code home} belongs to the user rale, who could plant links in it. So root
+ * writes there only through programs that run as that user.
+ *
+ * @param home the directory for data, logs and certificates
+ * @param packaged whether the node has the package's paths and user; otherwise it is the caller's
+ * @param raled the launcher
+ * @param timeout for each program that is run
+ */
+public record Machine(Path config, Path home, boolean packaged, Path raled, Duration timeout) {
+  private static final Path PACKAGE_CONFIG = Path.of("/etc/rale/raled.conf");
+  private static final Path PACKAGE_HOME = Path.of("/var/lib/rale");
+  private static final Path PACKAGE_RUN = Path.of("/run/rale");
+  private static final Path DROP_IN =
+      Path.of("/etc/systemd/system/raled.service.d/data-directory.conf");
+  private static final String USER = "rale";
+  private static final int MAX_SOCKET_PATH_BYTES = 107;
+
+  /** Gets the text on standard input, which is empty if ralectrl was killed meanwhile. */
+  private static final String WRITE =
+      "umask 077 && cat >\"$1.new\" && test -s \"$1.new\" && chmod \"$2\" \"$1.new\" && sync"
+          + " \"$1.new\" && mv \"$1.new\" \"$1\"";
+
+  /**
+   * @param named the value of {@code --config}, or null
+   */
+  public static Machine of(@Nullable Path named, Path raled, Duration timeout)
+      throws Failure, IOException {
+    Path config = named == null ? PACKAGE_CONFIG : named.toAbsolutePath().normalize();
+    Path launcher = raled.toAbsolutePath();
+    if (!config.equals(PACKAGE_CONFIG)) {
+      String name = String.valueOf(config.getFileName());
+      int dot = name.lastIndexOf('.');
+      return new Machine(
+          config,
+          config.resolveSibling(dot > 0 ? name.substring(0, dot) : name + ".d"),
+          false,
+          launcher,
+          timeout);
+    }
+    String otherwise = "or specify --config FILE for a node that runs as you.";
+    if (!System.getProperty("user.name").equals("root")) {
+      throw Failure.usage(
+          "only root can set up the node of " + config, "Run this as root, " + otherwise);
+    }
+    try {
+      users().lookupPrincipalByName(USER);
+    } catch (UserPrincipalNotFoundException e) {
+      throw Failure.usage(
+          "the user " + USER + " does not exist",
+          "Install the package, run lib/rale/configure of an installation, " + otherwise);
+    }
+    return new Machine(config, PACKAGE_HOME, true, launcher, timeout);
+  }
+
+  private static UserPrincipalLookupService users() {
+    return PACKAGE_HOME.getFileSystem().getUserPrincipalLookupService();
+  }
+
+  /** Returns a file in the directory of the certificates and keys. */
+  public Path tls(String name) {
+    return home.resolve("tls").resolve(name);
+  }
+
+  private Path runtime(String name) {
+    return (packaged ? PACKAGE_RUN : home).resolve(name);
+  }
+
+  /** Returns the control socket; empty if its path would be too long for a socket. */
+  Optional<Path> socket() {
+    return Optional.of(runtime("raled.sock"))
+        .filter(
+            path ->
+                path.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_SOCKET_PATH_BYTES);
+  }
+
+  /** Returns the configuration that the installation offers to be filled in. */
+  Path template() throws IOException {
+    return raled.toRealPath().resolveSibling("../share/rale/raled.conf");
+  }
+
+  public boolean hasSystemd() {
+    return packaged && Files.isDirectory(Path.of("/run/systemd/system"));
+  }
+
+  /** Fails if a program is missing, before anything is changed. */
+  public void requirePrograms() throws Failure, IOException {
+    run(
+        "",
+        "sh",
+        "-c",
+        "command -v openssl || { echo 'There is no openssl on this machine. Install it.' >&2; exit"
+            + " 1; }");
+  }
+
+  /** Creates the directories, and lets the service write to that of the data. */
+  public void makeDirectories(Path data) throws Failure, IOException {
+    if (packaged) {
+      Files.createDirectories(home);
+      giveToUser(home);
+      // An administrator may have unpacked a saved authority here.
+      if (Files.isDirectory(tls(""), LinkOption.NOFOLLOW_LINKS)) {
+        giveToUser(tls(""));
+      }
+      if (!data.startsWith(home) && Files.notExists(data, LinkOption.NOFOLLOW_LINKS)) {
+        Files.createDirectories(data);
+        giveToUser(data);
+        run("", "chmod", "700", data.toString());
+      }
+    }
+    run("", "mkdir", "-p", "-m", "750", home.toString(), tls("").toString());
+    if (packaged) {
+      run("", "chmod", "750", home.toString(), tls("").toString());
+    }
+    run(
+        "",
+        "sh",
+        "-c",
+        "mkdir -p -m 700 \"$1\" && test -w \"$1\" || { echo \"The user $(id -un) cannot write to"
+            + " $1.\" >&2; exit 1; }",
+        "sh",
+        data.toString());
+    if (hasSystemd() && !data.startsWith(home)) {
+      String quoted =
+          data.toString().replace("\\", "\\\\").replace("\"", "\\\"").replace("%", "%%");
+      replace(DROP_IN, "[Service]\nReadWritePaths=\"" + quoted + "\"\n");
+      systemctl("daemon-reload");
+    }
+  }
+
+  /** Changes the owner of a directory through its descriptor, so that no link is followed. */
+  private static void giveToUser(Path directory) throws IOException {
+    if (Files.isSymbolicLink(directory)) {
+      return;
+    }
+    try (DirectoryStream<Path> parent = Files.newDirectoryStream(directory.resolveSibling(""));
+        SecureDirectoryStream<Path> opened =
+            ((SecureDirectoryStream<Path>) parent)
+                .newDirectoryStream(directory.getFileName(), LinkOption.NOFOLLOW_LINKS)) {
+      PosixFileAttributeView view = opened.getFileAttributeView(PosixFileAttributeView.class);
+      view.setOwner(users().lookupPrincipalByName(USER));
+      view.setGroup(users().lookupPrincipalByGroupName(USER));
+    }
+  }
+
+  /** Replaces a world-readable file of the caller in one step. */
+  static void replace(Path named, String text) throws IOException {
+    Path file = Files.exists(named) ? named.toRealPath() : named;
+    Path directory = Files.createDirectories(file.resolveSibling(""));
+    Path next = Files.createTempFile(directory, ".", ".new");
+    try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
+      ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rw-r--r--"));
+      channel.force(true);
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(next);
+    }
+    sync(directory);
+  }
+
+  static void sync(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory)) {
+      channel.force(true);
+    }
+  }
+
+  /**
+   * Replaces a file in the directory of the certificates in one step.
+   *
+   * @param mode as for chmod
+   */
+  public void writeTls(String name, String mode, String text) throws Failure, IOException {
+    run(text, "sh", "-c", WRITE, "sh", tls(name).toString(), mode);
+  }
+
+  /** Creates the authority, unless there is one. */
+  public void makeAuthority() throws Failure, IOException {
+    certificates("", "authority", tls("").toString());
+  }
+
+  /** Issues the node's certificate, for the key that is there or a new one. */
+  public void issueCertificate(String name, String address) throws Failure, IOException {
+    // With the name in the certificate, clients can use that too.
+    String hosts = Character.isLetter(name.charAt(0)) ? address + "," + name : address;
+    certificates(
+        certificates("", "key", tls("node.key").toString()),
+        "sign",
+        tls("").toString(),
+        "node",
+        name + "=" + hosts);
+    run("", "sync", tls("").toString(), home.toString());
+  }
+
+  private String certificates(String input, String... arguments) throws Failure, IOException {
+    String script = InstalledFiles.certificates(raled.toRealPath().resolveSibling("")).toString();
+    return run(
+        input, Stream.concat(Stream.of(script), Stream.of(arguments)).toArray(String[]::new));
+  }
+
+  /** Starts raled, and waits until it is ready. */
+  public void start() throws Failure, IOException {
+    if (hasSystemd()) {
+      systemctl("start", "raled");
+      return;
+    }
+    if (packaged) {
+      giveToUser(Files.createDirectories(PACKAGE_RUN));
+    }
+    run(
+        "",
+        raled.toString(),
+        "--daemon",
+        "--config",
+        config.toString(),
+        "--pid-file",
+        runtime("raled.pid").toString());
+  }
+
+  public void systemctl(String... arguments) throws Failure, IOException {
+    execute(
+        List.of("systemctl"), List.of(arguments), "", "systemctl " + String.join(" ", arguments));
+  }
+
+  /** Runs a program as raled's user, and returns its standard output. */
+  public String run(String input, String... command) throws Failure, IOException {
+    List<String> asUser =
+        packaged
+            ? List.of("setpriv", "--reuid=" + USER, "--regid=" + USER, "--init-groups")
+            : List.of();
+    return execute(
+        asUser,
+        List.of(command),
+        input,
+        command[0].equals("sh") ? "preparing " + home : command[0]);
+  }
+
+  /** No program here reads or writes more than a pipe holds. */
+  private String execute(List<String> prefix, List<String> command, String input, String what)
+      throws Failure, IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(Stream.concat(prefix.stream(), command.stream()).toList())
+            .directory(new File("/"));
+    // The daemon has no use for this password, and would pass it on to its hooks.
+    builder.environment().remove("RALE_API_KEY");
+    Process process = builder.start();
+    try (OutputStream in = process.getOutputStream()) {
+      in.write(input.getBytes(StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      // The program has ended early, and its own message follows.
+    }
+    try {
+      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        process.destroy();
+        throw Failure.of(
+            ExitCode.UNAVAILABLE,
+            ErrorCode.TIMEOUT,
+            what + " did not end in time",
+            List.of(),
+            "Repeat the command, with a longer --timeout.");
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("ralectrl never interrupts this thread", e);
+    }
+    if (process.exitValue() != 0) {
+      throw Failure.of(
+          ExitCode.FAILED,
+          ErrorCode.INTERNAL,
+          what + " failed",
+          new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8)
+              .lines()
+              .toList(),
+          "Correct that, and repeat the command.");
+    }
+    return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  }
+}

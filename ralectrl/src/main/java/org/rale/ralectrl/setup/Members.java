@@ -1,0 +1,196 @@
+package org.rale.ralectrl.setup;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.ralectrl.client.AccessClient;
+import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.client.SingleServerClient;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.tls.TlsContext;
+import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.tls.JoinToken;
+
+/** The members that a token names. Requests go to one after another until one succeeds. */
+public final class Members {
+  /** The time for one server, so that a dead one leaves some for the others. */
+  private static final Duration ATTEMPT = Duration.ofSeconds(15);
+
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  /** An ADD may fail once because the new certificate is not yet valid by a member's clock. */
+  private static final int ADD_ROUNDS = 3;
+
+  /** The errors that pass by themselves, if a server reports them. */
+  private static final Set<ErrorCode> TRANSIENT =
+      Set.of(
+          ErrorCode.NO_LEADER,
+          ErrorCode.TIMEOUT,
+          ErrorCode.UNKNOWN_OUTCOME,
+          ErrorCode.OVERLOADED,
+          ErrorCode.SHUTTING_DOWN);
+
+  /** The errors that any other member would report too. */
+  private static final Set<ErrorCode> OF_CLUSTER =
+      Set.of(ErrorCode.FORBIDDEN, ErrorCode.MEMBERSHIP_REFUSED, ErrorCode.NODE_UNREACHABLE);
+
+  private final JoinToken token;
+  private final Duration timeout;
+
+  /** The one that answered last comes first. */
+  private final List<ServerAddress> servers = new ArrayList<>();
+
+  /**
+   * @param timeout for each request, with all its attempts
+   */
+  public Members(JoinToken token, Duration timeout) {
+    this.token = token;
+    this.timeout = timeout;
+    token
+        .servers()
+        .forEach(
+            server -> servers.add(new ServerAddress.Tcp(server.getHostString(), server.getPort())));
+  }
+
+  /** Sends the token's secret, but only to a server that the token's authority has certified. */
+  public AccessResponse.Admitted join(AccessRequest.Join request) throws Failure {
+    ConnectionSecurity pinned = new Security(TlsContext.pinnedBy(token), List.of());
+    return ask(
+        1,
+        "Check that raled runs there, and that no firewall blocks its port. If those members are"
+            + " gone, get a new token with ralectrl TOKEN.",
+        (server, deadline) ->
+            (AccessResponse.Admitted)
+                new AccessClient(List.of(server), pinned, attempt(deadline))
+                    .ask(request)
+                    .response());
+  }
+
+  /**
+   * Makes the running node a voter.
+   *
+   * @param tls has the node's certificate
+   */
+  public void add(NodeFile node, TlsContext tls, List<String> secrets) throws Failure {
+    ConnectionSecurity security = new Security(tls, secrets);
+    ask(
+        ADD_ROUNDS,
+        "Repeat the command when the members can be reached. If they are gone, use a new token.",
+        (server, deadline) -> {
+          try (SingleServerClient client =
+              new SingleServerClient(server, security, attempt(deadline))) {
+            // A replacement may have a member's address, and would found a cluster if it got its
+            // own ADD.
+            if (client
+                .ask(new Request.Status())
+                .as(Response.StatusReport.class)
+                .fields()
+                .contains(Response.Field.of("node_id", node.id()))) {
+              throw failure(server + ": this is the new node itself");
+            }
+            ServerReply reply = client.send(node.add(), deadline);
+            if (reply.response() instanceof Response.Failed failed) {
+              throw addFailed(node, failed, reply.json());
+            }
+            return reply;
+          } catch (IOException e) {
+            throw failure(server + ": " + e.getMessage());
+          }
+        });
+  }
+
+  private static Failure addFailed(NodeFile node, Response.Failed failed, String json) {
+    String hint =
+        failed.code() == ErrorCode.NODE_UNREACHABLE
+            ? "Open TCP port %d and UDP port %d to the members, check that the clocks agree, and repeat the command. If %s is the wrong address, add --address."
+                .formatted(node.dstorePort(), node.ralePort(), node.address())
+            : failed.hint();
+    return Failure.replied(
+        failed.code(), failed.message(), Stream.ofNullable(failed.detail()).toList(), hint, json);
+  }
+
+  private static Failure failure(String detail) {
+    return Failure.of(
+        ExitCode.UNAVAILABLE,
+        ErrorCode.NODE_UNREACHABLE,
+        "no server could be reached",
+        List.of(detail),
+        null);
+  }
+
+  private static Duration attempt(Deadline deadline) {
+    return Duration.ofMillis(Math.max(1, Math.min(ATTEMPT.toMillis(), deadline.leftMs())));
+  }
+
+  private interface Attempt<T> {
+    T at(ServerAddress server, Deadline deadline) throws Failure;
+  }
+
+  /**
+   * @param rounds how often to try after an error that is not transient
+   * @param unreachable the hint if no server answers
+   */
+  private <T> T ask(int rounds, String unreachable, Attempt<T> attempt) throws Failure {
+    Deadline deadline = Deadline.in(timeout);
+    for (int round = 1; ; round++) {
+      Failure refusal = null;
+      boolean passing = false;
+      List<String> notes = new ArrayList<>();
+      for (int index = 0; index < servers.size() && !deadline.isOver(); index++) {
+        try {
+          T result = attempt.at(servers.get(index), deadline);
+          Collections.rotate(servers, -index);
+          return result;
+        } catch (Failure e) {
+          if (e.json() == null) {
+            notes.addAll(e.details());
+            continue;
+          }
+          refusal = e;
+          passing |= TRANSIENT.contains(e.code());
+          if (OF_CLUSTER.contains(e.code())) {
+            passing = false;
+            break;
+          }
+        }
+      }
+      if (deadline.leftMs() < 4 * PAUSE.toMillis() || (!passing && round >= rounds)) {
+        throw refusal != null
+            ? refusal
+            : Failure.of(
+                ExitCode.UNAVAILABLE,
+                ErrorCode.NODE_UNREACHABLE,
+                "none of the members that the token names could be used",
+                notes,
+                unreachable);
+      }
+      LockSupport.parkNanos(PAUSE.toNanos());
+    }
+  }
+
+  private record Security(TlsContext tls, List<String> secrets) implements ConnectionSecurity {
+    @Override
+    public AccessRequest.@Nullable Login login() {
+      return null;
+    }
+
+    @Override
+    public void refused(ServerAddress server, String reason) {
+      throw new IllegalStateException("there is no login");
+    }
+  }
+}

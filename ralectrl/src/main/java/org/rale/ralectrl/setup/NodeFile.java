@@ -1,0 +1,138 @@
+package org.rale.ralectrl.setup;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Set;
+import org.rale.request.Request;
+
+/**
+ * The settings that differ between the configuration files of INIT and JOIN. The first line of such
+ * a file has a checksum of the rest, which tells whether it was edited.
+ *
+ * @param httpPort 0 for none
+ */
+public record NodeFile(
+    int id, String name, String address, int ralePort, int dstorePort, int httpPort, Path data) {
+  private static final String HEADER =
+      "# Written by ralectrl INIT or JOIN, which leave this file alone once you edit it. ";
+
+  /** The checksums of the templates of earlier packages, which an upgrade leaves in place. */
+  private static final Set<String> FORMER_TEMPLATES = Set.of("5ed24d4d69133857");
+
+  /** Who wrote a configuration file. */
+  public enum Author {
+    /** The file is missing, empty, or the package's template. */
+    NOBODY,
+    SETUP,
+    SETUP_THEN_USER,
+    USER
+  }
+
+  public static Author author(Machine machine) throws IOException {
+    if (Files.notExists(machine.config())) {
+      return Author.NOBODY;
+    }
+    String text = read(machine.config());
+    if (text.isEmpty()
+        || FORMER_TEMPLATES.contains(checksum(text))
+        || (Files.exists(machine.template()) && text.equals(read(machine.template())))) {
+      return Author.NOBODY;
+    }
+    if (text.equals(withHeader(text.substring(text.indexOf('\n') + 1)))) {
+      return Author.SETUP;
+    }
+    return text.contains(HEADER)
+            || text.lines().anyMatch(line -> line.strip().startsWith("tls_ca_key_file"))
+        ? Author.SETUP_THEN_USER
+        : Author.USER;
+  }
+
+  private static String read(Path file) throws IOException {
+    return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+  }
+
+  public NodeFile withIdentity(int newId, String newName) {
+    return new NodeFile(newId, newName, address, ralePort, dstorePort, httpPort, data);
+  }
+
+  /** The request that makes this node a member. */
+  public Request.Add add() {
+    return new Request.Add(id, name, address, ralePort, dstorePort);
+  }
+
+  public void write(Machine machine) throws IOException {
+    String socket =
+        machine.socket().map(path -> "communication_socket = " + quoted(path) + "\n").orElse("");
+    String text =
+        """
+        # CONFIGURATION.md explains every key.
+
+        node_id = %s
+        node_name = %s
+        node_ip = %s
+        rale_port = %s
+        dstore_port = %s
+        # For clients of etcd and for monitoring. 127.0.0.1 admits only this machine; port 0 is off.
+        http_ip = 127.0.0.1
+        http_port = %s
+
+        path = %s
+        log_directory = %s
+        %scommunication_socket_mode = %s
+
+        enable_tls = true
+        tls_ca_file = %s
+        tls_cert_file = %s
+        tls_key_file = %s
+        # For TOKEN, JOIN and the renewal of certificates. The node also runs without this file.
+        tls_ca_key_file = %s
+        shared_secret_file = %s
+        require_auth = true
+        """
+            .formatted(
+                id,
+                name,
+                address,
+                ralePort,
+                dstorePort,
+                httpPort,
+                quoted(data),
+                quoted(machine.home().resolve("log")),
+                socket,
+                machine.packaged() ? "0660" : "0600",
+                quoted(machine.tls("ca.crt")),
+                quoted(machine.tls("node.crt")),
+                quoted(machine.tls("node.key")),
+                quoted(machine.tls("ca.key")),
+                quoted(machine.tls("secret")));
+    Machine.replace(machine.config(), withHeader(text));
+  }
+
+  private static String quoted(Path path) {
+    String text = path.toString();
+    return text.matches("[A-Za-z0-9/._-]+")
+        ? text
+        : '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("${", "$${") + '"';
+  }
+
+  private static String withHeader(String text) {
+    return HEADER + checksum(text) + "\n" + text;
+  }
+
+  private static String checksum(String text) {
+    try {
+      return HexFormat.of()
+          .formatHex(
+              MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)),
+              0,
+              8);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK provides SHA-256", e);
+    }
+  }
+}

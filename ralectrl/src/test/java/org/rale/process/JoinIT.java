@@ -1,0 +1,95 @@
+package org.rale.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.protocol.JsonObject;
+import org.rale.tls.JoinToken;
+
+/** INIT, TOKEN and JOIN, with real daemons. */
+class JoinIT {
+  @TempDir private Path directory;
+  private final Map<String, List<String>> ports = new HashMap<>();
+
+  @AfterEach
+  void stopAll() throws IOException {
+    for (String node : ports.keySet()) {
+      kill(node);
+    }
+  }
+
+  private void kill(String node) throws IOException {
+    Path file = directory.resolve(node).resolve("raled.pid");
+    if (Files.exists(file)) {
+      ProcessHandle.of(Long.parseLong(Files.readString(file).strip()))
+          .ifPresent(ProcessHandle::destroyForcibly);
+      Files.delete(file);
+    }
+  }
+
+  private Cli.Ended at(String node, String... words) throws Exception {
+    List<String> all =
+        new ArrayList<>(
+            List.of(
+                "--config",
+                directory.resolve(node + ".conf").toString(),
+                "--output=json",
+                "--timeout=120"));
+    all.addAll(List.of(words));
+    if (words[0].equals("INIT") || words[0].equals("JOIN")) {
+      all.addAll(
+          ports.computeIfAbsent(
+              node,
+              unused -> List.of("--rale-port=" + Ports.free(), "--dstore-port=" + Ports.free())));
+    }
+    return Cli.run(all.toArray(String[]::new));
+  }
+
+  private JsonObject done(String node, String... words) throws Exception {
+    Cli.Ended ended = at(node, words);
+    assertThat(ended.exitCode()).as(ended.err()).isZero();
+    return JsonObject.parse(ended.out().getBytes(UTF_8));
+  }
+
+  @Test
+  void threeMachinesMakeAClusterAndAFourthReplacesADeadOne() throws Exception {
+    List<String> tokens = done("a", "INIT", "--address=127.0.0.1", "--name=a").texts("tokens");
+    assertThat(done("a", "INIT", "--address=127.0.0.1", "--name=a").flag("changed")).isFalse();
+
+    JoinToken first = JoinToken.parse(tokens.get(0));
+    String ofAnotherAuthority =
+        new JoinToken("00".repeat(20), first.secret(), first.servers()).text();
+    assertThat(at("c", "JOIN", ofAnotherAuthority).err())
+        .contains("does not present the certificate authority");
+
+    // A directory in place of the key interrupts the JOIN after it has claimed the token.
+    Path obstacle = Files.createDirectories(directory.resolve("b/tls/node.key"));
+    assertThat(at("b", "JOIN", tokens.get(0), "--name=b").exitCode()).isEqualTo(1);
+    Files.delete(obstacle);
+    assertThat(at("c", "JOIN", tokens.get(0)).err()).contains("already been used, by b");
+    assertThat(done("b", "JOIN", tokens.get(0), "--name=b").number("node_id")).isEqualTo(2);
+    assertThat(done("b", "JOIN", tokens.get(0), "--name=b").flag("changed")).isFalse();
+    assertThat(done("c", "JOIN", tokens.get(1), "--name=c").number("members")).isEqualTo(3);
+    done("c", "PUT", "k", "v");
+
+    String token = done("b", "TOKEN").text("token");
+    assertThat(at("d", "JOIN", token, "--replace=a").err()).contains("is running");
+    kill("a");
+    ports.put("d", ports.get("a"));
+    JsonObject replacement = done("d", "JOIN", token, "--name=d");
+    assertThat(replacement.text("replaced")).isEqualTo("a");
+    assertThat(replacement.number("node_id")).isEqualTo(4);
+    assertThat(replacement.number("members")).isEqualTo(3);
+    assertThat(done("d", "GET", "k").text("value")).isEqualTo("v");
+  }
+}

@@ -1,0 +1,63 @@
+package org.rale.raled.authority;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.request.ErrorCode;
+import org.rale.request.Response;
+import org.rale.request.Secret;
+import org.rale.settings.BadValueException;
+import org.rale.settings.PemFile;
+import org.rale.tls.Certificates;
+
+/**
+ * The authority's files, which match each other.
+ *
+ * @param pem the text of ca.crt
+ * @param key the text of ca.key
+ */
+record Authority(X509Certificate certificate, String pem, Secret key) {
+  static Authority read(Path keyFile) throws Refusal {
+    if (!Files.exists(keyFile)) {
+      throw new Refusal(
+          ErrorCode.NOT_SUPPORTED,
+          "the authority's key is not on this node",
+          "put it back at "
+              + keyFile
+              + ", readable only by raled's user; it can be taken off again afterwards");
+    }
+    Path file = keyFile.resolveSibling("ca.crt");
+    try {
+      String pem = text(file);
+      String key = text(keyFile);
+      X509Certificate certificate = new PemFile(file, pem).certificates().get(0);
+      if (Certificates.ownFirst(List.of(certificate), new PemFile(keyFile, key).key()).isEmpty()) {
+        throw new BadValueException("It does not match the first certificate in " + file + ".");
+      }
+      return new Authority(certificate, pem, new Secret(key));
+    } catch (IOException e) {
+      throw unusable(keyFile, e.toString());
+    } catch (BadValueException e) {
+      throw unusable(keyFile, e.reason());
+    }
+  }
+
+  /** The text around the blocks of a PEM file may be in any encoding. */
+  static String text(Path file) throws IOException {
+    return Files.readString(file, StandardCharsets.ISO_8859_1);
+  }
+
+  private static Refusal unusable(Path keyFile, @Nullable String reason) {
+    return new Refusal(
+        new Response.Failed(
+            ErrorCode.NOT_SUPPORTED,
+            "the authority's key " + keyFile + " cannot be used",
+            reason,
+            "copy ca.key and ca.crt from another node, and give them to raled's user",
+            0));
+  }
+}

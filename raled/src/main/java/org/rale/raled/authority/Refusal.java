@@ -1,0 +1,22 @@
+package org.rale.raled.authority;
+
+import org.rale.request.ErrorCode;
+import org.rale.request.Response.Failed;
+
+/** Ends a request or a renewal with a failure for the user. */
+final class Refusal extends Exception {
+  private final Failed failure;
+
+  Refusal(Failed failure) {
+    super(failure.message(), null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
+    this.failure = failure;
+  }
+
+  Refusal(ErrorCode code, String message, String hint) {
+    this(Failed.of(code, message, hint));
+  }
+
+  Failed failure() {
+    return failure;
+  }
+}

@@ -1,0 +1,77 @@
+package org.rale.raled.authority;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.raled.security.TestCertificates;
+import org.rale.request.Response;
+
+class RenewalTest {
+  private final Renewal renewal = new Renewal(Path.of("../scripts/certificates"));
+  @TempDir private Path directory;
+  private TestCertificates files;
+  private X509Certificate old;
+
+  @BeforeEach
+  void makeCertificates() throws Exception {
+    files = TestCertificates.make(directory.resolve("tls"), "pg1=10.0.0.1,db.example.org");
+    Files.move(files.file("pg1.crt"), files.file("server.crt"));
+    Files.delete(files.file("pg1.key"));
+    old = files.certificate("server.crt");
+  }
+
+  private List<String> checkAfter(int days) {
+    return renewal.check(files.file("ca.key"), Instant.now().plus(Duration.ofDays(days))).stream()
+        .map(Response.Field::value)
+        .toList();
+  }
+
+  @Test
+  void renewsAfterTwoThirdsWithoutThePrivateKey() throws Exception {
+    assertThat(checkAfter(729)).containsExactly("automatic");
+    assertThat(files.certificate("server.crt")).isEqualTo(old);
+
+    assertThat(checkAfter(731)).containsExactly("automatic");
+    X509Certificate next = files.certificate("server.crt");
+    next.verify(files.certificate("ca.crt").getPublicKey());
+    assertThat(next.getSerialNumber()).isNotEqualTo(old.getSerialNumber());
+    assertThat(next.getPublicKey()).isEqualTo(old.getPublicKey());
+    assertThat(next.getSubjectX500Principal()).isEqualTo(old.getSubjectX500Principal());
+    assertThat(next.getSubjectAlternativeNames())
+        .containsExactlyElementsOf(old.getSubjectAlternativeNames());
+    assertThat(next.getNotAfter()).isAfterOrEqualTo(old.getNotAfter());
+  }
+
+  @Test
+  void leavesAllOtherFilesAlone() throws Exception {
+    TestCertificates other = TestCertificates.make(directory.resolve("other"), "n=10.0.0.2");
+    Files.copy(other.file("n.crt"), files.file("foreign.crt"));
+    Files.copy(files.file("ca.crt"), files.file("copy.crt"));
+    Files.writeString(files.file("notes.crt"), "no certificate");
+
+    assertThat(checkAfter(3_000)).containsExactly("automatic");
+    assertThat(files.file("foreign.crt")).hasSameBinaryContentAs(other.file("n.crt"));
+    assertThat(files.file("copy.crt")).hasSameBinaryContentAs(files.file("ca.crt"));
+  }
+
+  @Test
+  void waitsForAKeyThatWasTakenOff() throws Exception {
+    Path safe = Files.move(files.file("ca.key"), directory.resolve("safe"));
+    assertThat(checkAfter(1)).containsExactly("manual");
+    assertThat(String.join(" ", checkAfter(731)))
+        .startsWith("failing")
+        .contains("server.crt is due for renewal", "put it back at " + files.file("ca.key"));
+
+    Files.move(safe, files.file("ca.key"));
+    assertThat(checkAfter(731)).containsExactly("automatic");
+    assertThat(files.certificate("server.crt")).isNotEqualTo(old);
+  }
+}
