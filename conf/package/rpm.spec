@@ -1,11 +1,10 @@
-# scripts/package calls rpmbuild with this, and defines rale_version, tree and glibc.
+# scripts/package calls rpmbuild with this, and defines rale_version, rale_release, tree and glibc.
 Name: rale
 Version: %{rale_version}
-Release: 1
+Release: %{rale_release}
 Summary: Consensus and key-value store for PostgreSQL high availability
 License: MIT
-Requires: glibc >= %{glibc}, libgcc, libstdc++, zlib, shadow-utils, systemd, findutils, bash, util-linux
-Recommends: openssl
+Requires: glibc >= %{glibc}, libgcc, libstdc++, zlib, shadow-utils, systemd, findutils, bash, util-linux, procps-ng, openssl
 # The libraries of the Java runtime are its own.
 AutoReqProv: no
 
@@ -20,8 +19,9 @@ AutoReqProv: no
 %global _binary_payload w9.zstdio
 
 %description
-Three machines agree on which PostgreSQL server is the primary: raled is the daemon, ralectrl the
-command line, rale-pg the agent that starts, stops and promotes PostgreSQL. A Java runtime is included.
+Three machines agree on which PostgreSQL server is the primary: raled is the
+daemon, ralectrl the command line, rale-pg the agent that starts, stops and
+promotes PostgreSQL. A Java runtime is included.
 
 %install
 cp -a %{tree}/. %{buildroot}
@@ -34,10 +34,8 @@ mv %{buildroot}/usr/share/zsh/vendor-completions %{buildroot}/usr/share/zsh/site
 
 %preun
 if [ $1 = 0 ]; then
-  if [ -d /run/systemd/system ]; then
-    systemctl disable --now rale-pg.service raled.service
-  fi
-  /usr/lib/rale/archive --remove
+  /usr/lib/rale/configure --remove
+  systemctl --quiet --no-reload disable rale-pg.service raled.service || :
 fi
 
 %postun
@@ -50,4 +48,8 @@ fi
 /usr/bin/*
 /usr/lib/rale
 /usr/lib/systemd/system/*
-/usr/share/*/*
+/usr/share/bash-completion/completions/*
+%doc /usr/share/doc/rale
+/usr/share/man/man*/*
+/usr/share/rale
+/usr/share/zsh/site-functions/*
