@@ -1,0 +1,59 @@
+# shellcheck shell=bash
+# What scripts/package-trial builds into $cache: a Debian system, and the package of an older commit.
+# shellcheck disable=SC2154 # variables of scripts/package-trial
+
+# cached NAME COMMAND...: unless $cache/NAME exists, the command creates it under the name that it gets as its last
+# argument. A trial that starts meanwhile waits for the result.
+cached() (
+  local name=$cache/$1
+  shift
+  exec 8>"$name.lock"
+  flock 8
+  [[ ! -e $name ]] || exit 0
+  rm -rf --one-file-system "$name.new"
+  "$@" "$name.new" >"$name.log" 2>&1 || { tail -n 20 "$name.log" >&2; exit 1; }
+  mv "$name.new" "$name"
+)
+
+# debian DIR: a minimal system of this machine's release. The machines have no network, so what they install is in
+# a repository on their disk. PostgreSQL's libraries are installed already: they take most of apt's time.
+debian() {
+  local root=$1 codename deb libraries
+  # shellcheck disable=SC2016 # apt fills them in
+  apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' 'Origin: Debian' \
+    | sort -u >"$root.list" || return
+  apt-config dump | grep '^Acquire::' >"$root.conf" || true
+  # shellcheck disable=SC1091
+  codename=$(. /etc/os-release && echo "$VERSION_CODENAME")
+  # netcat is for an older agent that is a shell script.
+  # shellcheck disable=SC2016 # mmdebstrap runs the hooks
+  mmdebstrap --quiet --variant=essential --aptopt="$root.conf" --dpkgopt=force-unsafe-io \
+    --include='apt,systemd-sysv,procps,tzdata,netbase,ucf,locales,perl,libjson-perl,libreadline8,libpq5' \
+    --customize-hook='mkdir -p "$1/srv/debs/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -q -y \
+      --download-only -o "Dir::Cache::archives=$1/srv/debs" postgresql openssl netcat-openbsd pgbackrest rpm' \
+    "$codename" "$root" "$root.list" || return
+
+  cd "$root/srv/debs" || return
+  for deb in *.deb; do
+    # apt would read the escaped colon of an epoch as part of a URI.
+    [[ $deb != *%* ]] || { mv "$deb" "${deb//%/}" && deb=${deb//%/}; }
+    printf '%s\nFilename: ./%s\nSize: %s\nSHA256: %s\n\n' "$(dpkg-deb --field "$deb")" "$deb" "$(stat -c %s "$deb")" \
+      "$(sha256sum <"$deb" | cut -d ' ' -f 1)"
+  done >Packages
+  # For a client that is on none of the machines.
+  dpkg-deb --extract postgresql-client-[0-9]*.deb "$root/srv/client" || return
+  rm -rf "$root"/etc/apt/sources.list.d/* "$root/etc/apt/apt.conf.d/99mmdebstrap" "$root/etc/hostname" "$root/etc/resolv.conf"
+  echo 'deb [trusted=yes] file:/srv/debs ./' >"$root/etc/apt/sources.list"
+  libraries=(libllvm* libxslt*)
+  chroot "$root" apt-get -q update && chroot "$root" apt-get -q -y install "${libraries[@]%%_*}"
+}
+
+# older_package DIR: the .deb of commit $from.
+older_package() {
+  git clone -q --shared --no-checkout . "$1/clone" && (
+    cd "$1/clone" && git checkout -q "$from" &&
+      MAVEN_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' mvn -q -B -ntp package -DskipTests \
+        -Derrorprone.args=-XepDisableAllChecks -Dmaven.compiler.failOnWarning=false &&
+      scripts/package --output "$1" deb
+  ) && rm -rf "$1/clone"
+}

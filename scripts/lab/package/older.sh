@@ -1,0 +1,75 @@
+# shellcheck shell=bash
+# Upgrades a cluster that an older package runs, configured by hand, on all machines at once and under load.
+# shellcheck disable=SC2154 # variables of scripts/package-trial
+
+install_older() {
+  local id=${address[$1]##*.} root=$work/machines/$1
+  cp "$cache/$older"/*.deb "$root/root/older.deb"
+  apt_get "$1" install ./older.deb netcat-openbsd
+  sed -i -e "s/^node_id =.*/node_id = $id/" -e "s/^node_name =.*/node_name = $1/" \
+    -e "s/^node_ip =.*/node_ip = ${address[$1]}/" "$root/etc/rale/raled.conf"
+  logged "$1" systemctl start raled
+  [[ $1 != witness ]] || return 0
+  mkdir -p "$root/etc/postgresql-common/createcluster.d"
+  echo 'create_main_cluster = false' >"$root/etc/postgresql-common/createcluster.d/no.conf"
+  apt_get "$1" install postgresql
+}
+
+start_older_agent() {
+  at "$1" sh -e -s "$1" "${address[$1]}" <<'END'
+home=/var/lib/postgresql/rale
+install -d -o postgres -g postgres -m 700 $home
+install -o postgres -g postgres -m 600 /usr/lib/rale/postgresql/examples/pg_hba.conf $home
+sed -i -e "s/^node =.*/node = $1/" -e "s/^host =.*/host = $2/" \
+  -e "s|^rale =.*|rale = unix:/run/rale/raled.sock 10.0.0.$((3 - ${2##*.})):7401 10.0.0.3:7401|" \
+  -e "s|^bin_directory =.*|bin_directory = $(echo /usr/lib/postgresql/*/bin)|" /etc/rale/rale-pg.conf
+install -o postgres -g postgres -m 600 /dev/null $home/pgpass
+echo '*:*:*:replicator:secret' >>$home/pgpass
+systemctl enable --quiet --now rale-pg
+END
+}
+
+older() {
+  local machine started checksum load
+  say "three machines run the package of $from"
+  boot "${machines[@]}"
+  everywhere install_older
+  for machine in "${machines[@]}"; do
+    logged pg1 ralectrl --server 10.0.0.1 ADD "${address[$machine]##*.}" "$machine" "${address[$machine]}" 7400 7401
+  done
+  start_older_agent pg1
+  within 60 sql pg1 "alter role replicator password 'secret'"
+  start_older_agent pg2
+  sql pg1 "create role app login password 'secret'; grant create on schema public to app"
+  start_inserts 'host=10.0.0.1,10.0.0.2 user=app dbname=postgres target_session_attrs=read-write
+    connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1'
+  synchronous
+  checksum=$(configuration pg1) started=$(start_time pg1)
+
+  say 'clients write, and all three are upgraded at once'
+  mkfifo "$work/end"
+  java -Xmx256m -cp 'ralectrl/target/test-classes:ralectrl/target/ralectrl.jar:ralectrl/target/test-lib/*' \
+    org.rale.process.chaos.UpgradeLoad 1000 7401 "${address[@]}" <"$work/end" &
+  load=$!
+  exec 9>"$work/end"
+  within 20 at pg1 ralectrl --server 10.0.0.1 GET upgrade/0/0/1
+  # A question of dpkg about a configuration file would fail, since there is no input.
+  everywhere apt_get install "$package"
+  exec 9>&-
+  wait "$load" || fail 'the clients noticed'
+  for machine in "${machines[@]}"; do current "$machine" raled || fail "$machine still runs the older version"; done
+  [[ $(configuration pg1) == "$checksum" ]] || fail 'the upgrade changed the configuration'
+  [[ $(start_time pg1) == "$started" ]] || fail 'the upgrade restarted PostgreSQL'
+  current pg1 rale-pg || said pg1 'rale-pg switchover'
+
+  say 'the agents are replaced: the standby, a switchover, the former primary'
+  logged pg2 sh -c 'systemctl stop rale-pg && systemctl start rale-pg'
+  synchronous
+  within 30 at witness sh -c 'rale-pg status | grep "pg2: sync standby"'
+  logged pg1 rale-pg switchover
+  inserts_go_on
+  logged pg1 sh -c 'systemctl stop rale-pg && systemctl start rale-pg'
+  synchronous
+  logged witness rale-pg status
+  no_row_lost
+}

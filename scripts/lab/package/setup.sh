@@ -1,0 +1,85 @@
+# shellcheck shell=bash
+# Follows docs/SETUP.md, from bare machines to a failover and the replaced machine.
+# shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
+
+page=docs/SETUP.md
+
+# tokens MACHINE: those that the last command there printed.
+tokens() { grep -o 'rale1[a-z0-9]*' "$work/output.$1"; }
+
+set_up() {
+  local start seconds found
+  boot "${machines[@]}"
+  start=$SECONDS commands=0
+  follow $page 'Install the packages'
+  said witness 'ralectrl INIT'
+  said witness 'ralectrl JOIN'
+  follow $page 'Form the cluster' 1
+  mapfile -t found < <(tokens pg1)
+  value[token@pg2]=${found[0]-} value[token@witness]=${found[1]-}
+  follow $page 'Form the cluster' 2
+  follow $page 'Start PostgreSQL'
+  seconds=$((SECONDS - start))
+  say "the set-up took $commands commands and $seconds s"
+  ((commands <= 12 && seconds < 300)) || fail 'at most 12 commands and five minutes are allowed'
+
+  value[password]=secret
+  follow $page 'Connect'
+  copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
+  start_inserts "$(grep -A 2 '^host=' $page)"
+  synchronous
+  protected
+  no_clone_failed
+}
+
+# Fails unless the store, replication and clients use TLS and refuse to do without it or without a login.
+protected() {
+  local machine
+  [[ $(client <<<'select ssl from pg_stat_ssl where pid = pg_backend_pid()') == t ]] || fail 'the client has no TLS'
+  answers "$(primary)" 'select bool_and(ssl) from pg_stat_replication join pg_stat_ssl using (pid)' t \
+    || fail 'replication has no TLS'
+  refused 'no encryption' client_with sslmode=disable
+  refused 'password authentication failed' client_with password=wrong
+  for machine in "${machines[@]}"; do
+    logged witness openssl s_client -connect "${address[$machine]}:7401" -CAfile /var/lib/rale/tls/ca.crt -verify_return_error
+  done
+  refused TLS at witness bash -c 'exec 3<>/dev/tcp/10.0.0.1/7401 && echo "GET a" >&3 && timeout 10 head -n 1 <&3; false'
+  refused 'log in\|login' at witness setpriv --reuid nobody --regid nogroup --clear-groups env -C / HOME=/ \
+    ralectrl --server 10.0.0.1 --tls-ca-file /mnt/client/ca.crt GET a
+}
+client_with() { connection="$connection $1" client <<<'select 1'; }
+
+# refused PATTERN COMMAND...: the command must fail, with that in its output.
+refused() {
+  local output
+  ! output=$("${@:2}" 2>&1) && grep -qi -e "$1" <<<"$output" && return
+  fail "${*:2} was not refused with \"$1\": $output"
+}
+
+no_clone_failed() {
+  local machine
+  for machine in pg1 pg2; do
+    logged $machine journalctl --no-pager -u rale-pg
+    said $machine 'rale-pg\['
+    ! grep -i 'clone failed' "$work/output.$machine" || fail "a clone failed on $machine"
+  done
+}
+
+failover() {
+  [[ $(primary) == pg1 ]] || fail 'pg1 is not the primary'
+  say 'pg1, the primary, loses power during inserts'
+  discard pg1
+  inserts_go_on
+  follow $page 'Watch a failover'
+  said pg2 'pg2'
+  [[ $(primary) == pg2 ]] || fail 'pg2 is not the primary'
+  no_row_lost
+
+  boot pg1
+  follow $page 'Replace the machine' 1
+  value[token@pg1]=$(tokens pg2)
+  follow $page 'Replace the machine' 2
+  healthy
+  protected
+  no_clone_failed
+}
