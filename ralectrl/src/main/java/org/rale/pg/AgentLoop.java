@@ -66,8 +66,7 @@ final class AgentLoop {
     this.inbox = inbox;
     this.log = log;
     store = new StoreThreads(settings, log);
-    Path scripts = Path.of(System.getProperty(SCRIPTS, "."));
-    server = LocalServer.open(settings, scripts, log, inbox.queue::add, this::cluster);
+    server = LocalServer.open(settings, scripts(), log, inbox.queue::add, this::cluster);
     roster = new RosterFile(settings.dataDirectory(), log);
     health = new HealthPort(Uptime::now, server::frozen, log);
     try {
@@ -125,6 +124,10 @@ final class AgentLoop {
       loop.server.close();
     }
     return code;
+  }
+
+  static Path scripts() {
+    return Path.of(System.getProperty(SCRIPTS, "."));
   }
 
   /** The guard stops a primary at its deadline, unless the next agent takes over before. */
@@ -229,7 +232,7 @@ final class AgentLoop {
 
   /** Reads the cluster for the checks at the start; returns null if no raled answers. */
   private @Nullable ClusterState cluster() {
-    try (StoreChannel channel = new StoreChannel(settings.store(), log)) {
+    try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), log)) {
       return new ClusterStore(channel, settings.cluster()).read();
     } catch (Failure e) {
       return null;
@@ -252,8 +255,8 @@ final class AgentLoop {
           postgres
               + old.file()
               + " needs a restart of rale-pg: a reload changes only rale and its files,"
-              + " synchronous_mode, the two timeouts, maximum_lag, passfile, may_lead,"
-              + " http_port, clone_command and the hooks");
+              + " synchronous_mode, the two timeouts, maximum_lag, passfile, replication_*_file,"
+              + " may_lead, http_port, clone_command and the hooks");
     }
     try {
       health.configure(read);
@@ -261,7 +264,7 @@ final class AgentLoop {
       return new Reloading(old, postgres + "not rale-pg's: " + e.text());
     }
     settings = read;
-    store.configure(read.store());
+    store.configure(read);
     return new Reloading(read, old.file() + " and PostgreSQL's configuration were reloaded");
   }
 

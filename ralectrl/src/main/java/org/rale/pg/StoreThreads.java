@@ -25,8 +25,9 @@ import org.rale.pg.store.StoreWatch;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * The agent's threads that talk to raled: one makes the exchanges, one watches the keys, and two
- * try the endpoints that are not in use. No method waits for raled, except {@link #revoke}.
+ * The agent's threads that talk to raled: one makes the exchanges, one watches the keys, two try
+ * the endpoints that are not in use, and one follows raled's members. No method waits for raled,
+ * except {@link #revoke}.
  */
 final class StoreThreads {
   private static final Duration WATCH = Duration.ofSeconds(5);
@@ -36,12 +37,14 @@ final class StoreThreads {
   private static final long RECHECK_MS = 8000;
 
   private static final long RETURN_MS = 1000;
+  private static final long MEMBERS_MS = 3000;
   private static final long REVOKE_MS = 5000;
 
   private final String cluster;
   private final Consumer<String> log;
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final Semaphore reconfigured = new Semaphore(0);
+  private volatile Settings settings;
   private volatile StoreChannel channel;
   private volatile List<String> warnings = List.of();
 
@@ -55,7 +58,8 @@ final class StoreThreads {
   StoreThreads(Settings settings, Consumer<String> log) {
     this.cluster = settings.cluster();
     this.log = log;
-    channel = new StoreChannel(settings.store(), log);
+    this.settings = settings;
+    channel = new StoreChannel(settings.storeWithMembers(), log);
     store = new ClusterStore(request -> channel.ask(request), cluster);
   }
 
@@ -75,6 +79,15 @@ final class StoreThreads {
           }
         });
     repeat("endpoints", this::checkEndpoints);
+    MemberWatch members = new MemberWatch(log);
+    repeat(
+        "members",
+        () -> {
+          Thread.sleep(MEMBERS_MS);
+          if (members.update(settings)) {
+            reconnect();
+          }
+        });
     repeat(
         "first-endpoint",
         () -> {
@@ -128,11 +141,18 @@ final class StoreThreads {
   }
 
   /** Uses these endpoints and credentials from the next exchange on. */
-  void configure(StoreSettings settings) {
+  void configure(Settings reloaded) {
+    settings = reloaded;
+    reconnect();
+  }
+
+  /** The caller reads the file, so that no disk can delay an exchange. */
+  private synchronized void reconnect() {
+    StoreSettings current = settings.storeWithMembers();
     tasks.add(
         () -> {
           channel.close();
-          channel = new StoreChannel(settings, log);
+          channel = new StoreChannel(current, log);
           reconfigured.release();
         });
   }

@@ -20,6 +20,7 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
     SettingsFile filled =
         file.orElse("node", "none").orElse("host", "none").orElse("data_directory", "/none");
     Settings settings = Settings.of(filled, /* skipPlaceholders= */ true);
-    return new ClientSettings(path, settings.cluster(), file.text("node"), settings.store());
+    return new ClientSettings(
+        path, settings.cluster(), file.text("node"), settings.storeWithMembers());
   }
 }

@@ -2,6 +2,7 @@ package org.rale.pg.config;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -9,12 +10,16 @@ import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.tls.TlsFiles;
 
 /**
  * All settings of an agent. docs/POSTGRESQL.md explains each. Names and paths are checked to need
  * no quoting; {@code listenAddresses} and the three commands are arbitrary text.
  *
  * @param file rale-pg.conf, as it was named
+ * @param serverTls null if PostgreSQL's own configuration decides on TLS
+ * @param replicationTls null if connections to the other servers don't verify them
+ * @param members null if only the endpoints in {@code store} are used
  * @param onPromote a shell command; empty if unset, as are the next two
  */
 public record Settings(
@@ -29,6 +34,8 @@ public record Settings(
     String superuser,
     String replicationUser,
     @Nullable Path passfile,
+    @Nullable TlsFiles serverTls,
+    @Nullable TlsFiles replicationTls,
     @Nullable Path hbaFile,
     @Nullable Path watchdog,
     String onPromote,
@@ -36,7 +43,8 @@ public record Settings(
     String cloneCommand,
     Policy policy,
     SlotLimits slots,
-    StoreSettings store) {
+    StoreSettings store,
+    @Nullable MembersFile members) {
 
   /** The agent must have time to wait for a second, and for one attempt that fails. */
   private static final long MIN_RENEWAL_MS = 3000;
@@ -48,11 +56,25 @@ public record Settings(
    */
   public static Settings read(Path path) throws Failure {
     SettingsFile file = SettingsFile.read(path);
-    Settings settings = of(file, /* skipPlaceholders= */ false);
+    Settings settings = of(file);
     if (!Files.isExecutable(settings.binDirectory.resolve("postgres"))) {
       throw file.invalid("there is no PostgreSQL in bin_directory, " + settings.binDirectory);
     }
+    for (String prefix : List.of("ssl", "replication")) {
+      for (String suffix : List.of("_ca_file", "_cert_file", "_key_file")) {
+        var unused = file.readable(prefix + suffix);
+      }
+    }
     return settings;
+  }
+
+  /**
+   * Checks the settings, but not whether PostgreSQL and its certificates are there.
+   *
+   * @throws Failure with exit code 2 if a setting is missing or invalid
+   */
+  public static Settings of(SettingsFile file) throws Failure {
+    return of(file, /* skipPlaceholders= */ false);
   }
 
   static Settings of(SettingsFile file, boolean skipPlaceholders) throws Failure {
@@ -66,6 +88,7 @@ public record Settings(
               + state
               + ", lies in data_directory, which is copied and replaced: put it beside it");
     }
+    Path members = file.optionalPath("rale_members_file");
     return new Settings(
         file.file(),
         cluster,
@@ -78,6 +101,8 @@ public record Settings(
         file.name("superuser"),
         file.name("replication_user"),
         file.optionalPath("passfile"),
+        tls(file, "ssl", "ssl_cert_file"),
+        tls(file, "replication", "replication_ca_file"),
         file.optionalPath("hba_file"),
         file.text("watchdog").equals("off") ? null : file.optionalPath("watchdog"),
         file.text("on_promote"),
@@ -85,7 +110,25 @@ public record Settings(
         file.text("clone_command"),
         policy,
         SlotLimits.of(file),
-        StoreSettings.of(file, skipPlaceholders));
+        StoreSettings.of(file, skipPlaceholders),
+        members == null ? null : new MembersFile(members));
+  }
+
+  private static @Nullable TlsFiles tls(SettingsFile file, String prefix, String required)
+      throws Failure {
+    Path authorities = file.optionalPath(prefix + "_ca_file");
+    Path certificate = file.optionalPath(prefix + "_cert_file");
+    Path key = file.optionalPath(prefix + "_key_file");
+    if ((certificate == null) != (key == null)) {
+      throw file.invalid("set both %1$s_cert_file and %1$s_key_file, or neither".formatted(prefix));
+    }
+    if (authorities == null && certificate == null) {
+      return null;
+    }
+    if (file.text(required).isEmpty()) {
+      throw file.invalid("the other %s_*_file settings need %s".formatted(prefix, required));
+    }
+    return new TlsFiles(authorities, certificate, key);
   }
 
   private static Policy policy(SettingsFile file) throws Failure {
@@ -153,23 +196,62 @@ public record Settings(
     return policy.address();
   }
 
+  /** Returns {@link #store}, with the members of raled that are on file. */
+  public StoreSettings storeWithMembers() {
+    return members == null ? store : store.with(members.read());
+  }
+
+  /** Returns libpq's parameters for the replication role's login, with these further ones. */
+  public String replicationLogin(String parameters) {
+    StringBuilder login = new StringBuilder("user=" + replicationUser + " " + parameters);
+    if (passfile != null) {
+      login.append(" passfile=").append(passfile);
+    }
+    if (replicationTls != null) {
+      login.append(" sslmode=verify-full sslrootcert=").append(replicationTls.authorities());
+      if (replicationTls.certificate() != null) {
+        login.append(" sslcert=").append(replicationTls.certificate());
+        login.append(" sslkey=").append(replicationTls.key());
+      }
+    }
+    return login.toString();
+  }
+
+  /** Returns PostgreSQL's settings for {@link #serverTls}, each as {@code name=value}. */
+  public List<String> sslOptions() {
+    if (serverTls == null) {
+      return List.of();
+    }
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                "ssl=on",
+                "ssl_cert_file=" + serverTls.certificate(),
+                "ssl_key_file=" + serverTls.key()));
+    if (serverTls.authorities() != null) {
+      options.add("ssl_ca_file=" + serverTls.authorities());
+    }
+    return options;
+  }
+
   /** Returns, in one line, the settings that can't change while PostgreSQL runs. */
   public String fixed() {
     return String.join(
-        " ",
-        cluster,
-        node(),
-        dataDirectory.toString(),
-        binDirectory.toString(),
-        address().host(),
-        Integer.toString(address().port()),
-        listenAddresses,
-        socketDirectory.toString(),
-        stateDirectory.toString(),
-        Long.toString(policy.ttlMs() / 1000),
-        Long.toString(policy.fenceMarginMs()),
-        superuser,
-        watchdog == null ? "off" : watchdog.toString(),
-        replicationUser);
+            " ",
+            cluster,
+            node(),
+            dataDirectory.toString(),
+            binDirectory.toString(),
+            address().host(),
+            Integer.toString(address().port()),
+            listenAddresses,
+            socketDirectory.toString(),
+            stateDirectory.toString(),
+            Long.toString(policy.ttlMs() / 1000),
+            Long.toString(policy.fenceMarginMs()),
+            superuser,
+            watchdog == null ? "off" : watchdog.toString(),
+            replicationUser)
+        + (serverTls == null ? "" : " " + String.join(" ", sslOptions()));
   }
 }

@@ -21,7 +21,7 @@ import org.rale.settings.EditorText;
 import org.rale.settings.Problem;
 
 /** The values in rale-pg.conf, with their defaults. Each getter checks the form of its value. */
-final class SettingsFile {
+public final class SettingsFile {
   private static final int MAX_BYTES = 1 << 20;
 
   private static final Map<String, String> DEFAULTS =
@@ -41,6 +41,7 @@ final class SettingsFile {
           Map.entry("rale_cert_file", ""),
           Map.entry("rale_key_file", ""),
           Map.entry("rale_login_file", ""),
+          Map.entry("rale_members_file", ""),
           Map.entry("ttl", "10"),
           Map.entry("fence_margin", "1500"),
           Map.entry("synchronous_mode", "off"),
@@ -52,6 +53,12 @@ final class SettingsFile {
           Map.entry("superuser", "postgres"),
           Map.entry("replication_user", "replicator"),
           Map.entry("passfile", ""),
+          Map.entry("replication_ca_file", ""),
+          Map.entry("replication_cert_file", ""),
+          Map.entry("replication_key_file", ""),
+          Map.entry("ssl_ca_file", ""),
+          Map.entry("ssl_cert_file", ""),
+          Map.entry("ssl_key_file", ""),
           Map.entry("hba_file", ""),
           Map.entry("watchdog", "off"),
           Map.entry("on_promote", ""),
@@ -68,8 +75,20 @@ final class SettingsFile {
     this.values = values;
   }
 
-  static SettingsFile read(Path file) throws Failure {
-    SettingsFile settings = new SettingsFile(file, new HashMap<>(DEFAULTS));
+  /** Returns what a file with these settings would contain. */
+  public static SettingsFile of(Path file, Map<String, String> given) {
+    Map<String, String> values = new HashMap<>(DEFAULTS);
+    values.putAll(given);
+    return new SettingsFile(file, values);
+  }
+
+  /**
+   * Reads a file.
+   *
+   * @throws Failure with exit code 2 if it can't be read, or has bad syntax or an unknown key
+   */
+  public static SettingsFile read(Path file) throws Failure {
+    SettingsFile settings = of(file, Map.of());
     List<Problem> problems = new ArrayList<>();
     List<ConfigText.Line> lines = ConfigText.parse(file.toString(), settings.content(), problems);
     if (!problems.isEmpty()) {
@@ -124,6 +143,11 @@ final class SettingsFile {
     return file;
   }
 
+  /** Returns the value of every setting, unchecked. */
+  public Map<String, String> values() {
+    return Map.copyOf(values);
+  }
+
   String text(String key) {
     return Objects.requireNonNull(values.get(key), key);
   }
@@ -167,6 +191,15 @@ final class SettingsFile {
 
   @Nullable Path optionalPath(String key) throws Failure {
     return text(key).isEmpty() ? null : path(key);
+  }
+
+  /** Like {@link #optionalPath}, for a file that this process must be able to read. */
+  @Nullable Path readable(String key) throws Failure {
+    Path path = optionalPath(key);
+    if (path != null && !Files.isReadable(path)) {
+      throw invalid(key + ": " + System.getProperty("user.name") + " can't read " + path);
+    }
+    return path;
   }
 
   Failure wrong(String key, String expected) {

@@ -46,7 +46,14 @@ public record StoreSettings(
     return new StoreSettings(List.copyOf(endpoints), tls(file), login(file));
   }
 
-  private static boolean isEndpoint(String word) {
+  /** Returns these settings with further endpoints, which are tried after the present ones. */
+  public StoreSettings with(List<String> more) {
+    Set<String> all = new LinkedHashSet<>(endpoints);
+    all.addAll(more);
+    return new StoreSettings(List.copyOf(all), tls, login);
+  }
+
+  static boolean isEndpoint(String word) {
     if (word.startsWith(UNIX + "/")) {
       return word.length() > UNIX.length() + 1;
     }
@@ -58,9 +65,9 @@ public record StoreSettings(
   }
 
   private static @Nullable TlsFiles tls(SettingsFile file) throws Failure {
-    Path authorities = readable(file, "rale_ca_file");
-    Path certificate = readable(file, "rale_cert_file");
-    Path key = readable(file, "rale_key_file");
+    Path authorities = file.readable("rale_ca_file");
+    Path certificate = file.readable("rale_cert_file");
+    Path key = file.readable("rale_key_file");
     Path secret = key != null ? key : certificate;
     if (secret != null) {
       if (authorities == null) {
@@ -72,7 +79,7 @@ public record StoreSettings(
   }
 
   private static AccessRequest.@Nullable Login login(SettingsFile file) throws Failure {
-    Path path = readable(file, "rale_login_file");
+    Path path = file.readable("rale_login_file");
     if (path == null) {
       return null;
     }
@@ -88,14 +95,6 @@ public record StoreSettings(
       throw file.invalid("rale_login_file: USER:PASSWORD is expected in " + path);
     }
     return new AccessRequest.Login(line.substring(0, colon), new Secret(line.substring(colon + 1)));
-  }
-
-  private static @Nullable Path readable(SettingsFile file, String key) throws Failure {
-    Path path = file.optionalPath(key);
-    if (path != null && !Files.isReadable(path)) {
-      throw file.invalid(key + ": " + System.getProperty("user.name") + " can't read " + path);
-    }
-    return path;
   }
 
   /** The remedy leaves the file to the agent's user, even if root runs a command. */

@@ -13,6 +13,8 @@ import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.jobs.Source;
+import org.rale.ralectrl.tls.TlsFiles;
+import org.rale.settings.FileStamp;
 
 /** The routine work that may be slow, and so runs in the background. The visit thread starts it. */
 final class Chores {
@@ -24,8 +26,10 @@ final class Chores {
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
+  private final Interval certificateInterval = new Interval(5000);
   private final Interval slotInterval = new Interval(3000);
   private List<String> warnings = List.of();
+  private List<FileStamp> certificates = List.of();
   private boolean confirmed;
   private volatile boolean reloadWanted;
 
@@ -64,6 +68,9 @@ final class Chores {
     if (monitor == null || !(server instanceof Server.Running state)) {
       return;
     }
+    if (!(server instanceof Server.Unavailable) && certificateInterval.due()) {
+      watchCertificates();
+    }
     if (reloadWanted) {
       reloadWanted = false;
       monitor.postmaster().reload();
@@ -78,6 +85,19 @@ final class Chores {
         && slotInterval.due()
         && !host.data().autoConf().isManaged(SlotSettings.SLOT_NAME)) {
       start("check primary_slot_name", () -> checkSlotName(source));
+    }
+  }
+
+  /** The first look reloads too, since a renewal may have happened while no agent ran. */
+  private void watchCertificates() {
+    TlsFiles tls = host.settings().serverTls();
+    List<FileStamp> now = tls == null ? List.of() : FileStamp.of(tls.paths());
+    if (!now.equals(certificates)) {
+      if (!certificates.isEmpty()) {
+        host.log("the files for TLS have changed: PostgreSQL's configuration is reloaded");
+      }
+      certificates = now;
+      reloadWanted = true;
     }
   }
 

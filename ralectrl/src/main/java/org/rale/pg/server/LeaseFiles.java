@@ -101,7 +101,7 @@ final class LeaseFiles {
         Long.toString(lease.term()),
         Integer.toString(lease.required()),
         list.isEmpty() ? "-" : list,
-        host.login(PARAMETERS));
+        host.settings().replicationLogin(PARAMETERS));
   }
 
   /** Returns a warning for each standby that has not answered for long. One thread may call it. */

@@ -170,6 +170,7 @@ final class Starter {
     if (settings.policy().fast()) {
       options.add("track_activities=on");
     }
+    options.addAll(settings.sslOptions());
     String ttl = settings.policy().ttlMs() + "ms";
     options.addAll(
         List.of(

@@ -63,6 +63,55 @@ class SettingsTest {
   }
 
   @Test
+  void certificatesReachLibpqAndTheServer() throws Exception {
+    Path pem = Files.createFile(home.resolve("pem"));
+    Settings plain = Settings.read(file("passfile = /p\n"));
+    Settings settings =
+        Settings.read(
+            file(
+                """
+                replication_ca_file = %1$s
+                replication_cert_file = %1$s
+                replication_key_file = %1$s
+                ssl_cert_file = %1$s
+                ssl_key_file = %1$s
+                """
+                    .formatted(pem)));
+
+    assertThat(plain.replicationLogin("a=b")).isEqualTo("user=replicator a=b passfile=/p");
+    assertThat(plain.sslOptions()).isEmpty();
+    assertThat(settings.replicationLogin("a=b"))
+        .isEqualTo(
+            "user=replicator a=b sslmode=verify-full sslrootcert=%1$s sslcert=%1$s sslkey=%1$s"
+                .formatted(pem));
+    assertThat(settings.sslOptions())
+        .containsExactly("ssl=on", "ssl_cert_file=" + pem, "ssl_key_file=" + pem);
+    assertThat(settings.fixed()).isNotEqualTo(plain.fixed());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ssl_cert_file = /a, set both ssl_cert_file and ssl_key_file",
+    "ssl_ca_file = /a, need ssl_cert_file",
+    "replication_cert_file = /a;replication_key_file = /b, need replication_ca_file",
+    "replication_ca_file = /missing, can't read /missing",
+  })
+  void refusesAnIncompleteSetOfCertificates(String lines, String message) {
+    assertThatThrownBy(() -> Settings.read(file(lines.replace(';', '\n'))))
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void membersOnFileFollowTheEndpoints() throws Exception {
+    Path members = home.resolve("members");
+    Path conf = file("rale = b:1\nrale_members_file = " + members + "\n");
+    assertThat(ClientSettings.read(conf).store().endpoints()).containsExactly("b:1");
+
+    Files.writeString(members, "a:1\r\nb:1\nunix:/tmp/x\n$(x):1\n\n c:2\n");
+    assertThat(ClientSettings.read(conf).store().endpoints()).containsExactly("b:1", "a:1", "c:2");
+  }
+
+  @Test
   void slotLimitsHavePostgresUnits() throws Exception {
     assertThat(Settings.read(file("")).slots()).isEqualTo(new SlotLimits(1 << 30, 1_800_000));
     assertThat(Settings.read(file("slot_size = 64\nslot_timeout = 90\n")).slots())

@@ -123,14 +123,12 @@ public final class Host {
 
   /** Returns a connection string for the replication role, with these further parameters. */
   public String conninfo(Address source, String parameters) {
-    return "host=" + source.host() + " port=" + source.port() + " " + login(parameters);
-  }
-
-  /** Like {@link #conninfo}, but without host and port. */
-  public String login(String parameters) {
-    Path passfile = settings.passfile();
-    return ("user=" + settings.replicationUser() + " " + parameters)
-        + (passfile == null ? "" : " passfile=" + passfile);
+    return "host="
+        + source.host()
+        + " port="
+        + source.port()
+        + " "
+        + settings.replicationLogin(parameters);
   }
 
   /** Returns a setting as PostgreSQL reads it from its configuration files. */

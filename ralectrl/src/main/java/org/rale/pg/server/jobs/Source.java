@@ -141,6 +141,10 @@ public final class Source {
           passfile == null
               ? "set passfile in " + host.settings().file() + " to a file with its password"
               : "correct its password in passfile, " + passfile + ", which must have mode 0600";
+    } else if (error.contains("certificate")
+        || error.contains("SSL error")
+        || error.contains("support SSL")) {
+      advice = "check the replication_*_file settings here, and the ssl_*_file settings there";
     } else if (error.contains("pg_hba.conf")) {
       advice =
           "add a line for %s to pg_hba.conf there"

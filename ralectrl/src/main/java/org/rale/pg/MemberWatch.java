@@ -1,0 +1,73 @@
+package org.rale.pg;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.config.MembersFile;
+import org.rale.pg.config.Settings;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.store.StoreChannel;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.NodeInfo;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** Keeps rale_members_file current. Only one thread may use it. */
+final class MemberWatch {
+  private final Consumer<String> log;
+  private @Nullable Settings used;
+  private @Nullable StoreChannel channel;
+  private String problem = "";
+
+  MemberWatch(Consumer<String> log) {
+    this.log = log;
+  }
+
+  /** Asks raled for its members, and returns whether the file has changed. */
+  boolean update(Settings settings) {
+    MembersFile file = settings.members();
+    List<NodeInfo> members = file == null ? List.of() : ask(settings);
+    List<String> addresses = MembersFile.addresses(members);
+    if (file == null || addresses.isEmpty() || addresses.equals(file.read())) {
+      return false;
+    }
+    try {
+      Disk.replace(file.path(), MembersFile.text(members));
+    } catch (IOException e) {
+      String text = "rale-pg can't update rale_members_file: " + Problem.of(e).text();
+      if (!text.equals(problem)) {
+        log.accept(text);
+      }
+      problem = text;
+      return false;
+    }
+    log.accept("the members of raled are now " + String.join(" ", addresses));
+    problem = "";
+    used = null;
+    return true;
+  }
+
+  /** Returns none if no raled answers, which the exchanges report. */
+  private List<NodeInfo> ask(Settings settings) {
+    if (channel == null || !settings.equals(used)) {
+      if (channel != null) {
+        channel.close();
+      }
+      channel = new StoreChannel(settings.storeWithMembers(), warning -> {});
+      used = settings;
+    }
+    try {
+      // The read passes over a raled that is cut off or was removed, and has an outdated list.
+      channel.ask(new Request.Keys(Bytes.utf8(ClusterStore.prefix(settings.cluster())), 1));
+      return channel.ask(new Request.ListNodes()) instanceof Response.Nodes list
+          ? list.nodes()
+          : List.of();
+    } catch (Failure e) {
+      return List.of();
+    }
+  }
+}
