@@ -9,6 +9,7 @@ import org.rale.InstalledFiles;
 import org.rale.pg.cli.Arguments;
 import org.rale.pg.cli.Commands;
 import org.rale.pg.cli.Terminal;
+import org.rale.pg.setup.Setup;
 import org.rale.ralectrl.Preloader;
 import org.rale.ralectrl.Ralectrl;
 import org.rale.ralectrl.output.ExitCode;
@@ -38,6 +39,8 @@ public final class Main {
       return AgentLoop.run(arguments.config(), terminal.out());
     } else if (arguments.verb().startsWith("_")) {
       return ShellAgent.answer(arguments, terminal.out());
+    } else if (arguments.verb().equals("setup")) {
+      code = Setup.run(arguments, terminal, AgentLoop.scripts());
     } else if (arguments.verb().equals("--help")) {
       terminal.out().print(Arguments.USAGE);
     } else if (arguments.verb().equals("--version")) {

@@ -2,6 +2,7 @@ package org.rale.pg.cli;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import org.rale.ralectrl.output.Failure;
  *
  * @param verb the command, or {@code --help} or {@code --version}
  * @param to the value of --to; empty if it is not given, as is {@code node}
+ * @param setup the values of the options that only setup has, by option
  */
 public record Arguments(
     String verb,
@@ -23,13 +25,19 @@ public record Arguments(
     boolean all,
     boolean json,
     boolean force,
-    boolean yes) {
+    boolean yes,
+    Map<String, String> setup) {
 
   /** The text of --help, from which the manual page and the completions are made. */
   public static final String USAGE =
       """
       Usage: rale-pg --config FILE COMMAND
 
+        setup [--yes] [--adopt DIRECTORY] [--output json]
+                                 makes this machine a database server, after ralectrl INIT or JOIN. The
+                                 first server creates or adopts the database, and the others clone it.
+                                 It can be repeated. It asks before it stops a PostgreSQL, unless --yes
+                                 is given
         run                      starts and supervises this node's PostgreSQL. SIGTERM stops both, SIGHUP
                                  reloads, and SIGUSR1 ends only the agent, for a restart
         status [--output json]   shows the primary, the lag of each standby, and any problems
@@ -53,6 +61,18 @@ public record Arguments(
 
         --config FILE            the settings, key = value. The default is RALE_PG_CONFIG in the
                                  environment, or else /etc/rale/rale-pg.conf
+        --raled-config FILE      for setup: the configuration of this machine's raled
+        --cluster NAME           for setup: the database cluster (main)
+        --node NODE              for setup: this server's name (that of its raled)
+        --host ADDRESS           for setup: where the others reach this server (at its raled's address)
+        --port NUMBER            for setup: PostgreSQL's port (5432)
+        --directory DIRECTORY    for setup: the place for keys and data (/var/lib/postgresql/rale)
+        --bin-directory DIRECTORY
+                                 for setup: PostgreSQL's programs (the cluster's version, or the newest)
+        --certificates DIRECTORY
+                                 for setup: certificates to use if raled lacks its authority's key
+        --passfile FILE          for setup: replication uses the password in this file, in libpq's
+                                 format, and not certificates
         --version                prints the version
 
       docs/POSTGRESQL.md describes the guarantees and each setting. The exit code is 0 on success, 1 on
@@ -60,10 +80,12 @@ public record Arguments(
       none does, and 1 if no raled answers. For check it is 0 for OK, 1 for WARNING and 2 for CRITICAL.
       """;
 
-  private static final String DEFAULT_CONFIG = "/etc/rale/rale-pg.conf";
+  /** The package's rale-pg.conf. */
+  public static final String DEFAULT_CONFIG = "/etc/rale/rale-pg.conf";
 
   private static final List<String> VERBS =
       List.of(
+          "setup",
           "run",
           "status",
           "check",
@@ -82,11 +104,23 @@ public record Arguments(
   private static final Map<String, List<String>> OPTIONS =
       Map.of(
           "--to", List.of("switchover", "failover"),
-          "--node", List.of("restart", "reload", "forget"),
+          "--node", List.of("restart", "reload", "forget", "setup"),
           "--all", List.of("restart", "reload"),
-          "--output", List.of("status", "check", "history"),
+          "--output", List.of("status", "check", "history", "setup"),
           "--force", List.of("switchover"),
-          "--yes", List.of("failover", "adopt"));
+          "--yes", List.of("failover", "adopt", "setup"));
+
+  private static final Set<String> SETUP_OPTIONS =
+      Set.of(
+          "--adopt",
+          "--raled-config",
+          "--cluster",
+          "--host",
+          "--port",
+          "--directory",
+          "--bin-directory",
+          "--certificates",
+          "--passfile");
 
   private static final Set<String> FLAGS = Set.of("--all", "--force", "--yes");
 
@@ -104,10 +138,12 @@ public record Arguments(
       String word = words.get(index);
       if (word.equals("-h") || word.equals("--help") || word.equals("--version")) {
         String request = word.equals("-h") ? "--help" : word;
-        return new Arguments(request, Path.of(""), "", "", false, false, false, false);
+        return new Arguments(request, Path.of(""), "", "", false, false, false, false, Map.of());
       } else if (FLAGS.contains(word)) {
         given.put(word, word);
-      } else if (word.equals("--config") || OPTIONS.containsKey(word)) {
+      } else if (word.equals("--config")
+          || OPTIONS.containsKey(word)
+          || SETUP_OPTIONS.contains(word)) {
         if (++index == words.size()) {
           throw wrong(word + " needs a value");
         }
@@ -125,15 +161,20 @@ public record Arguments(
     given.remove("--to", "");
     given.remove("--node", "");
     check(verb, given);
+    Map<String, String> setup = new HashMap<>(given);
+    setup
+        .entrySet()
+        .removeIf(each -> !SETUP_OPTIONS.contains(each.getKey()) || each.getValue().isEmpty());
     return new Arguments(
         verb,
-        config(config != null ? config : defaultConfig),
+        config(config != null ? config : defaultConfig, verb),
         given.getOrDefault("--to", ""),
         given.getOrDefault("--node", ""),
         given.containsKey("--all"),
         given.containsKey("--output"),
         given.containsKey("--force"),
-        given.containsKey("--yes"));
+        given.containsKey("--yes"),
+        Map.copyOf(setup));
   }
 
   private static void check(String verb, Map<String, String> given) throws Failure {
@@ -141,7 +182,7 @@ public record Arguments(
       throw wrong(verb.isEmpty() ? "which command?" : "there is no command \"" + verb + "\"");
     }
     for (String option : given.keySet()) {
-      List<String> verbs = OPTIONS.getOrDefault(option, List.of());
+      List<String> verbs = OPTIONS.getOrDefault(option, List.of("setup"));
       if (!verbs.contains(verb)) {
         throw wrong(option + " is for " + String.join(", ", verbs));
       }
@@ -160,11 +201,11 @@ public record Arguments(
     }
   }
 
-  private static Path config(@Nullable String name) throws Failure {
+  private static Path config(@Nullable String name, String verb) throws Failure {
     if (name != null && !name.isEmpty()) {
       return Path.of(name);
     }
-    if (Files.notExists(Path.of(DEFAULT_CONFIG))) {
+    if (!verb.equals("setup") && Files.notExists(Path.of(DEFAULT_CONFIG))) {
       throw wrong(
           "--config FILE is missing, RALE_PG_CONFIG is not set, and there is no " + DEFAULT_CONFIG);
     }

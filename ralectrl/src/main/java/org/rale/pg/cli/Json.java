@@ -6,10 +6,10 @@ import java.util.StringJoiner;
 import org.rale.ralectrl.output.Output;
 
 /** Builds a JSON object on one line. An empty text and a negative number become null. */
-final class Json {
+public final class Json {
   private final StringJoiner members = new StringJoiner(",", "{", "}");
 
-  Json text(String name, String value) {
+  public Json text(String name, String value) {
     return add(name, value.isEmpty() ? "null" : Output.quoted(value));
   }
 
@@ -17,11 +17,11 @@ final class Json {
     return add(name, value < 0 ? "null" : Long.toString(value));
   }
 
-  Json bool(String name, boolean value) {
+  public Json bool(String name, boolean value) {
     return add(name, Boolean.toString(value));
   }
 
-  Json texts(String name, List<String> values) {
+  public Json texts(String name, List<String> values) {
     StringJoiner array = new StringJoiner(",", "[", "]");
     for (String value : values) {
       array.add(Output.quoted(value));

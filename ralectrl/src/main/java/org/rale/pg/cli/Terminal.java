@@ -25,7 +25,7 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
   }
 
   /** Writes a line to standard error. */
-  void note(String text) {
+  public void note(String text) {
     err.println("rale-pg: " + Output.printable(text));
   }
 
@@ -34,7 +34,7 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
    *
    * @throws Failure unless the answer is "yes"
    */
-  void confirm(String question) throws Failure {
+  public void confirm(String question) throws Failure {
     err.print(question + " Type yes to continue: ");
     err.flush();
     String answer;

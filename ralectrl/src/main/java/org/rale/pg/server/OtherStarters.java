@@ -26,7 +26,7 @@ import org.rale.pg.server.host.Runner;
  * Finds anything else that starts PostgreSQL on the data directory. Such a server would accept
  * writes beside the primary, at the next boot if not now.
  */
-final class OtherStarters {
+public final class OtherStarters {
   private static final List<Path> UNIT_DIRECTORIES =
       Stream.of("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
           .map(prefix -> Path.of(prefix, "systemd/system"))
@@ -57,13 +57,12 @@ final class OtherStarters {
         checkDebianCluster(directory, enabled);
       }
     }
-    for (String unit : enabled) {
-      if (isData(dataOf(unit))) {
-        throw new Problem(
-            ("%s starts PostgreSQL on %s at boot, and it would accept writes beside the primary."
-                    + " Run as root: systemctl disable --now %s")
-                .formatted(unit, data, unit));
-      }
+    List<String> units = unitsStarting(data);
+    if (!units.isEmpty()) {
+      throw new Problem(
+          ("%s starts PostgreSQL on %s at boot, and it would accept writes beside the primary."
+                  + " Run as root: systemctl disable --now %s")
+              .formatted(units.get(0), data, units.get(0)));
     }
     long pid = otherPostmaster();
     if (pid > 0) {
@@ -78,6 +77,11 @@ final class OtherStarters {
                   + " End it, and rale-pg starts it: %s")
               .formatted(data, pid, stop));
     }
+  }
+
+  /** Returns the enabled units of systemd that start PostgreSQL on this data directory. */
+  public static List<String> unitsStarting(Path data) {
+    return enabledUnits().stream().filter(unit -> isData(dataOf(unit), data)).toList();
   }
 
   /** Returns the ID of a running postmaster that no rale-pg has started; 0 if there is none. */
@@ -123,7 +127,7 @@ final class OtherStarters {
     Runner.Output output =
         new Runner(host).run(30, postgres, "-C", "data_directory", "-D", directory.toString());
     // PostgreSQL can't start with a configuration that it can't read.
-    if (!output.succeeded() || !isData(output.last())) {
+    if (!output.succeeded() || !isData(output.last(), data)) {
       return;
     }
     if (start.equals("manual")
@@ -140,7 +144,7 @@ final class OtherStarters {
             .formatted(version, name, data, startConf, start, version, name, startConf));
   }
 
-  private boolean isData(String path) {
+  private static boolean isData(String path, Path data) {
     return path.startsWith("/") && Disk.real(Path.of(path)).equals(Disk.real(data));
   }
 

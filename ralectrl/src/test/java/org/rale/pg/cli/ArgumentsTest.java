@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +19,9 @@ class ArgumentsTest {
   @Test
   void optionsMayStandAnywhere() throws Exception {
     assertThat(parse("--to pg2 switchover --force --output text --config a"))
-        .isEqualTo(new Arguments("switchover", Path.of("a"), "pg2", "", false, false, true, false));
+        .isEqualTo(
+            new Arguments(
+                "switchover", Path.of("a"), "pg2", "", false, false, true, false, Map.of()));
     assertThat(parse("status").config()).isEqualTo(Path.of("default.conf"));
     assertThat(parse("--config a _clone db1 5432").verb()).isEqualTo("_clone");
   }
@@ -40,6 +43,7 @@ class ArgumentsTest {
           pause --output json | --output is for status
           failover --yes | failover needs --to
           failover --to pg2 --force | --force is for switchover
+          status --port 5433 | --port is for setup
           forget | forget needs --node
           """)
   void badUsageExitsWithTwo(String line, String message) {

@@ -8,7 +8,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Disk;
 
 /** Finds the superuser's password for the local socket, as libpq does. */
-final class Passfile {
+public final class Passfile {
   private Passfile() {}
 
   /** Returns the password; empty if there is none. */
@@ -37,7 +37,7 @@ final class Passfile {
    *
    * @param wanted the acceptable values for host, port, database and user
    */
-  static String find(String text, List<List<String>> wanted) {
+  public static String find(String text, List<List<String>> wanted) {
     for (String line : text.lines().toList()) {
       List<String> fields = split(line);
       boolean matches = !line.startsWith("#") && fields.size() > wanted.size();

@@ -1,0 +1,317 @@
+package org.rale.pg.setup;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.server.host.Disk;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.Secret;
+
+/** Makes the certificates, logins and rules with which the servers admit each other and clients. */
+record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Journal journal) {
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private static final String CLIENT_RULES =
+      """
+      local   all         all                 peer
+      local   replication all                 peer
+      %-7s all         all         all     scram-sha-256
+      """;
+
+  /** A certificate, by the prefix of its settings. */
+  private record Identity(String prefix, String kind, String name, String hosts) {}
+
+  /** The name of the replication role, of the client certificate, and of the role in raled. */
+  private String role() {
+    return "rale_" + draft.get("cluster");
+  }
+
+  private List<Identity> identities() {
+    return List.of(
+        new Identity("ssl", "server", draft.get("node") + "-postgresql", "=" + draft.get("host")),
+        new Identity("replication", "client", role(), ""));
+  }
+
+  /** Fails unless {@link #useCertificates} has what it needs. It changes nothing. */
+  void checkCertificates(@Nullable Path supplied) throws Failure {
+    if (!raled.hasTls()) {
+      throw Journal.failure(
+          "certificates need an authority, but this machine's raled has no TLS",
+          "Turn it on as SECURITY.md describes.");
+    }
+    List<String> files =
+        identities().stream()
+            .flatMap(each -> Stream.of(each.name + ".crt", each.name + ".key"))
+            .toList();
+    if (supplied == null
+        ? raled.authority() == null
+        : !files.stream().allMatch(file -> Files.isReadable(supplied.resolve(file)))) {
+      throw Journal.failure(
+          supplied == null
+              ? "PostgreSQL needs certificates, and this node lacks the authority's key"
+                  + " (tls_ca_key_file)"
+              : "a certificate or key is missing in " + supplied,
+          ("Where the authority is, run \"rale-certificates node DIR %s%s\" and, once for all"
+               + " servers, \"rale-certificates user DIR %s\". Copy %s to a directory here, and"
+               + " name that with --certificates. Or do without TLS for PostgreSQL: use --passfile"
+               + " on all servers.")
+              .formatted(
+                  identities().get(0).name,
+                  identities().get(0).hosts,
+                  role(),
+                  String.join(", ", files)));
+    }
+  }
+
+  /** One client certificate is the login to both the other servers and raled. */
+  void useCertificates(@Nullable Path supplied) throws Failure {
+    Path authority = supplied == null ? raled.authority() : null;
+    if (authority != null) {
+      joinGroupOfRaled();
+    }
+    Path ca = readableCa();
+    for (Identity identity : identities()) {
+      Path key = draft.home.resolve(identity.kind + ".key");
+      Path copy = draft.home.resolve(identity.kind + ".crt");
+      Path certificate = copy;
+      if (authority != null) {
+        certificate =
+            authority.resolve(
+                "pg-%s-%s-%s.crt"
+                    .formatted(draft.get("cluster"), draft.get("node"), identity.kind));
+        issue(identity, key, certificate);
+        if (!postgres.test("-r", certificate)) {
+          put(copy, raled.account().read(certificate));
+          certificate = copy;
+        }
+      } else {
+        Path directory = Objects.requireNonNull(supplied);
+        put(key, readSupplied(directory.resolve(identity.name + ".key")));
+        put(copy, readSupplied(directory.resolve(identity.name + ".crt")));
+      }
+      if (certificate.equals(copy)) {
+        journal.warn(
+            "the certificates in "
+                + draft.home
+                + " are not renewed automatically: replace them before they expire");
+      }
+      draft.set(identity.prefix + "_ca_file", ca);
+      draft.set(identity.prefix + "_cert_file", certificate);
+      draft.set(identity.prefix + "_key_file", key);
+    }
+    draft.set("rale_ca_file", ca);
+    draft.set("rale_cert_file", draft.get("replication_cert_file"));
+    draft.set("rale_key_file", draft.get("replication_key_file"));
+    admit(role(), null);
+  }
+
+  /**
+   * Restores what an existing rale-pg.conf needs from raled, which may have been installed again.
+   */
+  void repair() throws Failure {
+    Path authority = raled.authority();
+    for (Identity identity : identities()) {
+      Path certificate = draft.path(identity.prefix + "_cert_file");
+      if (authority != null && authority.equals(certificate.getParent())) {
+        joinGroupOfRaled();
+        Path key = draft.path(identity.prefix + "_key_file");
+        if (!Files.exists(certificate) || !Files.exists(key)) {
+          issue(identity, key, certificate);
+        }
+      }
+    }
+    if (draft.get("replication_user").equals(role())
+        && !draft.get("rale_cert_file").isEmpty()
+        && draft.get("rale_cert_file").equals(draft.get("replication_cert_file"))) {
+      admit(role(), null);
+    } else if (!draft.get("rale_login_file").isEmpty()) {
+      admitLoginOnFile();
+    }
+  }
+
+  private void joinGroupOfRaled() throws Failure {
+    String group = raled.account().group();
+    if (!group.isEmpty() && !group.equals("0") && !postgres.test("-r", raled.caFile())) {
+      Account.SELF.require("usermod", "-aG", group, postgres.name());
+      journal.changed("added the user " + postgres.name() + " to raled's group");
+    }
+  }
+
+  private Path readableCa() throws Failure {
+    Path ca = raled.caFile();
+    if (postgres.test("-r", ca) && Text.consistsOf(ca.toString(), "_./-")) {
+      return ca;
+    }
+    Path copy = draft.home.resolve("ca.crt");
+    put(copy, raled.account().read(ca));
+    return copy;
+  }
+
+  /** The key never leaves PostgreSQL's user, and the authority's never leaves raled's. */
+  private void issue(Identity identity, Path key, Path certificate) throws Failure {
+    Path checkout = scripts.resolveSibling("certificates");
+    String tool =
+        (Files.exists(checkout)
+                ? checkout
+                : scripts.resolve("../../../bin/rale-certificates").normalize())
+            .toString();
+    String publicKey = postgres.require(tool, "key", key.toString());
+    String name = Disk.name(certificate).replaceFirst("\\.crt$", "");
+    raled
+        .account()
+        .requirePiped(
+            publicKey,
+            tool,
+            "sign",
+            Disk.parent(certificate).toString(),
+            name,
+            identity.name + identity.hosts);
+    journal.changed("issued " + certificate);
+  }
+
+  /** A file that the user has named is read as its owner, who could have made it a link. */
+  private static String readSupplied(Path file) throws Failure {
+    try {
+      return Account.named(Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).getName()).read(file);
+    } catch (IOException e) {
+      throw Journal.failure("could not read " + file, "Check its name and permissions.");
+    }
+  }
+
+  /** Makes a password login to raled, and uses a password for replication. */
+  void usePasswords(@Nullable Path supplied) throws Failure {
+    draft.set("passfile", draft.home.resolve("pgpass"));
+    providePassfile(supplied);
+    String user = userIn(postgres.read(draft.path("passfile")));
+    draft.set("replication_user", user);
+    if (raled.hasTls()) {
+      draft.set("rale_ca_file", readableCa());
+    } else {
+      journal.warn(
+          "raled has no TLS, so its traffic and its logins can be read on the network: see"
+              + " SECURITY.md");
+    }
+    journal.warn(
+        "PostgreSQL gets no certificate: unless its own configuration has TLS, replication and"
+            + " clients are not encrypted");
+    draft.set("rale_login_file", draft.home.resolve("raled_login"));
+    if (!Files.exists(draft.path("rale_login_file"))) {
+      // A user of its own, because a new password for an existing one could lock out a primary.
+      put(draft.path("rale_login_file"), role() + "_" + randomHex(4) + ":" + randomHex(24) + "\n");
+    }
+    admitLoginOnFile();
+  }
+
+  /** A login that an administrator has made is left to the administrator. */
+  private void admitLoginOnFile() throws Failure {
+    String[] login = postgres.readIfPresent(draft.path("rale_login_file")).strip().split(":", 2);
+    if (login.length == 2 && login[0].matches(role() + "_[0-9a-f]{8}")) {
+      admit(login[0], new Secret(login[1]));
+    }
+  }
+
+  /** Fills the file that the setting passfile names: from the user's, or with a new password. */
+  void providePassfile(@Nullable Path supplied) throws Failure {
+    Path file = draft.path("passfile");
+    String given = supplied == null ? null : forLibpq(readSupplied(supplied));
+    if (given != null) {
+      var unused = userIn(given);
+    }
+    if (!Files.exists(file)) {
+      put(
+          file,
+          given != null
+              ? given
+              : "*:*:*:" + draft.get("replication_user") + ":" + randomHex(24) + "\n");
+    } else if (given != null && !given.equals(forLibpq(postgres.read(file)))) {
+      throw Journal.failure(
+          file + " exists, and differs from " + supplied, "Remove it, or leave out --passfile.");
+    }
+  }
+
+  /** libpq would take a byte order mark for a part of the host's name. */
+  static String forLibpq(String bytes) {
+    byte[] content = bytes.getBytes(StandardCharsets.ISO_8859_1);
+    boolean utf16 = bytes.startsWith("\u00ff\u00fe") || bytes.startsWith("\u00fe\u00ff");
+    byte[] utf8 =
+        utf16
+            ? new String(content, StandardCharsets.UTF_16).getBytes(StandardCharsets.UTF_8)
+            : content;
+    return new String(utf8, StandardCharsets.ISO_8859_1)
+        .replaceFirst("^\u00ef\u00bb\u00bf", "")
+        .replace("\r\n", "\n");
+  }
+
+  /** Returns the role of a passfile's first entry. */
+  static String userIn(String passfile) throws Failure {
+    Matcher entry =
+        Pattern.compile("(?m)^(?!#)(?:(?:\\\\.|[^:\\\\\\n])*:){3}([^:\\n]+):.").matcher(passfile);
+    if (!entry.find()) {
+      throw Failure.usage(
+          "the passfile has no entry", "Write a line such as *:*:*:replicator:PASSWORD");
+    }
+    return entry.group(1).equals("*") ? "replicator" : entry.group(1);
+  }
+
+  private static String randomHex(int count) {
+    byte[] bytes = new byte[count];
+    RANDOM.nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  private void admit(String user, @Nullable Secret password) throws Failure {
+    String cluster = draft.get("cluster");
+    if (raled.admit(user, password, role(), cluster)) {
+      journal.changed(
+          "gave raled's user %s the keys below %s".formatted(user, ClusterStore.prefix(cluster)));
+    }
+  }
+
+  /** The rules name no address, so they hold for every machine that is added later. */
+  String replicationRules() {
+    boolean certificates = !draft.get("replication_cert_file").isEmpty();
+    return """
+    # The servers of the cluster, for replication and pg_rewind. Keep these rules first.
+    %1$-7s replication %2$-11s all     %3$s
+    %1$-7s postgres    %2$-11s all     %3$s
+    """
+        .formatted(
+            certificates ? "hostssl" : "host",
+            draft.get("replication_user"),
+            certificates ? "cert" : "scram-sha-256");
+  }
+
+  /** Writes the file that becomes pg_hba.conf of a new database. */
+  void provideRules() throws Failure {
+    draft.set("hba_file", draft.home.resolve("initial_pg_hba.conf"));
+    Path file = draft.path("hba_file");
+    if (file.isAbsolute() && !Files.exists(file)) {
+      String clients =
+          CLIENT_RULES.formatted(draft.get("ssl_cert_file").isEmpty() ? "host" : "hostssl");
+      put(file, replicationRules() + "\n# Clients.\n" + clients);
+    } else if (draft.fresh && !postgres.read(file).contains(replicationRules())) {
+      throw Journal.failure(
+          file + " exists, and lacks the rules for replication", "Remove it, and run this again.");
+    }
+  }
+
+  /** Writes one of the set-up's own files, which only PostgreSQL's user may read. */
+  void put(Path file, String text) throws Failure {
+    if (!postgres.readIfPresent(file).equals(text)) {
+      postgres.write(file, text, /* secret= */ true);
+      journal.changed("wrote " + file);
+    }
+  }
+}

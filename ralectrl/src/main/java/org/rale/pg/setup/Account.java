@@ -1,0 +1,192 @@
+package org.rale.pg.setup;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * A user of the operating system. Root touches a service's files only through programs that run as
+ * the service's user, so that a link which that user has planted gains nothing.
+ *
+ * @param group the number of the primary group; empty for the user of this process
+ */
+record Account(String name, String group, String home) {
+  static final Account SELF = new Account(Host.user(), "", System.getProperty("user.home", "/"));
+
+  /** As long as the unit allows for a shutdown checkpoint, which is the longest step. */
+  private static final String LIMIT_SECONDS = "3600";
+
+  /** Comes first, because the caller's PATH may lack usermod, or have another "install". */
+  private static final String SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
+
+  private static final int MAX_BYTES = 16 << 20;
+
+  private static final Set<String> INHERITED =
+      Set.of("LD_LIBRARY_PATH", "RALE_PG_JAVA_OPTS", "RALE_CERTIFICATE_DAYS", "TZ");
+
+  /**
+   * How a program ended.
+   *
+   * @param out its standard output, a character for each byte, since files may have any encoding
+   */
+  record Result(int code, String out, String error) {
+    boolean succeeded() {
+      return code == 0;
+    }
+  }
+
+  static boolean isRoot() {
+    return SELF.name.equals("root");
+  }
+
+  /** Returns the user with this name if root can become it, and otherwise {@link #SELF}. */
+  static Account named(String name) throws Failure {
+    if (!isRoot() || name.equals(SELF.name)) {
+      return SELF;
+    }
+    String[] entry = SELF.run("getent", "passwd", name).out().split(":", -1);
+    if (entry.length < 6) {
+      throw Journal.failure("there is no user " + name, "Install PostgreSQL, then run this again.");
+    }
+    return new Account(entry[0], entry[3], entry[5]);
+  }
+
+  /** Prepares a process without a terminal, and without the caller's settings for libpq. */
+  ProcessBuilder process(List<String> command) {
+    List<String> words = new ArrayList<>(List.of("setsid"));
+    if (!group.isEmpty()) {
+      words.addAll(List.of("setpriv", "--reuid", name, "--regid", group, "--init-groups"));
+    }
+    words.addAll(command);
+    ProcessBuilder builder = new ProcessBuilder(words).directory(new File("/"));
+    Map<String, String> environment = builder.environment();
+    String path = SYSTEM_PATH + ":" + environment.getOrDefault("PATH", "/usr/local/bin");
+    environment.keySet().retainAll(INHERITED);
+    environment.putAll(Map.of("PATH", path, "HOME", home, "USER", name, "LC_ALL", "C"));
+    environment.put("JAVA_HOME", System.getProperty("java.home"));
+    return builder;
+  }
+
+  Result run(String... command) throws Failure {
+    return pipe("", command);
+  }
+
+  /** Runs a program with this standard input, a byte for each character. */
+  Result pipe(String input, String... command) throws Failure {
+    List<String> words = new ArrayList<>(List.of("timeout", LIMIT_SECONDS));
+    words.addAll(List.of(command));
+    try {
+      Process process = process(words).start();
+      CompletableFuture<byte[]> error =
+          CompletableFuture.supplyAsync(() -> drain(process.getErrorStream()));
+      try (OutputStream stdin = process.getOutputStream()) {
+        stdin.write(input.getBytes(StandardCharsets.ISO_8859_1));
+      } catch (IOException ignored) {
+        // The program has ended early, and its exit code and message say why.
+      }
+      String out = new String(drain(process.getInputStream()), StandardCharsets.ISO_8859_1);
+      String said =
+          new String(error.join(), StandardCharsets.UTF_8).strip().replaceAll("\\s+", " ");
+      return new Result(process.onExit().join().exitValue(), out, said);
+    } catch (IOException e) {
+      throw Journal.failure(
+          "could not run " + command[0] + ": " + e.getMessage(), "Install util-linux.");
+    }
+  }
+
+  private static byte[] drain(InputStream stream) {
+    try (stream) {
+      return stream.readNBytes(MAX_BYTES);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Runs a program that must succeed, and returns its output. */
+  String require(String... command) throws Failure {
+    return requirePiped("", command);
+  }
+
+  String requirePiped(String input, String... command) throws Failure {
+    Result result = pipe(input, command);
+    if (!result.succeeded()) {
+      throw Journal.failure(
+          "\"%s\" failed as user %s: %s".formatted(String.join(" ", command), name, result.error()),
+          "Correct that, and run rale-pg setup again.");
+    }
+    return result.out();
+  }
+
+  /** Applies a condition of test(1), such as {@code -r}. */
+  boolean test(String condition, Path file) throws Failure {
+    return run("test", condition, file.toString()).succeeded();
+  }
+
+  String read(Path file) throws Failure {
+    return require("cat", "--", file.toString());
+  }
+
+  /** Returns the text of a file; empty if it can't be read. */
+  String readIfPresent(Path file) throws Failure {
+    return Disk.exists(file) ? run("cat", "--", file.toString()).out() : "";
+  }
+
+  /**
+   * Creates or replaces a file atomically and durably.
+   *
+   * @param secret whether only the owner may read it
+   */
+  void write(Path file, String text, boolean secret) throws Failure {
+    String next = file + ".new";
+    String create = "rm -f \"$1\" && umask \"$2\" && dd of=\"$1\" conv=excl,fsync status=none";
+    requirePiped(text, "sh", "-c", create, "sh", next, secret ? "077" : "022");
+    // In a step of its own, because the first one also succeeds if this process dies meanwhile.
+    String rename = "mv -T \"$1\" \"$2\" && sync \"${2%/*}/\"";
+    require("sh", "-c", rename, "sh", next, file.toString());
+  }
+
+  /** Makes a private directory for this user, and returns whether it was missing. */
+  boolean createDirectory(Path directory) throws Failure {
+    boolean missing = !Files.isDirectory(directory);
+    if (missing
+        && !run("install", "-d", "-m", "700", directory.toString()).succeeded()
+        && isRoot()
+        && onlyRootControls(directory)) {
+      SELF.require("install", "-d", "-m", "700", "-o", name, "-g", group, directory.toString());
+    }
+    if (!test("-w", directory)) {
+      throw Journal.failure(
+          "the user %s can't write in %s".formatted(name, directory),
+          "Run as root: install -d -o %s -m 700 %s".formatted(name, directory));
+    }
+    return missing;
+  }
+
+  private static boolean onlyRootControls(Path directory) {
+    for (Path each = directory; each != null; each = each.getParent()) {
+      try {
+        if (Disk.exists(each)
+            && !Files.getAttribute(each, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(0)) {
+          return false;
+        }
+      } catch (IOException e) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,170 @@
+package org.rale.pg.setup;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.server.host.Disk;
+import org.rale.ralectrl.output.Failure;
+
+/** Checks an existing database, and prepares it for the agent. It stays where it is. */
+record Adoption(Database database) {
+  private static final int MIN_WAL_SENDERS = 5;
+
+  /** Settings that name places outside the data directory, which the other servers lack. */
+  private static final Pattern PLACES =
+      Pattern.compile(
+          "(?im)^[ \\t]*(data_directory|stats_temp_directory|(hba|ident|external_pid)_file)\\b");
+
+  /** Files that are written one by one, or that only Debian's tools read. */
+  private static final Set<String> NOT_COPIED =
+      Set.of(
+          "postgresql.conf",
+          "postgresql.auto.conf",
+          "pg_hba.conf",
+          "pg_ident.conf",
+          "start.conf",
+          "pg_ctl.conf",
+          "environment");
+
+  /**
+   * Fails if rale-pg could not run the database. It changes nothing.
+   *
+   * @param mayBeStandby whether it is known to be, or to have been, part of the cluster
+   */
+  void check(boolean mayBeStandby) throws Failure {
+    Account postgres = database.postgres();
+    Path data = database.data();
+    if (!mayBeStandby && Files.exists(data.resolve("standby.signal"))) {
+      throw refusal("it is a standby", "Run rale-pg setup on its primary first.");
+    }
+    if (database.setting("wal_level").equals("minimal")
+        || "minimal".equals(database.control().get("wal_level setting"))
+        || Text.number(database.setting("max_wal_senders")) < MIN_WAL_SENDERS) {
+      throw refusal(
+          "standbys need wal_level = replica or logical, and max_wal_senders = 5 or more",
+          "Set them in %s/postgresql.conf, and restart PostgreSQL."
+              .formatted(database.configuration()));
+    }
+    Path parent = Disk.parent(data);
+    String devices = postgres.require("stat", "-c", "%d", data.toString(), parent.toString());
+    if (devices.lines().distinct().count() > 1 || !postgres.test("-w", parent)) {
+      throw refusal(
+          "a clone is made beside the data directory and then renamed, so that can't be a mount point, and %s must be able to write in %s"
+              .formatted(postgres.name(), parent),
+          "Move the data into a subdirectory, or change the owner of " + parent + ".");
+    }
+    if (database.isRunning()) {
+      Account.Result session = database.query("postgres", "show is_superuser");
+      if (!session.out().strip().equals("on")) {
+        throw refusal(
+            "the agent needs a superuser's session as %s without a password (%s)"
+                .formatted(
+                    postgres.name(),
+                    session.succeeded() ? "that role is no superuser" : session.error()),
+            "Put \"local all %s peer\" first in pg_hba.conf, and reload PostgreSQL."
+                .formatted(postgres.name()));
+      }
+    }
+  }
+
+  private Failure refusal(String reason, String hint) {
+    return Journal.failure(database + " can't be adopted: " + reason, hint);
+  }
+
+  /** Returns whether clients may rely on a certificate or an authority of its own. */
+  boolean hasOwnTls() throws Failure {
+    return database.setting("ssl").equals("on")
+        && !(database.setting("ssl_cert_file").contains("snakeoil")
+            && database.setting("ssl_ca_file").isEmpty());
+  }
+
+  /** Says what the administrator has to provide on the other servers. */
+  void warn(Journal journal) throws Failure {
+    List<String> needed = new ArrayList<>();
+    String libraries = database.setting("shared_preload_libraries");
+    if (!libraries.isEmpty()) {
+      needed.add("the libraries " + libraries);
+    }
+    String text = database.postgres().read(database.configuration().resolve("postgresql.conf"));
+    Pattern.compile("(?im)^[ \\t]*include\\w*[ \\t=]*'(/[^']*)'")
+        .matcher(text)
+        .results()
+        .forEach(include -> needed.add(include.group(1)));
+    if (hasOwnTls()) {
+      needed.add("a certificate in " + database.setting("ssl_cert_file") + ", with its key");
+    }
+    if (!needed.isEmpty()) {
+      journal.warn("every server needs what the configuration names: " + String.join("; ", needed));
+    }
+    journal.warn(
+        "the rules for clients in pg_hba.conf are kept: check that they admit your applications,"
+            + " and require TLS");
+  }
+
+  /** Completes the configuration in the data directory, and then stops the server. */
+  void carryOut(String replicationRules, Journal journal) throws Failure {
+    Account postgres = database.postgres();
+    Path data = database.data();
+    Path source = database.configuration();
+    if (!source.equals(data)) {
+      for (String file :
+          postgres
+              .require("find", "-L", source.toString(), "-type", "f", "-printf", "%P\\n")
+              .lines()
+              .toList()) {
+        if (!NOT_COPIED.contains(file)) {
+          String text = postgres.read(source.resolve(file));
+          put(data.resolve(file), file.endsWith(".conf") ? withoutPlaces(text) : text, journal);
+        }
+      }
+    }
+    String rules = postgres.read(Path.of(database.setting("hba_file")));
+    put(
+        data.resolve("pg_hba.conf"),
+        rules.contains(replicationRules) ? rules : replicationRules + "\n" + rules,
+        journal);
+    put(
+        data.resolve("pg_ident.conf"),
+        postgres.readIfPresent(Path.of(database.setting("ident_file"))),
+        journal);
+    String settings = withoutPlaces(postgres.read(source.resolve("postgresql.conf")));
+    String keep = "\nwal_keep_size = '256MB'\n";
+    boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
+    put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, journal);
+
+    Database moved = new Database(postgres, database.programs(), data, data, null);
+    for (String name : List.of("data_directory", "hba_file", "ident_file")) {
+      Path place = Path.of(moved.setting(name));
+      if (!Disk.real(place).startsWith(data)) {
+        throw refusal(
+            "%s is still %s".formatted(name, place),
+            "Remove that setting from postgresql.auto.conf, or from the included file that has"
+                + " it.");
+      }
+    }
+    database.retire(journal);
+  }
+
+  static String withoutPlaces(String configuration) {
+    return PLACES.matcher(configuration).replaceAll("#$0");
+  }
+
+  /** A file that is there already is kept as NAME.~1~, NAME.~2~ and so on. */
+  private void put(Path file, String text, Journal journal) throws Failure {
+    Account postgres = database.postgres();
+    boolean exists = Disk.exists(file);
+    if (exists && postgres.read(file).equals(text)) {
+      return;
+    }
+    if (exists) {
+      postgres.require("cp", "--force", "--backup=numbered", file.toString(), file.toString());
+    }
+    postgres.createDirectory(Disk.parent(file));
+    postgres.write(file, text, /* secret= */ true);
+    journal.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);
+  }
+}

@@ -1,0 +1,191 @@
+package org.rale.pg.setup;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.server.OtherStarters;
+import org.rale.pg.server.host.Disk;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * A database that was on this machine before rale-pg.
+ *
+ * @param configuration the directory with its postgresql.conf
+ * @param debian its directory below /etc/postgresql; null if Debian's tools don't know it
+ */
+record Database(
+    Account postgres, Installation programs, Path data, Path configuration, @Nullable Path debian) {
+  /** PostgreSQL's FirstNormalObjectId. The objects of initdb have lower OIDs. */
+  private static final long FIRST_USER_OID = 16384;
+
+  private static final String USER_OBJECTS =
+      """
+      select count(*) from (select oid from pg_database union all select oid from pg_roles
+        union all select oid from pg_namespace where nspname !~ '^pg_'
+        union all select oid from pg_tablespace union all select objid from pg_depend
+        union all select 16384 from pg_largeobject_metadata) objects where oid >= 16384;
+      """;
+
+  /** Returns the databases that Debian's and Red Hat's packages make. */
+  static List<Database> packaged(Account postgres) throws Failure {
+    List<Installation> installations = Installation.all(postgres);
+    List<Database> found = new ArrayList<>();
+    for (Path version : Installation.entries("/etc/postgresql", "")) {
+      for (Path directory : Installation.entries(version.toString(), "")) {
+        Installation programs = matching(installations, Disk.name(version));
+        if (programs == null) {
+          continue;
+        }
+        Account.Result place =
+            postgres.run(
+                programs.program("postgres"), "-C", "data_directory", "-D", directory.toString());
+        Path data = Disk.real(Path.of(place.out().strip()));
+        if (place.succeeded() && postgres.test("-O", data.resolve("PG_VERSION"))) {
+          // The configuration is copied into the data directory before the cluster is disabled.
+          boolean moved =
+              startOf(postgres, directory).equals("disabled")
+                  && Files.exists(data.resolve("postgresql.conf"));
+          found.add(new Database(postgres, programs, data, moved ? data : directory, directory));
+        }
+      }
+    }
+    List<Path> homes = new ArrayList<>(List.of(Path.of("/var/lib/pgsql")));
+    homes.addAll(Installation.entries("/var/lib/pgsql", ""));
+    for (Path home : homes) {
+      Path data = Disk.real(home.resolve("data"));
+      Installation programs =
+          matching(installations, postgres.readIfPresent(data.resolve("PG_VERSION")).strip());
+      if (programs != null && Files.exists(data.resolve("postgresql.conf"))) {
+        found.add(new Database(postgres, programs, data, data, null));
+      }
+    }
+    return found;
+  }
+
+  private static @Nullable Installation matching(List<Installation> installations, String version) {
+    return installations.stream()
+        .filter(each -> each.version() == Text.number(version))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static String startOf(Account postgres, Path debian) throws Failure {
+    String start = postgres.readIfPresent(debian.resolve("start.conf")).replaceAll("#.*|\\s", "");
+    return start.isEmpty() ? "auto" : start;
+  }
+
+  /** Returns a setting as the configuration files have it. */
+  String setting(String name) throws Failure {
+    return postgres
+        .require(programs.program("postgres"), "-C", name, "-D", configuration.toString())
+        .strip();
+  }
+
+  boolean isRunning() throws Failure {
+    return postgres.run(programs.program("pg_ctl"), "status", "-D", data.toString()).succeeded();
+  }
+
+  /** Returns whether it runs, or will after the next boot. */
+  boolean isActive() throws Failure {
+    return (debian != null && startOf(postgres, debian).equals("auto"))
+        || !units().isEmpty()
+        || isRunning();
+  }
+
+  private List<String> units() {
+    return OtherStarters.unitsStarting(data);
+  }
+
+  /** Runs SQL in the running server, as the agent would: over its socket, without a password. */
+  Account.Result query(String database, String sql) throws Failure {
+    List<String> lines = postgres.read(data.resolve("postmaster.pid")).lines().toList();
+    if (lines.size() < 5 || lines.get(4).isEmpty()) {
+      return new Account.Result(1, "", "it has no Unix-domain socket");
+    }
+    String socket = lines.get(4).replace("\\", "\\\\").replace("'", "\\'");
+    return programs.psql(
+        postgres,
+        "host='%s' port=%d dbname=%s".formatted(socket, Text.number(lines.get(3)), database),
+        sql);
+  }
+
+  /** Returns the fields that pg_controldata prints. */
+  Map<String, String> control() throws Failure {
+    Map<String, String> fields = new HashMap<>();
+    for (String line :
+        postgres
+            .require(programs.program("pg_controldata"), "-D", data.toString())
+            .lines()
+            .toList()) {
+      String[] parts = line.split(":", 2);
+      fields.put(parts[0], parts[parts.length - 1].strip());
+    }
+    return fields;
+  }
+
+  /** Returns true only if it is known to have nothing but what initdb made. */
+  boolean isEmpty() throws Failure {
+    if (isRunning()) {
+      return query("postgres", USER_OBJECTS).out().strip().equals("0")
+          && query("template1", USER_OBJECTS).out().strip().equals("0");
+    }
+    Map<String, String> control = control();
+    long nextOid = Text.number(control.getOrDefault("Latest checkpoint's NextOID", ""));
+    return "shut down".equals(control.get("Database cluster state"))
+        && nextOid > 0
+        && nextOid <= FIRST_USER_OID;
+  }
+
+  /** Keeps it from starting at boot, and then stops it. It deletes nothing. */
+  void retire(Journal journal) throws Failure {
+    if (debian != null && !startOf(postgres, debian).equals("disabled")) {
+      Path file = debian.resolve("start.conf");
+      String comments =
+          postgres.readIfPresent(file).replaceAll("(?m)^[ \\t]*[^#\\s].*\\n?", "").stripTrailing();
+      postgres.write(file, (comments + "\ndisabled\n").stripLeading(), /* secret= */ false);
+      journal.changed("disabled " + this + " in " + file);
+    }
+    for (String unit : units()) {
+      Account.SELF.require("systemctl", "disable", unit);
+      journal.changed("disabled " + unit);
+    }
+    if (isRunning()) {
+      journal.waiting("stopping " + this);
+      if (debian != null && Account.isRoot()) {
+        // It stops the unit too, which systemd would otherwise show as failed.
+        var unused =
+            Account.SELF.run(
+                "pg_ctlcluster", Disk.name(Disk.parent(debian)), Disk.name(debian), "stop");
+      }
+      if (isRunning()) {
+        postgres.require(
+            programs.program("pg_ctl"), "stop", "-m", "fast", "-t", "3600", "-D", data.toString());
+      }
+      journal.changed("stopped " + this);
+    }
+  }
+
+  /** Returns the shell commands that do what {@link #retire} does. */
+  String retirement() {
+    if (debian != null) {
+      return "pg_ctlcluster %s %s stop; echo disabled >%s/start.conf"
+          .formatted(Disk.name(Disk.parent(debian)), Disk.name(debian), debian);
+    }
+    return units().isEmpty()
+        ? "runuser -u %s -- %s stop -D %s"
+            .formatted(postgres.name(), programs.program("pg_ctl"), data)
+        : "systemctl disable --now " + String.join(" ", units());
+  }
+
+  @Override
+  public String toString() {
+    return debian == null
+        ? "the PostgreSQL in " + data
+        : "Debian's cluster " + Disk.name(Disk.parent(debian)) + "/" + Disk.name(debian);
+  }
+}

@@ -1,0 +1,169 @@
+package org.rale.pg.setup;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.SettingsFile;
+import org.rale.pg.server.host.Disk;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.NodeInfo;
+
+/** The settings of this server: those of an existing rale-pg.conf, or those of the one to come. */
+final class Draft {
+  /** How the SHA-256 of conf/package/rale-pg.conf begins, in each release. */
+  private static final Set<String> TEMPLATES =
+      Set.of("f93ef68472881b7f", "4156977284624753", "74e91baca0550f02");
+
+  /** The setting that each option gives. */
+  private static final Map<String, String> OPTIONS =
+      Map.of(
+          "--cluster",
+          "cluster",
+          "--node",
+          "node",
+          "--host",
+          "host",
+          "--port",
+          "port",
+          "--adopt",
+          "data_directory",
+          "--bin-directory",
+          "bin_directory");
+
+  private static final String HEADER =
+      """
+      # The settings of rale-pg on this machine. "rale-pg setup" wrote this file, and leaves it to you.
+      # POSTGRESQL.md, also in /usr/share/doc/rale, explains each setting. "rale-pg reload" applies changes.
+
+      """;
+
+  final Path file;
+
+  /** Whether the file has yet to be written. Only then can settings be changed. */
+  final boolean fresh;
+
+  /** The directory for keys and the like, and for the data of a new database. */
+  final Path home;
+
+  private final Map<String, String> values = new LinkedHashMap<>();
+
+  /**
+   * @param options by name, with absolute paths
+   * @throws Failure with exit code 2 if the settings are invalid, or contradict the options
+   */
+  Draft(Path file, Map<String, String> options, NodeInfo raled, Account postgres) throws Failure {
+    this.file = file;
+    fresh = !Files.exists(file) || isTemplate(file);
+    String cluster = options.getOrDefault("--cluster", "main");
+    String standard = "/var/lib/postgresql/rale" + (cluster.equals("main") ? "" : "-" + cluster);
+    String beside = file.toString().replaceFirst("\\.conf$", "") + ".d";
+    home = Path.of(options.getOrDefault("--directory", Account.isRoot() ? standard : beside));
+    if (fresh) {
+      choose(cluster, raled, postgres);
+    } else {
+      values.putAll(SettingsFile.read(file).values());
+    }
+    for (Map.Entry<String, String> option : OPTIONS.entrySet()) {
+      String given = options.get(option.getKey());
+      String key = option.getValue();
+      if (given != null && !fresh && !given.equals(get(key))) {
+        throw Failure.usage(
+            "%s has %s = %s, but %s is %s".formatted(file, key, get(key), option.getKey(), given),
+            "The set-up never changes that file: edit it, or move it away.");
+      } else if (given != null) {
+        set(key, given);
+      }
+    }
+    var unused = settings();
+  }
+
+  static boolean isTemplate(Path file) {
+    try {
+      byte[] hash =
+          MessageDigest.getInstance("SHA-256")
+              .digest(Disk.read(file).getBytes(StandardCharsets.UTF_8));
+      return TEMPLATES.contains(HexFormat.of().formatHex(hash, 0, 8));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
+  }
+
+  private void choose(String cluster, NodeInfo raled, Account postgres) throws Failure {
+    set("cluster", cluster);
+    set("node", raled.name().toLowerCase(Locale.ROOT));
+    set("host", raled.host());
+    set("port", "5432");
+    set("data_directory", home.resolve("data"));
+    set("bin_directory", "/usr/bin");
+    if (Service.isUnit(file)) {
+      set("state_directory", "/run/rale-pg");
+    }
+    if (!postgres.test("-w", Path.of("/var/run/postgresql"))) {
+      set("socket_directory", home);
+    }
+    if (!postgres.name().equals("postgres")) {
+      // Peer authentication needs the name of the system's user.
+      set("superuser", postgres.name());
+    }
+    set("synchronous_mode", "on");
+    set("failover", "fast");
+    set("rale", raled.host() + ":" + raled.dstorePort());
+    set("rale_members_file", home.resolve("raled_members"));
+    set("replication_user", "rale_" + cluster);
+  }
+
+  /** Returns a value; empty if a fresh draft lacks it. */
+  String get(String key) {
+    return values.getOrDefault(key, "");
+  }
+
+  Path path(String key) {
+    return Path.of(get(key));
+  }
+
+  /** Sets a value, unless the file exists. */
+  void set(String key, Object value) {
+    if (fresh) {
+      values.put(key, value.toString());
+    }
+  }
+
+  /** Returns the settings without the credentials for raled, whose files may not exist yet. */
+  Settings settings() throws Failure {
+    Map<String, String> checked = new HashMap<>(values);
+    checked.keySet().removeIf(key -> key.matches("rale_(ca|cert|key|login)_file"));
+    try {
+      return Settings.of(SettingsFile.of(file, checked));
+    } catch (Failure e) {
+      throw fresh
+          ? Failure.usage(
+              e.text().replace(file + ": ", ""),
+              "Choose another value with an option; see rale-pg --help.")
+          : Failure.usage(
+              e.text(), "The set-up never changes an edited file: complete it, or move it away.");
+    }
+  }
+
+  /** Writes the file, unless it exists. */
+  void save(Journal journal) throws Failure {
+    if (fresh) {
+      var unused = settings();
+      StringBuilder text = new StringBuilder(HEADER);
+      values.forEach((key, value) -> text.append(key + " = " + value + "\n"));
+      if (!Files.isDirectory(Disk.parent(file))) {
+        Account.SELF.require("install", "-d", Disk.parent(file).toString());
+      }
+      Account.SELF.write(file, text.toString(), /* secret= */ false);
+      journal.changed("wrote " + file);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package org.rale.pg.setup;
+
+import java.util.List;
+import java.util.Map;
+import org.rale.bytes.Bytes;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.cluster.Update;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/**
+ * The server whose set-up makes the database: the key {@code setup}. Only one set-up can write it,
+ * so a server that is about to adopt a database is not overtaken by one that would create it.
+ *
+ * @param certificates whether the standbys log in with certificates, and not with a password
+ * @param revision 0 if no set-up has begun
+ */
+record Founder(String node, boolean certificates, long revision) {
+  private static final String PATH = "setup";
+
+  static String key(String cluster) {
+    return ClusterStore.prefix(cluster) + PATH;
+  }
+
+  static Founder read(LocalRaled raled, String cluster) throws Failure {
+    try {
+      Response.Value found =
+          (Response.Value) raled.ask(new Request.Get(Bytes.utf8(key(cluster)), false));
+      Map<String, String> fields = Text.fields(found.value().toText());
+      String node = fields.getOrDefault("node", "");
+      return new Founder(
+          Text.isName(node) ? node : "another server",
+          "certificate".equals(fields.get("replication")),
+          found.revision());
+    } catch (Failure e) {
+      if (e.code() != ErrorCode.KEY_NOT_FOUND) {
+        throw e;
+      }
+      return new Founder("", false, 0);
+    }
+  }
+
+  /** Returns whether a server may make the cluster's database. */
+  boolean admits(String name, ClusterState state) {
+    return !state.has(Key.SYSTEM)
+        && (revision == 0
+            ? state.members().stream().allMatch(member -> member.name().equals(name))
+            : node.equals(name));
+  }
+
+  /** Makes a server the founder, and returns false if the key has changed since it was read. */
+  boolean claim(ClusterStore store, String name, boolean withCertificates) throws Failure {
+    if (node.equals(name) && certificates == withCertificates) {
+      return true;
+    }
+    String value =
+        "node=" + name + " replication=" + (withCertificates ? "certificate" : "password");
+    Update unchanged =
+        new Update(
+            List.of(
+                new Update.Condition(PATH, revision), new Update.Condition(Key.SYSTEM.path(), 0)),
+            List.of());
+    return store.write(unchanged.put(PATH, value, 0));
+  }
+}

@@ -1,0 +1,275 @@
+package org.rale.pg.setup;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cli.Arguments;
+import org.rale.pg.cli.Terminal;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.config.MembersFile;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.store.StoreChannel;
+import org.rale.ralectrl.commands.NodeConfiguration;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The command setup. Nothing is changed before all checks have passed and the user has agreed.
+ * rale-pg.conf is written before any database is stopped, so that a repetition continues with the
+ * same one.
+ */
+public final class Setup {
+  private static final Set<String> PATHS =
+      Set.of(
+          "--adopt",
+          "--raled-config",
+          "--directory",
+          "--bin-directory",
+          "--certificates",
+          "--passfile");
+
+  private final Arguments arguments;
+  private final Map<String, String> options;
+  private final Terminal terminal;
+  private final Journal journal;
+  private final Path scripts;
+  private final LocalRaled raled;
+  private final Account postgres;
+  private final Set<String> agreed = new HashSet<>();
+
+  /**
+   * The decisions of a set-up.
+   *
+   * @param founds whether this server makes the cluster's database
+   * @param certificates whether a new rale-pg.conf uses certificates, and not passwords
+   */
+  private record Plan(
+      Draft draft,
+      List<Installation> installations,
+      Survey survey,
+      Founder founder,
+      boolean founds,
+      boolean certificates) {}
+
+  private Setup(
+      Arguments arguments,
+      Map<String, String> options,
+      Terminal terminal,
+      Journal journal,
+      Path scripts,
+      LocalRaled raled)
+      throws Failure {
+    this.arguments = arguments;
+    this.options = options;
+    this.terminal = terminal;
+    this.journal = journal;
+    this.scripts = scripts.toAbsolutePath();
+    this.raled = raled;
+    this.postgres = Account.named("postgres");
+  }
+
+  /**
+   * Runs the command, and returns its exit code.
+   *
+   * @param scripts the directory with the launcher of rale-pg
+   */
+  public static int run(Arguments arguments, Terminal terminal, Path scripts)
+      throws Failure, InterruptedException {
+    Map<String, String> options = new HashMap<>(arguments.setup());
+    options.replaceAll(
+        (name, value) ->
+            PATHS.contains(name) ? Path.of(value).toAbsolutePath().normalize().toString() : value);
+    if (!arguments.node().isEmpty()) {
+      options.put("--node", arguments.node());
+    }
+    Journal journal = new Journal(terminal, arguments.json());
+    try (LocalRaled raled =
+        new LocalRaled(NodeConfiguration.read(path(options, "--raled-config"), System.getenv()))) {
+      Setup setup = new Setup(arguments, options, terminal, journal, scripts, raled);
+      Summary summary = setup.carryOut(setup.plan());
+      terminal
+          .out()
+          .print(arguments.json() ? summary.addTo(journal.json()) + "\n" : summary.text());
+      return ExitCode.DONE;
+    } catch (Failure e) {
+      if (arguments.json()) {
+        terminal.out().println(journal.json().text("error", StoreChannel.sentence(e)));
+      }
+      throw e;
+    }
+  }
+
+  private static @Nullable Path path(Map<String, String> options, String name) {
+    String value = options.get(name);
+    return value == null ? null : Path.of(value);
+  }
+
+  private Plan plan() throws Failure {
+    while (true) {
+      Draft draft =
+          new Draft(arguments.config().toAbsolutePath().normalize(), options, raled.self, postgres);
+      String cluster = draft.get("cluster");
+      ClusterStore store = new ClusterStore(raled, cluster);
+      ClusterState state = store.read();
+      Founder founder = Founder.read(raled, cluster);
+      boolean founds = founder.admits(draft.get("node"), state);
+      List<Installation> installations = installations(draft);
+      Survey survey =
+          new Service(draft, postgres, journal).isRunning()
+              ? Survey.ofRunning(draft, postgres)
+              : Survey.of(
+                  draft, options, postgres, installations, founds, state.get(Key.SYSTEM).value());
+      var unused = draft.settings();
+      boolean certificates = choosesCertificates(draft, survey, founder, founds);
+      if (draft.fresh && certificates) {
+        access(draft).checkCertificates(path(options, "--certificates"));
+      }
+      String question = survey.question();
+      if (!question.isEmpty() && !arguments.yes() && agreed.add(question)) {
+        terminal.confirm(question);
+      }
+      // If another set-up was faster, this server is to clone, which needs another plan.
+      if (!founds || founder.claim(store, draft.get("node"), certificates)) {
+        return new Plan(draft, installations, survey, founder, founds, certificates);
+      }
+    }
+  }
+
+  /** Returns the installations that this server may use. At least one is recent enough. */
+  private List<Installation> installations(Draft draft) throws Failure {
+    List<Installation> found;
+    if (draft.fresh && !options.containsKey("--bin-directory")) {
+      found = Installation.all(postgres);
+    } else {
+      Installation named = Installation.in(draft.path("bin_directory"), postgres);
+      if (named == null) {
+        throw Failure.usage(
+            "there is no PostgreSQL that %s can run in %s"
+                .formatted(postgres.name(), draft.get("bin_directory")),
+            draft.fresh
+                ? "Correct --bin-directory."
+                : "Correct bin_directory in " + draft.file + ".");
+      }
+      found = List.of(named);
+    }
+    var unused = Installation.choose(found, Installation.NEWEST);
+    return found;
+  }
+
+  private boolean choosesCertificates(Draft draft, Survey survey, Founder founder, boolean founds)
+      throws Failure {
+    if (options.containsKey("--passfile") && options.containsKey("--certificates")) {
+      throw Failure.usage("--passfile and --certificates exclude each other", "Leave one out.");
+    }
+    Adoption adoption = survey.adoption();
+    boolean certificates;
+    if (!draft.fresh) {
+      certificates = !draft.get("replication_cert_file").isEmpty();
+    } else if (!founds && founder.revision() != 0) {
+      certificates = founder.certificates();
+      if (options.containsKey(certificates ? "--passfile" : "--certificates")) {
+        throw Failure.usage(
+            "the servers of this cluster log in with "
+                + (certificates ? "certificates" : "a password"),
+            "Leave out " + (certificates ? "--passfile." : "--certificates."));
+      }
+    } else {
+      certificates =
+          options.containsKey("--certificates")
+              || (founds
+                  && raled.hasTls()
+                  && !options.containsKey("--passfile")
+                  && (adoption == null || !adoption.hasOwnTls()));
+    }
+    Path passfile = draft.fresh ? draft.home.resolve("pgpass") : draft.path("passfile");
+    if (!certificates
+        && !founds
+        && !options.containsKey("--passfile")
+        && passfile.isAbsolute()
+        && !Files.exists(passfile)) {
+      throw Journal.failure(
+          "the servers of this cluster log in to each other with a password",
+          "Copy the file that passfile names in rale-pg.conf on the primary, and name the copy with"
+              + " --passfile.");
+    }
+    return certificates;
+  }
+
+  private Access access(Draft draft) {
+    return new Access(draft, postgres, raled, scripts, journal);
+  }
+
+  private Summary carryOut(Plan plan) throws Failure, InterruptedException {
+    Draft draft = plan.draft();
+    Service service = new Service(draft, postgres, journal);
+    Waiting waiting =
+        new Waiting(
+            new ClusterStore(raled, draft.get("cluster")), draft, postgres, service, journal);
+    waiting.forName();
+    provideFiles(plan);
+    int version = plan.survey().version();
+    if (version == Installation.NEWEST && !plan.founds() && !service.isRunning()) {
+      version =
+          waiting.forPrimary(Installation.choose(plan.installations(), version), plan.founder());
+    }
+    Installation programs = Installation.choose(plan.installations(), version);
+    draft.set("bin_directory", programs.bin());
+    draft.save(journal);
+
+    Adoption adoption = plan.survey().adoption();
+    if (adoption != null) {
+      adoption.warn(journal);
+      adoption.carryOut(access(draft).replicationRules(), journal);
+    }
+    for (Database each : plan.survey().inTheWay()) {
+      each.retire(journal);
+    }
+    service.start(scripts.resolve("rale-pg"));
+    ClusterState state = waiting.forService();
+    if (!plan.certificates()
+        && !draft.get("passfile").isEmpty()
+        && state.holder().equals(draft.get("node"))) {
+      waiting.forPassword(programs);
+    }
+    if (raled.members.size() < 3) {
+      journal.warn(
+          "raled has fewer than three members, so no failover survives the loss of a machine: add"
+              + " more with ralectrl JOIN");
+    }
+    return new Summary(draft.settings(), state);
+  }
+
+  private void provideFiles(Plan plan) throws Failure {
+    Draft draft = plan.draft();
+    Path parent = Disk.parent(draft.path("data_directory"));
+    for (Path directory : draft.fresh ? List.of(draft.home, parent) : List.of(parent)) {
+      if (postgres.createDirectory(directory)) {
+        journal.changed("created " + directory);
+      }
+    }
+    Access access = access(draft);
+    if (!draft.fresh) {
+      access.repair();
+      if (!draft.get("passfile").isEmpty()) {
+        access.providePassfile(path(options, "--passfile"));
+      }
+    } else {
+      if (plan.certificates()) {
+        access.useCertificates(path(options, "--certificates"));
+      } else {
+        access.usePasswords(path(options, "--passfile"));
+      }
+      access.put(draft.path("rale_members_file"), MembersFile.text(raled.members));
+    }
+    if (plan.founds() && plan.survey().version() == Installation.NEWEST) {
+      access.provideRules();
+    }
+  }
+}

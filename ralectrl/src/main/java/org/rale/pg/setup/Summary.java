@@ -1,0 +1,119 @@
+package org.rale.pg.setup;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.rale.pg.cli.Json;
+import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.KnownServer;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Policy;
+import org.rale.ralectrl.tls.TlsFiles;
+
+/** What a finished set-up tells the user. */
+record Summary(Settings settings, ClusterState state) {
+  /** Without these, a client of a lost machine hangs long after the failover. */
+  private static final String TIMEOUTS =
+      "connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1";
+
+  private static final String GUARANTEE =
+      """
+      With synchronous_mode = on and failover = fast, a standby takes over about a second after the
+      primary is lost, and has every acknowledged commit. While no standby streams, the primary goes on
+      alone, and there is no failover until one has caught up. Commits that don't wait for the standby
+      (synchronous_commit = local or off) can be lost, and a primary whose machine was suspended can
+      serve stale reads for a moment; see FAILOVER.md.
+      """;
+
+  private boolean isPrimary() {
+    return state.holder().equals(settings.node());
+  }
+
+  private List<Address> servers() {
+    Map<String, Address> servers = new TreeMap<>(Map.of(settings.node(), settings.address()));
+    for (KnownServer server : state.servers()) {
+      if (server.address() != null) {
+        servers.putIfAbsent(server.name(), server.address());
+      }
+    }
+    return List.copyOf(servers.values());
+  }
+
+  private String caFile() {
+    TlsFiles tls = settings.replicationTls();
+    return tls == null ? "" : String.valueOf(tls.authorities());
+  }
+
+  /** Returns libpq's parameters that lead to the primary, without user and database. */
+  private String connection() {
+    List<Address> servers = servers();
+    return "host=%s port=%s target_session_attrs=read-write %s%s"
+        .formatted(
+            servers.stream().map(Address::host).collect(Collectors.joining(",")),
+            servers.stream().map(server -> "" + server.port()).collect(Collectors.joining(",")),
+            caFile().isEmpty() ? "" : "sslmode=verify-full sslrootcert=" + caFile() + " ",
+            TIMEOUTS);
+  }
+
+  Json addTo(Json json) {
+    return json.text("cluster", settings.cluster())
+        .text("node", settings.node())
+        .text("role", isPrimary() ? "primary" : "standby")
+        .text("primary", state.holder())
+        .text("data_directory", settings.dataDirectory().toString())
+        .text("passfile", Objects.toString(settings.passfile(), ""))
+        .text("ca_file", caFile())
+        .text("connection", connection());
+  }
+
+  String text() {
+    Policy policy = settings.policy();
+    StringBuilder text = new StringBuilder("\n" + settings.node());
+    text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());
+    text.append(" in the cluster " + settings.cluster() + ".\n\n");
+    text.append(
+        policy.mode() == Policy.Mode.ON && state.members().stream().allMatch(Member::fast)
+            ? GUARANTEE
+            : "The guarantees depend on synchronous_mode and failover of all servers: see"
+                + " POSTGRESQL.md.\n");
+    String as = Account.isRoot() ? "runuser -u postgres -- " : "";
+    Member leader = state.leader();
+    int port =
+        (leader == null || leader.address() == null ? settings.address() : leader.address()).port();
+    boolean usualSocket = settings.socketDirectory().equals(Path.of("/var/run/postgresql"));
+    String where =
+        (usualSocket || !isPrimary() ? "" : " -h " + settings.socketDirectory())
+            + (port == 5432 ? "" : " -p " + port);
+    text.append(
+        """
+
+        Create your application's role and database on %s:
+          %screateuser%s --pwprompt app
+          %screatedb%s --owner app app
+        This connection string follows the primary%s:
+          dbname=app user=app %s
+        """
+            .formatted(
+                state.holder(),
+                as,
+                where,
+                as,
+                where,
+                caFile().isEmpty() ? "" : " (copy " + caFile() + " to the client)",
+                connection()));
+    if (servers().size() == 1) {
+      text.append("\nNext, run rale-pg setup on another server");
+      text.append(
+          settings.passfile() == null
+              ? ""
+              : ", with --passfile and a copy of " + settings.passfile());
+      text.append(". It prints the string with both.\n");
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,195 @@
+package org.rale.pg.setup;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Text;
+import org.rale.pg.server.host.Disk;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * What a set-up has to do about the databases on this machine. Making it changes only the draft.
+ *
+ * @param adoption null if no database is adopted
+ * @param inTheWay the empty databases that hold the port
+ * @param version the major version of the local data; {@link Installation#NEWEST} if there are none
+ */
+record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version) {
+
+  /**
+   * @param founds whether this server makes the cluster's database
+   * @param system the system identifier of the cluster's database; empty if it has none
+   */
+  static Survey of(
+      Draft draft,
+      Map<String, String> options,
+      Account postgres,
+      List<Installation> installations,
+      boolean founds,
+      String system)
+      throws Failure {
+    boolean named = options.containsKey("--adopt");
+    boolean mayOffer = draft.fresh && founds && !named && !hasDatabase(draft);
+    List<Database> packaged = Database.packaged(postgres);
+    List<Database> inTheWay = new ArrayList<>();
+    List<Database> used = new ArrayList<>();
+    for (Database each : packaged) {
+      if (!each.data().equals(Disk.real(draft.path("data_directory"))) && each.isActive()) {
+        boolean offered = mayOffer && (!options.containsKey("--port") || holdsPort(each, draft));
+        if (offered && !each.isEmpty()) {
+          used.add(each);
+        } else {
+          inTheWay.add(each);
+        }
+      }
+    }
+    if (used.size() > 1) {
+      throw Journal.failure(
+          "this machine has several databases: "
+              + used.stream().map(each -> each.data().toString()).collect(Collectors.joining(", ")),
+          "Choose one with --adopt DIRECTORY, or make a new one with --port and a free port.");
+    } else if (used.size() == 1) {
+      draft.set("data_directory", used.get(0).data());
+    }
+
+    Adoption adoption = null;
+    int version = Installation.NEWEST;
+    if (hasDatabase(draft)) {
+      Path data = Disk.real(draft.path("data_directory"));
+      version = versionOf(data, postgres);
+      Installation programs = Installation.choose(installations, version);
+      Database local =
+          packaged.stream()
+              .filter(each -> each.data().equals(data))
+              .findFirst()
+              .orElse(new Database(postgres, programs, data, data, null));
+      adoption = adoptionOf(local, draft, founds, system);
+      if (adoption != null) {
+        draft.set("data_directory", data);
+        draft.set("port", options.getOrDefault("--port", local.setting("port")));
+      }
+    } else if (named) {
+      throw Journal.failure(
+          "%s has no database, or %s can't read it"
+              .formatted(draft.get("data_directory"), Account.SELF.name()),
+          "--adopt takes the directory that contains PG_VERSION.");
+    }
+    return new Survey(adoption, holders(inTheWay, draft, adoption), version);
+  }
+
+  /** Returns the survey of a server whose agent runs, so that nothing is in its way. */
+  static Survey ofRunning(Draft draft, Account postgres) throws Failure {
+    return new Survey(
+        null,
+        List.of(),
+        hasDatabase(draft)
+            ? versionOf(draft.path("data_directory"), postgres)
+            : Installation.NEWEST);
+  }
+
+  private static boolean hasDatabase(Draft draft) {
+    return Files.exists(draft.path("data_directory").resolve("PG_VERSION"));
+  }
+
+  private static boolean holdsPort(Database database, Draft draft) throws Failure {
+    return database.setting("port").equals(draft.get("port"));
+  }
+
+  private static int versionOf(Path data, Account postgres) throws Failure {
+    if (!postgres.test("-O", data)) {
+      throw Journal.failure(
+          "%s does not belong to the user %s".formatted(data, postgres.name()),
+          "Change its owner, or run rale-pg setup as its owner, with --config FILE.");
+    }
+    // Before PostgreSQL 10 it has two parts, such as 9.6.
+    return (int)
+        Math.max(
+            1,
+            Text.number(
+                postgres.read(data.resolve("PG_VERSION")).strip().replaceFirst("\\..*", "")));
+  }
+
+  /** Returns null if an agent has run these data for this cluster. */
+  private static @Nullable Adoption adoptionOf(
+      Database local, Draft draft, boolean founds, String system) throws Failure {
+    boolean hadAgent = Files.exists(Service.lockFile(draft.path("data_directory")));
+    boolean belongs = system.equals(local.control().get("Database system identifier"));
+    if (hadAgent && (belongs || !draft.fresh)) {
+      return null;
+    }
+    if (!founds && !belongs) {
+      throw Journal.failure(
+          "%s has a database, but another server provides that of the cluster %s"
+              .formatted(local.data(), draft.get("cluster")),
+          "To clone the cluster's, leave out --adopt, or move that directory away. To keep both,"
+              + " give this one another name with --cluster.");
+    }
+    Adoption adoption = new Adoption(local);
+    adoption.check(hadAgent || belongs);
+    return adoption;
+  }
+
+  /** Returns the databases that hold the port, and fails unless it is free without them. */
+  private static List<Database> holders(
+      List<Database> others, Draft draft, @Nullable Adoption adoption) throws Failure {
+    List<Database> holders = new ArrayList<>();
+    for (Database each : others) {
+      if (holdsPort(each, draft)) {
+        if (!each.isEmpty()) {
+          throw Journal.failure(
+              "%s uses port %s and may have data, so it is left as it is"
+                  .formatted(each, draft.get("port")),
+              "Choose another port with --port, or stop it, which deletes nothing: "
+                  + each.retirement());
+        }
+        holders.add(each);
+      }
+    }
+    boolean explained =
+        !holders.isEmpty()
+            || (adoption != null ? holdsPort(adoption.database(), draft) : hasDatabase(draft));
+    if (!explained) {
+      requireFree(draft.settings().address().port());
+    }
+    return holders;
+  }
+
+  private static void requireFree(int port) throws Failure {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(port));
+    } catch (IOException e) {
+      throw Journal.failure(
+          "port %d can't be used: %s".formatted(port, e.getMessage()),
+          "Stop the program that listens there, or choose another port with --port. If it is the"
+              + " PostgreSQL that you want to keep, use --adopt DIRECTORY.");
+    }
+  }
+
+  /** Returns what the user has to agree to; empty if nothing is stopped. */
+  String question() {
+    StringBuilder text = new StringBuilder();
+    for (Database each : inTheWay) {
+      text.append(
+          "The port is held by %s, which is empty. It will be stopped and disabled.%n"
+              .formatted(each));
+    }
+    if (adoption != null) {
+      text.append(
+          """
+          rale-pg can adopt %s. Back it up first. The data stay in %s.
+          Its configuration is kept there too from now on, with rules for replication in pg_hba.conf.
+          It will be stopped and disabled, and rale-pg will start it again on all network addresses.
+          (For a new database beside it, answer no, and use --port with a free port.)
+          """
+              .formatted(adoption.database(), adoption.database().data()));
+    }
+    return text.isEmpty() ? "" : text + "No data are deleted.";
+  }
+}

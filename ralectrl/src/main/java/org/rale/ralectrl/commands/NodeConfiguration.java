@@ -1,0 +1,49 @@
+package org.rale.ralectrl.commands;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * What a program on a node's machine needs from raled.conf.
+ *
+ * @param caFile the value of tls_ca_file; empty if it is unset or TLS is off, as is {@code
+ *     caKeyFile}. A relative path begins at raled's working directory
+ */
+public record NodeConfiguration(
+    Path file, ServerAddress.Unix socket, boolean tls, String caFile, String caKeyFile) {
+
+  /**
+   * Reads a node's configuration.
+   *
+   * @param given null for the first one in raled's search path
+   * @throws Failure with exit code 2 if there is none, or it is invalid
+   */
+  public static NodeConfiguration read(@Nullable Path given, Map<String, String> environment)
+      throws Failure {
+    File found = given == null ? DefaultNode.file(environment) : given.toFile();
+    if (found == null) {
+      throw Failure.usage(
+          "this machine has no raled.conf that this user can read",
+          "Run ralectrl INIT or ralectrl JOIN first, or name the file with --raled-config.");
+    }
+    ConfigFile file = ConfigFile.read(found.toPath(), environment);
+    String enabled = text(file, ClientSettings.ENABLE_TLS);
+    boolean tls = !enabled.isEmpty() && ValueParser.isTrue(ClientSettings.ENABLE_TLS, enabled);
+    return new NodeConfiguration(
+        file.file(),
+        NodeAddresses.of(file.file(), environment).socket(),
+        tls,
+        tls ? text(file, ClientSettings.CA_FILE) : "",
+        tls ? text(file, "tls_ca_key_file") : "");
+  }
+
+  private static String text(ConfigFile file, String key) throws Failure {
+    String value = file.setting(List.of(key));
+    return value == null ? "" : value;
+  }
+}

@@ -1,0 +1,142 @@
+package org.rale.pg.setup;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.pg.cli.Terminal;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Entry;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.NodeInfo;
+
+class SetupTest {
+  private static final Path TEMPLATE = Path.of("../conf/package/rale-pg.conf");
+  private static final NodeInfo RALED =
+      new NodeInfo(1, "DB1", "10.0.0.1", 7400, 7401, "leader", true, 1, false);
+
+  @TempDir Path home;
+  private final PrintStream ignored = new PrintStream(new ByteArrayOutputStream());
+  private final Journal journal =
+      new Journal(new Terminal(InputStream.nullInputStream(), ignored, ignored), true);
+
+  private Draft draft(Map<String, String> options) throws Failure {
+    return new Draft(home.resolve("pg.conf"), options, RALED, Account.SELF);
+  }
+
+  @Test
+  void replacesTheTemplateOnce() throws Exception {
+    Files.copy(TEMPLATE, home.resolve("pg.conf"));
+    Draft first = draft(Map.of("--port", "5433"));
+    assertThat(first.fresh).as("Draft.TEMPLATES has the hash of " + TEMPLATE).isTrue();
+    first.save(journal);
+
+    Draft second = draft(Map.of("--port", "5433"));
+    assertThat(second.fresh).isFalse();
+    assertThat(second.settings()).isEqualTo(first.settings());
+    assertThat(second.settings().node()).isEqualTo("db1");
+    assertThat(second.settings().address()).hasToString("10.0.0.1:5433");
+    assertThat(second.settings().policy().fast()).isTrue();
+    assertThatThrownBy(() -> draft(Map.of("--port", "5434")))
+        .hasMessageContaining("has port = 5433, but --port is 5434");
+  }
+
+  @Test
+  void keepsAnEditedTemplate() throws Exception {
+    Files.writeString(home.resolve("pg.conf"), Files.readString(TEMPLATE) + "# mine\n");
+
+    assertThatThrownBy(() -> draft(Map.of()))
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.hint()).contains("edited file"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--node",
+        "--host",
+        "--port",
+        "--cluster",
+        "--directory",
+        "--bin-directory",
+        "--adopt"
+      })
+  void anOptionCannotAddASetting(String option) {
+    assertThatThrownBy(() -> draft(Map.of(option, "/a\non_promote = x")))
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
+  }
+
+  @Test
+  void writesThroughNoLink() throws Exception {
+    Path other = Files.writeString(home.resolve("other"), "kept");
+    Files.createSymbolicLink(home.resolve("file"), other);
+    Files.createSymbolicLink(home.resolve("file.new"), other);
+
+    Account.SELF.write(home.resolve("file"), "caf\u00e9", true);
+
+    assertThat(other).hasContent("kept");
+    assertThat(Files.readString(home.resolve("file"), ISO_8859_1)).isEqualTo("caf\u00e9");
+    assertThat(Files.getPosixFilePermissions(home.resolve("file"))).hasSize(2);
+  }
+
+  @Test
+  void choosesTheVersionOfTheDatabase() throws Exception {
+    List<Installation> all =
+        Stream.of(13, 17, 15).map(version -> new Installation(home, version)).toList();
+
+    assertThat(Installation.choose(all, Installation.NEWEST).version()).isEqualTo(17);
+    assertThat(Installation.choose(all, 15).version()).isEqualTo(15);
+    assertThatThrownBy(() -> Installation.choose(all, 16))
+        .hasMessageContaining("16, which was not");
+    assertThatThrownBy(() -> Installation.choose(all, 13)).hasMessageContaining("14 or later");
+    assertThatThrownBy(() -> Installation.choose(all.subList(0, 1), Installation.NEWEST))
+        .hasMessageContaining("14 or later");
+  }
+
+  @Test
+  void onlyOneServerMakesTheDatabase() {
+    Founder none = new Founder("", false, 0);
+    Founder first = new Founder("pg1", true, 7);
+    ClusterState made = new ClusterState(Map.of("system", new Entry(8, "1")), null);
+    ClusterState byHand = new ClusterState(Map.of("node/pg2", new Entry(8, "state=initdb")), null);
+
+    assertThat(none.admits("pg1", ClusterState.EMPTY)).isTrue();
+    assertThat(first.admits("pg1", ClusterState.EMPTY)).isTrue();
+    assertThat(first.admits("pg2", ClusterState.EMPTY)).isFalse();
+    assertThat(first.admits("pg1", made)).as("a machine that replaces the first").isFalse();
+    assertThat(none.admits("pg1", byHand)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void readsAPassfileAsEditorsSaveIt(String encoding) throws Exception {
+    byte[] saved =
+        "\ufeff# a:b:c:d:e\r\n\\:\\:1:*:*:repl:x\r\n".getBytes(Charset.forName(encoding));
+
+    String text = Access.forLibpq(new String(saved, ISO_8859_1));
+
+    assertThat(text).isEqualTo("# a:b:c:d:e\n\\:\\:1:*:*:repl:x\n");
+    assertThat(Access.userIn(text)).isEqualTo("repl");
+  }
+
+  @Test
+  void anAdoptedConfigurationNamesNoOtherPlace() {
+    String text =
+        Adoption.withoutPlaces("  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
+
+    assertThat(text).isEqualTo("#  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
+    assertThat(Adoption.withoutPlaces(text)).isEqualTo(text);
+  }
+}
