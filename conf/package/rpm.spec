@@ -1,9 +1,12 @@
-# scripts/package calls rpmbuild with this, and defines rale_version, rale_release, tree and glibc.
+# scripts/package calls rpmbuild with this, and defines the macros that are not rpm's own.
 Name: rale
 Version: %{rale_version}
 Release: %{rale_release}
 Summary: Consensus and key-value store for PostgreSQL high availability
+# RALE's own. THIRD-PARTY, among the documents, lists those of the runtime and the libraries.
 License: MIT
+Group: Applications/Databases
+Packager: %{maintainer}
 Requires: glibc >= %{glibc}, libgcc, libstdc++, zlib, shadow-utils, systemd, findutils, bash, util-linux, procps-ng, openssl
 # The libraries of the Java runtime are its own.
 AutoReqProv: no
@@ -27,6 +30,8 @@ promotes PostgreSQL. A Java runtime is included.
 cp -a %{tree}/. %{buildroot}
 # The other name is Debian's.
 mv %{buildroot}/usr/share/zsh/vendor-completions %{buildroot}/usr/share/zsh/site-functions
+sed -i '1s|^#!/usr/bin/env bash$|#!/bin/bash|' $(grep -rl '^#!/usr/bin/env bash$' %{buildroot}/usr/lib/rale/postgresql)
+find %{buildroot} -name '*.so' -exec chmod 755 {} +
 
 # Only after the files of the older version are gone, since all jars are on the class path.
 %posttrans
@@ -53,3 +58,7 @@ fi
 /usr/share/man/man*/*
 /usr/share/rale
 /usr/share/zsh/site-functions/*
+
+%changelog
+* %{commit_date} %{maintainer} - %{version}-%{release}
+- Built from commit %{commit}.

@@ -20,6 +20,7 @@ set_up() {
   follow $page 'Form the cluster' 2
   follow $page 'Start PostgreSQL'
   seconds=$((SECONDS - start))
+  ! grep -i warning "$work/output.pg2" || fail 'rale-pg setup warns'
   say "the set-up took $commands commands and $seconds s"
   ((commands <= 12 && seconds < 300)) || fail 'at most 12 commands and five minutes are allowed'
 
@@ -45,7 +46,7 @@ protected() {
   done
   refused TLS at witness bash -c 'exec 3<>/dev/tcp/10.0.0.1/7401 && echo "GET a" >&3 && timeout 10 head -n 1 <&3; false'
   refused 'log in\|login' at witness setpriv --reuid nobody --regid nogroup --clear-groups env -C / HOME=/ \
-    ralectrl --server 10.0.0.1 --tls-ca-file /mnt/client/ca.crt GET a
+    ralectrl --server 10.0.0.1 --timeout 60 --tls-ca-file /mnt/client/ca.crt GET a
 }
 client_with() { connection="$connection $1" client <<<'select 1'; }
 
