@@ -65,27 +65,27 @@ class PageIT {
     shows(atTheLost, "All is well");
     there.value("window.sameDocument = true");
     lost.kill9();
-    shows(there, "node" + lost.id + " is away");
+    shows(there, "node" + lost.id + " is offline");
     Until.holds(
         "the next leader is shown",
         () -> {
           int next = cluster.leader().id;
           return there.is("document.querySelector('dd').innerText.startsWith('node" + next + "')");
         });
-    shows(atTheLost, "node" + lost.id + " does not answer");
+    shows(atTheLost, "node" + lost.id + " is not responding");
     cluster.whole();
     shows(there, "All is well");
     assertThat(there.is("window.sameDocument")).isTrue();
     Until.holds(
         "the page of a node that is back goes on",
-        () -> !atTheLost.text().contains("does not answer"));
+        () -> !atTheLost.text().contains("is not responding"));
   }
 
   @Test
   void withoutJavaScriptThePageIsATableThatReloadsItself() throws Exception {
     Browser.Tab tab = browser.open().withoutScripts().go(page(cluster.whole().follower()));
     shows(tab, "All is well");
-    assertThat(tab.text()).contains("node1", "node2", "node3", "loaded anew");
+    assertThat(tab.text()).contains("node1", "node2", "node3", "reloads every");
     assertThat(tab.is("document.querySelector('meta[http-equiv=refresh]').content > 0")).isTrue();
   }
 

@@ -50,7 +50,8 @@ final class Diagnosis {
           new Finding(
               BROKEN,
               name + " was removed from its cluster",
-              "Look at the page of another node. To take this one in again, run this there.",
+              "See another node's page for the cluster. To add this node again, run this command on"
+                  + " a member.",
               add));
     } else {
       diagnosis.leader();
@@ -68,8 +69,8 @@ final class Diagnosis {
             : new Finding(
                 WARNING,
                 name + " is in no cluster yet",
-                "To found a new cluster, run this here. To join one, run it on a node of that"
-                    + " cluster.",
+                "To create a new cluster, run this command here. To join an existing one, run it on"
+                    + " a member of that cluster.",
                 add));
   }
 
@@ -91,20 +92,22 @@ final class Diagnosis {
                   + (postgres ? " and PostgreSQL has no primary" : "")
                   + ": start raled on "
                   + places(away(), " or ")
-                  + ". If they run, "
+                  + ". If they are running, "
                   + name
                   + " is cut off: repair its network.",
               START));
     } else if (cluster.leaderKnownMs() < ELECTION_MS) {
       findings.add(
           new Finding(
-              WARNING, "The nodes elect a leader", "That takes less than a second. Writes wait."));
+              WARNING,
+              "An election is in progress",
+              "It normally takes less than a second. Writes wait until it is over."));
     } else {
       findings.add(
           new Finding(
               BROKEN,
-              "No leader, though enough nodes are there",
-              Finding.sentence(own.text("problem")) + " Their logs say more.",
+              "No leader, although enough nodes are online",
+              Finding.sentence(own.text("problem")) + " See their logs for details.",
               LOG));
     }
   }
@@ -116,7 +119,7 @@ final class Diagnosis {
           new Finding(
               WARNING,
               away.stream().map(Member::name).collect(Collectors.joining(" and "))
-                  + (away.size() == 1 ? " is away" : " are away"),
+                  + (away.size() == 1 ? " is offline" : " are offline"),
               spare() + " Start raled on " + places(away, " and ") + ", or repair the network.",
               START));
     }
@@ -132,12 +135,12 @@ final class Diagnosis {
     int spare = cluster.votersPresent() - cluster.quorum();
     if (spare < 0) {
       // The leader steps down in a moment, unless this node is the one that is cut off.
-      return "The others are no majority. If that lasts, nothing can be written.";
+      return "The remaining nodes are not a majority. Unless that changes, nothing can be written.";
     }
     return switch (spare) {
-      case 0 -> "The others go on. If one more fails, nothing can be written.";
-      case 1 -> "The others go on, and one more may fail.";
-      default -> "The others go on, and " + spare + " more may fail.";
+      case 0 -> "The cluster still works, but will stop if one more node fails.";
+      case 1 -> "The cluster still works, and can survive one more failure.";
+      default -> "The cluster still works, and can survive " + spare + " more failures.";
     };
   }
 
@@ -146,13 +149,13 @@ final class Diagnosis {
         switch (member.state()) {
           case "", "ok" -> "";
           // Without a leader, that was said.
-          case "no_leader" -> cluster.leaderId() < 0 ? "" : " hears no leader, and others do";
+          case "no_leader" -> cluster.leaderId() < 0 ? "" : " can't reach the leader";
           case "no_link" -> " has no link to the leader";
           case "disk_full" -> " can't write to its disk";
           case "heap_full" -> " has too little memory for the data";
-          case "diverged" -> " holds other data than the leader";
+          case "diverged" -> " has different data from the leader";
           case "no_cluster", "removed" -> " has lost its data or was removed";
-          case Member.LOST -> " has forgotten data, and the leader ignores it";
+          case Member.LOST -> " has lost data, and the leader ignores it";
           default -> " is " + member.state().replace('_', ' ');
         };
     if (member.state().equals(Member.LOST)) {
@@ -160,9 +163,10 @@ final class Diagnosis {
           new Finding(
               WARNING,
               member.name() + what,
-              "Stop raled there, let it get its data from the others with this, and start it"
-                  + " again.",
-              "sudo -u rale raled --config /etc/rale/raled.conf --rejoin --server HOST:PORT"));
+              "Stop raled there, run this command to copy the data from the other nodes, and start"
+                  + " raled again.",
+              "runuser -u rale -- raled --config /etc/rale/raled.conf --rejoin --server"
+                  + " HOST:PORT"));
     } else if (!what.isEmpty()) {
       findings.add(new Finding(WARNING, member.name() + what, Finding.sentence(member.problem())));
     } else if (member.lag() > MUCH_LAG) {
@@ -170,7 +174,7 @@ final class Diagnosis {
           new Finding(
               WARNING,
               member.name() + " is far behind",
-              "It catches up by itself, unless its disk or the network is too slow."));
+              "It will catch up by itself, unless its disk or the network is too slow."));
     }
   }
 
@@ -193,8 +197,8 @@ final class Diagnosis {
       findings.add(
           new Finding(
               HINT,
-              "A cluster of " + cluster.voters() + " survives no failure",
-              "With three nodes, any one may fail. To add one, run this.",
+              "A cluster of " + cluster.voters() + " can't survive a failure",
+              "With three nodes, any one may fail. To add a node, run this command.",
               "ralectrl ADD ID NAME IP RALE_PORT DSTORE_PORT"));
     }
   }

@@ -121,7 +121,7 @@ final class OverviewHtml {
         cluster.leader().map(leader -> leader.name() + " leads").orElse("")
             + (cluster.members().size() == 1
                 ? "."
-                : ", and all " + cluster.members().size() + " nodes are there.");
+                : ", and all " + cluster.members().size() + " nodes are online.");
     String primaries =
         overview.postgres().stream()
             .map(each -> each.chosen() + " is primary of " + each.name())
@@ -147,7 +147,7 @@ final class OverviewHtml {
         "Leader",
         leader.map(Member::name).orElse("none"),
         cluster.leaderKnownMs() < 0 ? "" : "for " + Numbers.duration(cluster.leaderKnownMs()));
-    figure("Voters", cluster.votersPresent() + " of " + cluster.voters(), "there");
+    figure("Voters", cluster.votersPresent() + " of " + cluster.voters(), "online");
     figure(
         "Writes",
         cluster.writesPerSecond() < 0 ? "–" : Numbers.count(cluster.writesPerSecond()),
@@ -198,15 +198,17 @@ final class OverviewHtml {
 
   private String state(Member member) {
     if (!member.present()) {
-      return member.silentMs() < 0 ? "away" : "away for " + Numbers.duration(member.silentMs());
+      return member.silentMs() < 0
+          ? "offline"
+          : "offline for " + Numbers.duration(member.silentMs());
     }
     if (!isWell(member)) {
       return member.state().replace('_', ' ');
     }
     if (member.id() == overview.raleCluster().leaderId()) {
-      return "leads";
+      return "leader";
     }
-    return member.voter() ? "follows" : "learns";
+    return member.voter() ? "follower" : "learner";
   }
 
   private void number(String text) {
@@ -219,7 +221,7 @@ final class OverviewHtml {
     }
     html.add("<section><h2>PostgreSQL</h2>");
     if (overview.postgresIsOld()) {
-      html.add("<p class=\"note\">As it was when this node last heard from a leader.</p>");
+      html.add("<p class=\"note\">As of this node's last contact with a leader.</p>");
     }
     int more = overview.postgres().size();
     for (PostgresCluster cluster : overview.postgres()) {
@@ -239,7 +241,7 @@ final class OverviewHtml {
       html.add("</details>");
     }
     if (more > 0) {
-      html.add("<p class=\"note\">And {} more clusters, for which the page has no room.</p>", more);
+      html.add("<p class=\"note\">{} more clusters are not shown.</p>", more);
     }
     html.add("</section>\n");
   }

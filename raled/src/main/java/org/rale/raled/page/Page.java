@@ -102,9 +102,8 @@ public final class Page implements AutoCloseable {
         what,
         new Html()
             .add(
-                "<section class=\"answer broken\"><h1>{}</h1><p>It is starting,"
-                    + " stopping or overloaded. Its log says more; the other nodes have this page"
-                    + " too.</p></section>",
+                "<section class=\"answer broken\"><h1>{}</h1><p>It is starting, stopping or"
+                    + " overloaded. See its log, or open this page on another node.</p></section>",
                 what)
             .toString());
   }

@@ -32,8 +32,8 @@ final class PostgresDiagnosis {
         findings.add(
             new Finding(
                 BROKEN,
-                name + ": " + server.name() + " answers slowly",
-                notes(server) + "If it does not recover, its agent gives up the lock."));
+                name + ": " + server.name() + " is responding slowly",
+                notes(server) + "If it does not recover, its agent will release the lock."));
       } else if (server.primary() && cluster.troubles().contains(Trouble.WRITES_WAIT)) {
         findings.add(new Finding(BROKEN, name + ": writes wait for a standby", notes(server)));
       } else if (!server.well() && !server.name().equals(cluster.chosen())) {
@@ -41,7 +41,7 @@ final class PostgresDiagnosis {
             new Finding(
                 WARNING,
                 name + ": " + server.name() + " does not follow the primary",
-                notes(server) + "Its log says more.",
+                notes(server) + "See its log for details.",
                 cluster.agent().log));
       } else if (cluster.hasPrimary() && lags(server)) {
         findings.add(
@@ -51,7 +51,7 @@ final class PostgresDiagnosis {
                 notes(server) + "A failover to it would take longer, and may lose writes."));
       } else if (!server.notes().isEmpty()) {
         findings.add(
-            new Finding(WARNING, name + ": " + server.name() + " needs care", notes(server)));
+            new Finding(WARNING, name + ": " + server.name() + " needs attention", notes(server)));
       }
     }
     for (String server : cluster.missing()) {
@@ -70,7 +70,7 @@ final class PostgresDiagnosis {
           new Finding(
               WARNING,
               name + " is paused for maintenance",
-              "If the primary fails, no other server takes over. To end the pause, run this.",
+              "If the primary fails, no other server takes over. To resume, run this command.",
               cluster.agent().resume));
     }
     return findings;
@@ -81,7 +81,7 @@ final class PostgresDiagnosis {
     return new Finding(
         WARNING,
         node + " may show an outdated state of PostgreSQL",
-        "It is catching up, or does not reach the leader. Look at the page of another node.");
+        "It is catching up, or can't reach the leader. See another node's page.");
   }
 
   private static boolean lags(Server server) {
@@ -111,15 +111,16 @@ final class PostgresDiagnosis {
     if (cluster.servers().isEmpty()) {
       return new Finding(
           BROKEN,
-          name + " has no primary, and no server is there",
+          name + " has no primary, and no server is running",
           "Start " + cluster.agent().title + " on its servers.");
     }
     return new Finding(
         BROKEN,
         name + " has no primary",
         cluster.chosen().isEmpty()
-            ? "Nobody has taken over yet. If that lasts, this says why."
-            : cluster.chosen() + " is to be primary, and is not yet. If that lasts, this says why.",
+            ? "No server has taken over yet. If that persists, this command shows why."
+            : cluster.chosen()
+                + " has not finished its promotion. If that persists, this command shows why.",
         command);
   }
 

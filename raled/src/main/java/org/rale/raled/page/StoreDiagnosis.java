@@ -17,7 +17,7 @@ final class StoreDiagnosis {
   private static final double NEARLY_FULL = 0.8;
 
   private static final String MAKE_ROOM =
-      "What does not fit is refused. Delete keys that nobody needs, or raise max_size on all nodes"
+      "Writes that do not fit are refused. Delete unused keys, or raise max_size on all nodes"
           + " and restart them one by one.";
 
   private StoreDiagnosis() {}
@@ -39,8 +39,8 @@ final class StoreDiagnosis {
           new Finding(
               searched == Extent.PART ? WARNING : HINT,
               "PostgreSQL clusters may be missing on this page",
-              "The store has more than the page searches, or this node is too busy. \"rale-pg"
-                  + " status\" and \"patronictl list\" show each cluster."));
+              "The store has more keys than this page can search, or this node is too busy."
+                  + " \"rale-pg status\" and \"patronictl list\" show each cluster."));
     }
     return findings;
   }

@@ -17,7 +17,7 @@
       if (old.data !== fresh.data) old.data = fresh.data;
       return;
     }
-    // Whoever opened or closed it keeps it so, until the server thinks otherwise than it did.
+    // Keep the user's choice until the server changes its own default.
     if (old.hasAttribute('data-open') !== fresh.hasAttribute('data-open')) old.open = fresh.open;
     for (const { name } of [...old.attributes]) {
       if (name !== 'open' && !fresh.hasAttribute(name)) old.removeAttribute(name);
@@ -70,8 +70,8 @@
     const node = shown('.where b')?.textContent ?? 'This node';
     let text = '';
     if (late) {
-      text = `${node} does not answer. What you see is old.`;
-      if (shown('th a')) text += ' The names of the other nodes lead to their pages.';
+      text = `${node} is not responding. This page is out of date.`;
+      if (shown('th a')) text += ' Follow the links to the other nodes.';
       if (seenAt) shown('time').textContent = `${seenAt}, ${Math.round(age / 1000)} s ago`;
     }
     if (silence.textContent !== text) silence.textContent = text;

@@ -45,16 +45,17 @@ class DiagnosisTest {
   void aMissingNodeIsNamedWithWhatTheNextFailureMeans() {
     Finding three = findings(1, 9_000, "ok", "ok", "").get(0);
     assertThat(three.level()).isEqualTo(Level.WARNING);
-    assertThat(three.what()).isEqualTo("node3 is away");
-    assertThat(three.advice()).contains("If one more fails, nothing can be written", "(10.0.0.3)");
+    assertThat(three.what()).isEqualTo("node3 is offline");
+    assertThat(three.advice()).contains("will stop if one more node fails", "(10.0.0.3)");
     assertThat(findings(1, 9_000, "ok", "ok", "ok", "ok", "").get(0).advice())
-        .contains("one more may fail");
+        .contains("can survive one more failure");
   }
 
   @Test
   void whenAMajorityIsAwayNoMoreMayFail() {
     assertThat(findings(1, 9_000, "ok", "", "").get(0).advice())
-        .startsWith("The others are no majority. If that lasts, nothing can be written.");
+        .startsWith(
+            "The remaining nodes are not a majority. Unless that changes, nothing can be written.");
   }
 
   @Test
@@ -63,7 +64,8 @@ class DiagnosisTest {
     assertThat(finding.level()).isEqualTo(Level.BROKEN);
     assertThat(finding.what()).isEqualTo("No leader: node1 reaches none of the other nodes");
     assertThat(finding.advice())
-        .contains("If they are down, nothing can be written", "If they run, node1 is cut off")
+        .contains(
+            "If they are down, nothing can be written", "If they are running, node1 is cut off")
         .contains("node2 (10.0.0.2) or node3 (10.0.0.3)");
     assertThat(findings(-1, 9_000, "no_leader", "no_leader", "", "", "").get(0).what())
         .isEqualTo("No leader: node1 reaches only 1 of the 4 other nodes");

@@ -68,7 +68,7 @@ class OverviewHtmlTest {
     clusters = new ArrayList<>(Collections.nCopies(100, cluster("'".repeat(1_000), 20)));
     assertThat(render(clusters, "x"))
         .hasSizeLessThan(1_000_000)
-        .contains("more clusters, for which the page has no room");
+        .contains("more clusters are not shown");
   }
 
   @Test

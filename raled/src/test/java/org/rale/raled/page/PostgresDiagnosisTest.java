@@ -14,10 +14,10 @@ class PostgresDiagnosisTest {
       textBlock =
           """
           node/pg1   | state=primary lsn=900000000               | ''
-          node/pg1   | state=busy                                | BROKEN: pg1 answers slowly
+          node/pg1   | state=busy                                | BROKEN: pg1 is responding slowly
           node/pg1   | state=replica streaming=1                 | BROKEN has no primary
           node/pg1   | state=primary says=writes~wait~because    | BROKEN: writes wait for a standby
-          node/pg1   | state=primary warn0=archive_command~fails | WARNING: pg1 needs care
+          node/pg1   | state=primary warn0=archive_command~fails | WARNING: pg1 needs attention
           node/pg2   | state=replica streaming=1 lag=10          | WARNING: pg2 is far behind
           node/pg2   | state=replica streaming=1 lead=off        | WARNING has no standby that could take over
           node/pg2   | state=replica streaming=0                 | WARNING: pg2 does not follow the primary, WARNING has no standby that could take over
