@@ -171,9 +171,9 @@ class CommandsTest {
       assertThat(run.out()).isEqualTo("node 2 added\n");
       assertThat(run.err())
           .isEqualTo(
-              "ralectrl: note: node 2 founded a new cluster. If it should have joined an"
-                  + " existing cluster, stop it, empty its data directory, and send the ADD to a"
-                  + " member of that cluster\n");
+              "ralectrl: note: node 2 founded a new cluster and is its only member. Add the other"
+                  + " nodes with ADD. (Only if this node lost its data and belongs to another"
+                  + " cluster: stop it, empty its data directory, and use raled --rejoin.)\n");
     }
   }
 

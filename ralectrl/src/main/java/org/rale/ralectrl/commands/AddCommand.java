@@ -78,7 +78,8 @@ final class AddCommand implements Command {
   private static String foundedNote(int id) {
     return "node "
         + id
-        + " founded a new cluster. If it should have joined an existing cluster, stop it, empty"
-        + " its data directory, and send the ADD to a member of that cluster";
+        + " founded a new cluster and is its only member. Add the other nodes with ADD. (Only if"
+        + " this node lost its data and belongs to another cluster: stop it, empty its data"
+        + " directory, and use raled --rejoin.)";
   }
 }
