@@ -89,10 +89,10 @@ final class Engine {
     long cut = opened.recovered().cutBytes();
     if (cut > 0) {
       LOG.warn(
-          "cluster.db ended with a part of a batch, and its {} bytes were cut off. A power loss"
-              + " causes that, and none of those bytes were acknowledged. A copy that was cut short"
-              + " can look the same, and then acknowledged writes are missing: if the file was"
-              + " copied, stop this node and start it with --rejoin",
+          "cluster.db ended with an incomplete batch, whose {} bytes were cut off. This is normal"
+              + " after a power loss, and loses no acknowledged write. A truncated copy looks the"
+              + " same but can lack acknowledged writes: if the file was copied, stop this node and"
+              + " start it with --rejoin",
           cut);
     }
   }
@@ -301,7 +301,7 @@ final class Engine {
     disk.close();
     boolean ended = disk.join(patienceMs);
     if (!ended) {
-      LOG.error("node {} ends while its disk hangs", nodeId);
+      LOG.error("node {} is stopping although its disk does not respond", nodeId);
     }
     for (Long token : callbacks.keySet()) {
       reply(

@@ -69,8 +69,8 @@ public final class ClusterDbException extends Exception {
         nodeId,
         size,
         detail,
-        "A copy that was interrupted, or that filled its disk, ends like this: copy the file again"
-            + " from where the node ran last, while no raled uses it. "
+        "This happens when a copy is interrupted or runs out of space. Copy the original file"
+            + " again, while raled is stopped. "
             + lastResort);
   }
 
@@ -122,9 +122,9 @@ public final class ClusterDbException extends Exception {
         Kind.NOT_OURS,
         file,
         "file \"" + file + "\" is not a cluster.db",
-        "It does not begin as a cluster.db does: \"RALEDB\" was expected.",
-        "Give the path of cluster.db in a node's data directory, or of what ralectrl BACKUP wrote."
-            + " If this is one, its first page is lost, and raled refuses it as damaged.",
+        "It does not begin with the signature \"RALEDB\".",
+        "Specify the cluster.db in a node's data directory, or a file written by ralectrl BACKUP."
+            + " If this is such a file, its first page is lost, and raled refuses it as damaged.",
         -1);
   }
 
@@ -133,8 +133,8 @@ public final class ClusterDbException extends Exception {
         Kind.FOREIGN,
         file,
         "file \"" + file + "\" belongs to node " + owner + ", not to node " + nodeId,
-        "A file holds the votes of one node, and is never shared or copied to another one.",
-        "Correct node_id or the path in the configuration; for a new node, name an empty"
+        "The file records one node's votes, and must not be used by another node.",
+        "Correct node_id or the path in the configuration; for a new node, specify an empty"
             + " directory.",
         -1);
   }
@@ -182,8 +182,8 @@ public final class ClusterDbException extends Exception {
         lockFile,
         "data directory \"" + directory + "\" is in use",
         "File \"" + lockFile + "\" is locked by " + owner + ".",
-        "Stop the other raled, or give this one a path of its own. The lock ends with the process"
-            + " that holds it; deleting the file does not help.",
+        "Stop the other raled, or give this one its own path. The lock is released when its holder"
+            + " exits; deleting the file does not help.",
         -1);
   }
 

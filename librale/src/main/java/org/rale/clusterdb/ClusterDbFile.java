@@ -136,7 +136,7 @@ public final class ClusterDbFile implements Closeable {
             name,
             identity().nodeId(),
             positions.of(entry.index()),
-            "The checksums are good, and a start opens the file, but entry "
+            "The checksums are valid and raled will open the file, but entry "
                 + entry.index()
                 + " holds "
                 + e.getMessage()

@@ -159,7 +159,7 @@ public final class FileStorage implements Storage {
       // Check this before opening the path: opening a pipe would block until somebody writes to it.
       if (!found.isRegularFile()) {
         throw new FileSystemException(
-            path.toString(), null, found.isDirectory() ? "Is a directory" : "Is not a file");
+            path.toString(), null, found.isDirectory() ? "Is a directory" : "Not a regular file");
       }
       return new File(path, FileChannel.open(path, StandardOpenOption.READ));
     } catch (IOException e) {

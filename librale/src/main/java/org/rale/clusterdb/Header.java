@@ -97,7 +97,7 @@ record Header(int version, Identity identity, long salt, long sealedEnd) {
     }
     if (!Arrays.equals(page, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
       throw ClusterDbException.damaged(
-          name, nodeId, 0, "It does not begin as a cluster.db does: \"RALEDB\" was expected.");
+          name, nodeId, 0, "It does not begin with the signature \"RALEDB\".");
     }
     ByteReader in = new ByteReader(page, MAGIC.length, page.length - MAGIC.length);
     try {

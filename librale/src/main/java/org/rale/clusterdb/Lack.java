@@ -11,7 +11,7 @@ public enum Lack {
   SPACE("the disk is full", "free some space"),
 
   /** File descriptors, of this process or of the whole system. */
-  FILES("no further file can be opened", "raise the limit on open files, or close some"),
+  FILES("too many files are open", "raise the limit on open files, or close some"),
 
   /** Kernel memory for an open file. */
   MEMORY("the system is out of memory", "free some memory");

@@ -282,7 +282,7 @@ final class Recovery {
             name,
             header.identity().nodeId(),
             position,
-            "The checksums are good, but batch " + (batch + 1) + " holds " + e.getMessage() + ".");
+            "The checksums are valid, but batch " + (batch + 1) + " holds " + e.getMessage() + ".");
       }
       position += reader.frameBytes();
       if (sink.heapBytes() > maxHeapBytes) {

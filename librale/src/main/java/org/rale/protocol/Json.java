@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import org.rale.request.Limits;
 
-/** Configures the JSON parser for input from strangers. */
+/** Configures the JSON parser for untrusted input. */
 final class Json {
   /**
    * The maximum nesting depth. It suffices for any request and reply, and for an {@code id} that a

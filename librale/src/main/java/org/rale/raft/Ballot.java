@@ -90,7 +90,7 @@ final class Ballot {
     return switch (denial) {
       case NONE -> "said yes";
       case OLD_TERM -> "knows a later term";
-      case VOTED_OTHER -> "votes for another node";
+      case VOTED_OTHER -> "voted for another node";
       case LOG_BEHIND -> "has entries that this node lacks";
       case LEADER_HEARD -> "hears a leader";
       case NOT_MEMBER -> "says that this node is not a member";

@@ -153,7 +153,7 @@ final class Election {
   void timeoutNow(int from) {
     if (core.mayLead()) {
       loggedFailures.clear();
-      core.out.note(Event.Level.INFO, "node " + from + " hands leadership over to this node");
+      core.out.note(Event.Level.INFO, "node " + from + " is handing leadership over to this node");
       campaign(from);
     }
   }
@@ -324,7 +324,7 @@ final class Election {
       // Also ends this node's own pre-vote, because it has just voted for another node.
       core.follow(core.term(), Core.NOBODY);
       if (newVote) {
-        String why = request.transfer() ? ": the leader hands over to it" : "";
+        String why = request.transfer() ? ": the leader is handing over to it" : "";
         core.out.note(
             Event.Level.INFO, "voting for node " + from + " in term " + core.term() + why);
       } else if (core.isDiskSlow()) {

@@ -331,7 +331,7 @@ public final class Raft {
                 ? "the disk has not finished a write for "
                     + (core.now - core.out.waitingSince(core.now)) * core.settings.tickMs()
                     + " ms"
-                : "no majority acknowledges entries any more";
+                : "a majority no longer acknowledges entries";
         core.out.note(
             Event.Level.WARNING,
             reason + ": node " + core.self() + " gives up leading term " + core.term());
@@ -367,7 +367,7 @@ public final class Raft {
           Event.Level.WARNING,
           "this process was paused for "
               + (long) missedTicks * core.settings.tickMs()
-              + " ms: it steps down");
+              + " ms and is stepping down");
       roles.follow(core.term(), Core.NOBODY);
     } else if (leading == null) {
       core.timer.slept(core.now);

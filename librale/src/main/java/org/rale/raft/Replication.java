@@ -193,7 +193,8 @@ final class Replication {
               + peer.match()
               + " and now holds only "
               + answer.lastIndex()
-              + ": an old copy of its cluster.db was put back, or its disk lies. REMOVE "
+              + ": an old copy of its cluster.db was put back, or its disk lost synced writes."
+              + " REMOVE "
               + peer.peer
               + ", empty its data directory and ADD it again");
       peer.lost();

@@ -122,7 +122,8 @@ final class Applier {
             + context.nodeId()
             + " differs from the leader's at index "
             + index
-            + ": memory, disk or code is broken on one of them. Compare STATUS (state_hash) of all"
-            + " nodes, then REMOVE the odd one, empty its data directory and ADD it again");
+            + ": one of them has faulty memory, a faulty disk or a bug. Compare state_hash in the"
+            + " STATUS of all nodes, then REMOVE the node that differs, empty its data directory"
+            + " and ADD it again");
   }
 }

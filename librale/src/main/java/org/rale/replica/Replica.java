@@ -255,7 +255,7 @@ public final class Replica {
 
   private void diskDone(long sequence) {
     if (context.disk.lack().isPresent()) {
-      context.note(Event.Level.INFO, "there is room again: node " + context.nodeId() + " resumes");
+      context.note(Event.Level.INFO, "writing works again: node " + context.nodeId() + " resumes");
     }
     context.disk.done(sequence);
   }

@@ -169,7 +169,7 @@ public final class HandshakeCodec {
               + OLDEST_VERSION
               + " to "
               + VERSION
-              + ": update the older program");
+              + ": upgrade the older node");
     }
   }
 

@@ -364,7 +364,7 @@ final class ClusterDbFileTest {
     Path pipe = temp.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
     assertThatThrownBy(() -> ClusterDbFile.open(pipe))
-        .hasMessage("could not open file \"" + pipe + "\": Is not a file");
+        .hasMessage("could not open file \"" + pipe + "\": Not a regular file");
   }
 
   @Test

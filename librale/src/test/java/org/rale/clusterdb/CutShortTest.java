@@ -46,7 +46,9 @@ final class CutShortTest {
       assertThat(e.kind()).isEqualTo(Kind.DAMAGED);
       assertThat(e).hasMessage("file \"virtual/cluster.db\" is damaged at byte " + bytes.length);
       assertThat(e.detail()).startsWith("The file ends here, and was cut short: it had at least ");
-      assertThat(e.hint()).startsWith("A copy that was interrupted").contains("--rejoin");
+      assertThat(e.hint())
+          .startsWith("This happens when a copy is interrupted")
+          .contains("--rejoin");
       return e.hint();
     }
     throw new AssertionError("a file of " + bytes.length + " bytes was opened");

@@ -278,7 +278,7 @@ final class RecoveryTest {
           .isEqualTo("The file ends here; its header alone takes 4096 bytes.");
       assertThat(refusal.hint()).contains("REMOVE node 7").contains("ADD it again");
     }
-    assertThat(refusal(new byte[image.bytes.length]).detail()).contains("\"RALEDB\" was expected");
+    assertThat(refusal(new byte[image.bytes.length]).detail()).contains("the signature \"RALEDB\"");
   }
 
   @Test

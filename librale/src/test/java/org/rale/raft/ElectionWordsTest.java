@@ -74,7 +74,7 @@ class ElectionWordsTest {
     node.receive(2, new Message.Heartbeat(5, 0, 0, 1));
     assertThat(read(node))
         .containsExactly(
-            "voting for node 2 in term 5: the leader hands over to it",
+            "voting for node 2 in term 5: the leader is handing over to it",
             "following node 2 in term 5");
   }
 }

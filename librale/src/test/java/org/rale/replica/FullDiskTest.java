@@ -91,7 +91,7 @@ final class FullDiskTest {
     assertThat(node.notes)
         .extracting(Event::text)
         .last(STRING)
-        .startsWith("no further file can be opened: cluster.db can't be rewritten")
+        .startsWith("too many files are open: cluster.db can't be rewritten")
         .endsWith("tried again in 10 s; " + Lack.FILES.remedy());
     assertThat(tick(11)).hasSize(1);
   }

@@ -197,8 +197,8 @@ class WireVersionTest {
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 8 to 9, the other in 4 to 7: update the older"
-                + " program");
+            "one node speaks the protocol in versions 8 to 9, the other in 4 to 7: upgrade the"
+                + " older node");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;
     assertThatThrownBy(() -> HandshakeCodec.wanted(bytes, 0, 12))

@@ -170,7 +170,7 @@ class HttpPortIT {
                   .build(),
               BodyHandlers.ofString());
       assertThat(answer.statusCode()).isEqualTo(403);
-      assertThat(answer.body()).contains("A web page of another address may change nothing here");
+      assertThat(answer.body()).contains("Cross-site requests may not make changes");
     }
   }
 

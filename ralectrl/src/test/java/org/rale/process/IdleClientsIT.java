@@ -47,7 +47,7 @@ class IdleClientsIT {
       Daemon full = cluster.node(1).files(FILES);
       full.set("rewrite_min_size", "1MB").set("rewrite_max_size", "1MB").set("rewrite_share", "0");
       cluster.form();
-      assertThat(full.log()).contains("may have " + FILES + " files open");
+      assertThat(full.log()).contains("the limit on open files is " + FILES);
 
       try (Client writer = full.connect()) {
         assertThat(writer.ask("PUT first x")).isEqualTo("OK: x");

@@ -33,7 +33,7 @@ class PriorityIT {
       assertThat(cluster.leader()).isSameAs(cluster.node(1));
       assertThat(cluster.node(1).log())
           .as("it does not go back at once to whoever gave it")
-          .contains("node 3 hands leadership over to this node");
+          .contains("node 3 is handing leadership over to this node");
       assertThat(Long.parseLong(cluster.node(1).status().get("term")))
           .isGreaterThan(Long.parseLong(term));
     }

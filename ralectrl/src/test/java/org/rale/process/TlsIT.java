@@ -137,7 +137,7 @@ class TlsIT {
               "--tls-cert-file=" + other.resolve("node1.crt"),
               "--tls-key-file=" + other.resolve("node1.key"));
       assertThat(ended.err()).contains("the server rejected the client certificate");
-      Until.holds("the log says why", () -> node.log().contains("comes from an authority that"));
+      Until.holds("the log says why", () -> node.log().contains("was issued by a CA that"));
     }
   }
 

@@ -137,7 +137,7 @@ class DbTest {
       Program.Run run = db(word, file);
       assertThat(run.exit()).isEqualTo(7);
       assertThat(run.err())
-          .contains("is damaged at byte 4661", "was cut short", "copy the file again");
+          .contains("is damaged at byte 4661", "was cut short", "Copy the original file again");
     }
   }
 
@@ -170,7 +170,9 @@ class DbTest {
         Arguments.of(
             "contradiction", SampleFiles.contradiction(whole), "holds entry 90 behind entry 8."),
         Arguments.of(
-            "command", SampleFiles.unknownCommand(), "a start opens the file, but entry 2 holds "),
+            "command",
+            SampleFiles.unknownCommand(),
+            "raled will open the file, but entry 2 holds "),
         Arguments.of(
             "header", SampleFiles.damagedHeader(whole), "The checksum of the header is wrong."),
         Arguments.of("empty", new byte[0], "its header alone takes 4096 bytes"));
@@ -198,11 +200,10 @@ class DbTest {
         .failed(
             8,
             ("ralectrl: error: file \"%s\" is not a cluster.db\n"
-                 + "ralectrl: detail: It does not begin as a cluster.db does: \"RALEDB\" was"
-                 + " expected.\n"
-                 + "ralectrl: hint: Give the path of cluster.db in a node's data directory, or of"
-                 + " what ralectrl BACKUP wrote. If this is one, its first page is lost, and raled"
-                 + " refuses it as damaged.\n")
+                    + "ralectrl: detail: It does not begin with the signature \"RALEDB\".\n"
+                    + "ralectrl: hint: Specify the cluster.db in a node's data directory, or a file"
+                    + " written by ralectrl BACKUP. If this is such a file, its first page is lost,"
+                    + " and raled refuses it as damaged.\n")
                 .formatted(text));
     Path newer = file(SampleFiles.newer(SampleFiles.log()));
     db(word, newer)

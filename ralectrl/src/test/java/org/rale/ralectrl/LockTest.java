@@ -324,7 +324,7 @@ class LockTest {
         .run("LOCK", "a", "--", command)
         .failed(
             exit,
-            ("ralectrl: error: %s\nralectrl: hint: Name an executable program; use sh -c for"
+            ("ralectrl: error: %s\nralectrl: hint: Specify an executable program; use sh -c for"
                     + " shell syntax.\n")
                 .formatted(message));
   }

@@ -136,7 +136,7 @@ public record Main(
   /** Returns an error message if options exclude each other, otherwise null. */
   private static @Nullable String findConflict(Options options) {
     if (options.daemon && options.foreground) {
-      return "--daemon and --foreground exclude each other";
+      return "--daemon and --foreground cannot be used together";
     }
     if (options.daemon && !options.check && !Boolean.getBoolean(DETACHED_PROPERTY)) {
       return "--daemon needs the launcher: start scripts/raled, not the jar";
@@ -146,7 +146,7 @@ public record Main(
             .filter(given -> given)
             .count();
     if (modes > 1) {
-      return "--rejoin, --restore and --force-new-cluster exclude each other";
+      return "--rejoin, --restore and --force-new-cluster cannot be used together";
     }
     if (options.check && modes > 0) {
       return "--check changes nothing: it can't be combined with --rejoin, --restore or"
@@ -271,7 +271,7 @@ public record Main(
       return code;
     } catch (RuntimeException | Error e) {
       // UncaughtErrors would find the logs closed.
-      LoggerFactory.getLogger(Main.class).error("raled ends after an unexpected failure", e);
+      LoggerFactory.getLogger(Main.class).error("raled is exiting after an unexpected failure", e);
       err.println("raled: unexpected failure, please report it with the log: " + e);
       return ExitCode.FAILED;
     } finally {

@@ -13,16 +13,16 @@ import picocli.CommandLine.Option;
     description = "The RALE daemon: one node of a replicated key-value store.",
     footer = {
       "",
-      "Without --config the first of these is read:",
+      "Without --config, the first of these files that exists is read:",
       "  ~/.config/rale/raled.conf  /etc/rale/raled.conf  ./raled.conf",
       "",
-      "Run as root, --rejoin, --restore and --force-new-cluster become the owner",
-      "of the data directory. The old file is kept as cluster.db.old-TIME.",
+      "Run as root, --rejoin, --restore and --force-new-cluster switch to the user",
+      "that owns the data directory. The old file is kept as cluster.db.old-TIME.",
       "",
-      "Signals: TERM and INT stop it gracefully, QUIT or a second one at once;",
+      "Signals: TERM and INT stop it gracefully, QUIT or a second signal at once;",
       "HUP reloads the configuration; USR1 logs the status, USR2 the health.",
       "",
-      "Exit codes: 0 stopped as asked, 1 failed, 2 wrong usage or configuration,",
+      "Exit codes: 0 stopped on request, 1 failed, 2 invalid usage or configuration,",
       "3 cluster.db is damaged or not this node's."
     })
 final class Options {
@@ -39,12 +39,12 @@ final class Options {
 
   @Option(
       names = {"-v", "--verbose"},
-      description = "Log at level debug, whatever the configuration says.")
+      description = "Log at level debug, overriding the configuration.")
   boolean verbose;
 
   @Option(
       names = {"-d", "--daemon"},
-      description = "Run in the background; returns when the node is ready, or could not start.")
+      description = "Run in the background; return when the node is ready or has failed to start.")
   boolean daemon;
 
   @Option(
@@ -61,8 +61,8 @@ final class Options {
   @Option(
       names = "--rejoin",
       description =
-          "Rejoin the cluster if cluster.db is damaged, lost, or refused by the other members: has"
-              + " this node removed, sets its data aside, and has it added again. Does nothing if"
+          "Rejoin the cluster if cluster.db is damaged, lost, or refused by the other members. The"
+              + " node is removed, sets its data aside, and is added again. Does nothing if"
               + " cluster.db is valid.")
   boolean rejoin;
 

@@ -31,13 +31,12 @@ class RaleNodeTest {
                       .isEqualTo(
                           "file \""
                               + dir.resolve("cluster.db")
-                              + "\" is damaged at byte 0. It does not begin as a"
-                              + " cluster.db does: \"RALEDB\" was expected. If the cluster has"
-                              + " other members, they hold the data, and raled --config FILE"
-                              + " --rejoin brings the node back; by hand, REMOVE node 1, empty its"
-                              + " data directory and ADD it again. Never put an older copy of the"
-                              + " file back while other members run: it may have forgotten a"
-                              + " vote. \"ralectrl DB check "
+                              + "\" is damaged at byte 0. It does not begin with the signature"
+                              + " \"RALEDB\". If the cluster has other members, they hold the data,"
+                              + " and raled --config FILE --rejoin brings the node back; by hand,"
+                              + " REMOVE node 1, empty its data directory and ADD it again. Never"
+                              + " put an older copy of the file back while other members run: it"
+                              + " may have forgotten a vote. \"ralectrl DB check "
                               + dir.resolve("cluster.db")
                               + "\" shows what is still readable."));
     }

@@ -128,7 +128,8 @@ public final class HeapGuard {
           Event.Level.WARNING,
           "cancelled "
               + oldest.name()
-              + ": too much data was overwritten meanwhile to keep it in memory. If this repeats, "
+              + ": too much data was overwritten in the meantime to keep it in memory. If this"
+              + " repeats, "
               + Failures.raiseHeap(context.nodeId(), limits.heapBytes()));
     }
   }

@@ -54,7 +54,7 @@ record Connector(List<ServerAddress> servers, ConnectionSecurity access, Duratio
         ErrorCode.NODE_UNREACHABLE,
         "no server could be reached",
         notes,
-        "Check that raled runs there, or name another server with --server, --socket or"
+        "Check that raled is running there, or specify another server with --server, --socket or"
             + " --config.");
   }
 

@@ -314,7 +314,7 @@ final class Lane {
 
   private void replied(int from, int to) throws IOException {
     if (underWay == 0) {
-      throw new IOException("a reply to nothing: " + reply.at(in, from, to).text());
+      throw new IOException("unexpected reply: " + reply.at(in, from, to).text());
     }
     long written = writtenAt[oldest];
     oldest = (oldest + 1) % writtenAt.length;

@@ -124,7 +124,7 @@ final class LockCommand implements Command {
             ? "the command \"%s\" can't be executed".formatted(command)
             : "command \"%s\" not found".formatted(command),
         List.of(),
-        "Name an executable program; use sh -c for shell syntax.");
+        "Specify an executable program; use sh -c for shell syntax.");
   }
 
   private static List<Path> candidates(String command, Map<String, String> environment) {

@@ -14,8 +14,8 @@ import org.rale.tls.Certificates;
  */
 final class CrossSite {
   static final String REFUSAL =
-      "A web page of another address may change nothing here: send this request from a program"
-          + " that is no browser, such as curl.\n";
+      "Cross-site requests may not make changes. Send this request with a program such as curl"
+          + " instead of a browser.\n";
 
   static final String OTHER_HOST =
       "This node answers a browser only under its own names. Use its IP address, or add this name"

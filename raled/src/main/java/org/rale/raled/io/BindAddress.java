@@ -67,7 +67,8 @@ public final class BindAddress {
   }
 
   private static String remedy(String host) {
-    return "Correct its line in /etc/hosts, or set bind_ip to the address at which others find "
+    return "Correct its line in /etc/hosts, or set bind_ip to the address at which other hosts"
+        + " reach "
         + host;
   }
 

@@ -59,7 +59,7 @@ public final class HostResolver implements AutoCloseable {
       answer.accept(new Answer.Unknown("too many lookups are waiting for the name server"));
     } catch (OutOfMemoryError e) {
       // Thrown as "unable to create native thread". The caller tries again later.
-      answer.accept(new Answer.Unknown("could not start a thread to ask the name server"));
+      answer.accept(new Answer.Unknown("could not start a thread to query the name server"));
     }
   }
 

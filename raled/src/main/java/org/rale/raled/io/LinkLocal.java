@@ -16,9 +16,9 @@ public final class LinkLocal {
         ? Optional.of(
             "The link-local address "
                 + host
-                + " means nothing without its interface, as in "
+                + " needs an interface, as in "
                 + host
-                + "%eth0. Better use an address that leads to the node from every host.")
+                + "%eth0. Prefer an address at which every host can reach the node.")
         : Optional.empty();
   }
 }

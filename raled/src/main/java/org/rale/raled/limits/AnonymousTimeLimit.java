@@ -72,7 +72,7 @@ public final class AnonymousTimeLimit {
         input.release();
         closed.closing(
             ctx.channel(),
-            "its host causes too much work without a login",
+            "its host uses too much CPU time without logging in",
             "let clients log in first");
         ctx.close();
         return;

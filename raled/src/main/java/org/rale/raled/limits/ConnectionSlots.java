@@ -48,7 +48,7 @@ public record ConnectionSlots(int served, int late) {
         : Optional.of(
             String.format(
                 Locale.ROOT,
-                "this process may have %d files open: %d clients are served at a time, not the %d"
+                "the limit on open files is %d, which allows %d clients at a time instead of the %d"
                     + " of max_connections. Raise the limit (ulimit -n %d, or LimitNOFILE=%d in a"
                     + " systemd unit), or set max_connections = %d",
                 descriptors,

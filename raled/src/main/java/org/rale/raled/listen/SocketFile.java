@@ -129,7 +129,7 @@ final class SocketFile {
       throw inTheWay("is a symbolic link, which is never followed");
     }
     if (!isSocket()) {
-      throw inTheWay("is a file of another kind");
+      throw inTheWay("is not a socket");
     }
     refuseIfAlive();
     try {
@@ -139,7 +139,7 @@ final class SocketFile {
     } catch (NoSuchFileException e) {
       // Its owner has removed it in the meantime.
     } catch (IOException e) {
-      throw failed("could not remove the socket that a process left behind", e);
+      throw failed("could not remove a stale socket", e);
     }
   }
 
@@ -167,7 +167,7 @@ final class SocketFile {
     throw new PortException(
         "control socket "
             + path
-            + " is served by a running process: stop that one, or set communication_socket to"
+            + " is in use by a running process: stop that process, or set communication_socket to"
             + " another path");
   }
 

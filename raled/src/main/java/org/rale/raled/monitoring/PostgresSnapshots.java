@@ -33,7 +33,7 @@ final class PostgresSnapshots {
     VIEW("1 for what this scrape shows of PostgreSQL: current, partial, stale or forbidden."),
     HAS_PRIMARY("1 if a server holds the lock and runs as the primary."),
     FAILOVER_CANDIDATES("The standbys that could take over."),
-    SERVERS_MISSING("The servers of the cluster whose agents don't run."),
+    SERVERS_MISSING("The servers of the cluster whose agents are not running."),
     MAINTENANCE("1 while failover is paused."),
     ARCHIVE_FAILING("1 while the primary's archive_command fails."),
     WRITES_WAITING("1 while commits wait because there is no synchronous standby."),

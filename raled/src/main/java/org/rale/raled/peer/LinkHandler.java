@@ -169,7 +169,7 @@ final class LinkHandler extends ChannelDuplexHandler {
               LinkTiming.PROBE_TIMEOUT_MS,
               () -> {
                 if (lastHeardNanos - probeSent <= 0) {
-                  close("the peer has dialled again, and this older link is silent");
+                  close("the peer has reconnected, and this older link is silent");
                 }
               });
         });
@@ -260,7 +260,7 @@ final class LinkHandler extends ChannelDuplexHandler {
       } else if (state == State.OPEN && link != null) {
         owner.received(link, peerMessage);
       } else if (state != State.CLOSED) {
-        close("a message came before the handshake was over");
+        close("a message arrived before the handshake was complete");
       }
     } else {
       throw new IllegalStateException("not a link message: " + message);
@@ -314,7 +314,7 @@ final class LinkHandler extends ChannelDuplexHandler {
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    ended("the connection was closed before the handshake was over");
+    ended("the connection was closed during the handshake");
     ctx.fireChannelInactive();
   }
 

@@ -87,7 +87,7 @@ record LinkReports(PeerTable peers) {
     } else if (!peer.linked() && peer.reported != null) {
       peer.reported = null;
       log.atLevel(peers.logLimiter.levelOfLinkChange(peer.nodeId, peers.nanos()))
-          .log("no link to node {} is left", peer.nodeId);
+          .log("the last link to node {} has closed", peer.nodeId);
       peers.events().linkDown(peer.nodeId);
     }
   }

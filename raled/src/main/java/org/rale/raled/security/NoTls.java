@@ -18,7 +18,9 @@ final class NoTls extends ChannelInboundHandlerAdapter {
   /** The other side has tried TLS, which is off here. */
   static final class OffException extends SSLException {
     OffException() {
-      super("it speaks TLS, which is off here: set enable_tls = true, or let it use plain text");
+      super(
+          "it uses TLS, which is disabled here: set enable_tls = true, or have it connect without"
+              + " TLS");
     }
   }
 

@@ -69,7 +69,7 @@ public record TlsCredentials(
     return Optional.of(
         (now.isBefore(end)
                 ? "the certificate of this node expires on "
-                : "the certificate of this node has expired on ")
+                : "the certificate of this node expired on ")
             + end
             + ": renew it (rale-certificates renew)");
   }

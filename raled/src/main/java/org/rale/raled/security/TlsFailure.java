@@ -69,11 +69,11 @@ public final class TlsFailure {
     }
     if (cause instanceof ChainCheck.OtherPurposeException) {
       return message.contains("serverAuth")
-          ? "its certificate is a client's: give the node one for server authentication"
+          ? "it presented a client certificate: give the node one for server authentication"
           : "its certificate is not for TLS (" + message + ")";
     }
     if (cause instanceof Authorities.UnknownIssuerException) {
-      return "its certificate comes from an authority that tls_ca_file does not have here";
+      return "its certificate was issued by a CA that is not in this node's tls_ca_file";
     }
     Matcher alert = ALERT.matcher(message);
     return alert.find() ? describeAlert(alert.group(1)) : null;

@@ -195,7 +195,7 @@ class ConfigKeysTest {
     assertThat(read(line).errors())
         .singleElement()
         .extracting(Problem::detail, InstanceOfAssertFactories.STRING)
-        .contains("The link-local address fe80::1 means nothing without its interface");
+        .contains("The link-local address fe80::1 needs an interface");
   }
 
   @Test

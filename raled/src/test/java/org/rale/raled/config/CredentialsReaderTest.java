@@ -107,7 +107,7 @@ class CredentialsReaderTest {
 
   @ParameterizedTest
   @CsvSource({
-    "20200101, 20200301, the certificate of this node has expired on 2020-03-01T00:00:00Z",
+    "20200101, 20200301, the certificate of this node expired on 2020-03-01T00:00:00Z",
     "20990101, 20990301, the certificate is not valid until 2099-01-01T00:00:00Z",
   })
   void aCertificateOutOfItsTimeIsUsedWithAWarning(String from, String to, String warning)

@@ -9,7 +9,7 @@ class ConnectionSlotsTest {
   void S_16_whoHasTooFewOpenFilesForMaxConnectionsIsToldHowManyAreEnough() {
     assertThat(ConnectionSlots.warning(1024, 1000))
         .hasValueSatisfying(
-            text -> assertThat(text).contains("1024 files open", "LimitNOFILE=2368"));
+            text -> assertThat(text).contains("open files is 1024", "LimitNOFILE=2368"));
     assertThat(ConnectionSlots.warning(2368, 1000)).isEmpty();
   }
 }

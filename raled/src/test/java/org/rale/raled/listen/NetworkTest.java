@@ -347,7 +347,7 @@ final class NetworkTest {
     network(false);
     assertThatThrownBy(() -> Network.bind(config(0, 0)))
         .isInstanceOf(PortException.class)
-        .hasMessageContaining("is served by a running process");
+        .hasMessageContaining("is in use by a running process");
     assertThat(directory.resolve("c.sock")).exists();
   }
 

@@ -70,7 +70,7 @@ final class SocketFileTest {
       assertThat(server.isOpen()).isTrue();
       assertThatThrownBy(() -> new SocketFile(path(), false).prepare())
           .isInstanceOf(PortException.class)
-          .hasMessageContaining("is served by a running process")
+          .hasMessageContaining("is in use by a running process")
           .hasMessageContaining(path().toString());
       connect();
     }
@@ -81,7 +81,7 @@ final class SocketFileTest {
     Files.writeString(path(), "precious");
     assertThatThrownBy(() -> new SocketFile(path(), false).prepare())
         .isInstanceOf(PortException.class)
-        .hasMessageContaining("a file of another kind");
+        .hasMessageContaining("is not a socket");
     assertThat(path()).hasContent("precious");
 
     Path folder = Files.createDirectory(directory.resolve("folder"));

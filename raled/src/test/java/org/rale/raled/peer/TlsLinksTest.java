@@ -108,7 +108,7 @@ class TlsLinksTest {
   void anAuthorityThatIsNotKnownIsNamedSo() throws Exception {
     TestCertificates others = TestCertificates.make(directory.resolve("other"), "n2=127.0.0.1");
     assertThat(refusal(certificates.security("n1"), others.security("n2")))
-        .isEqualTo("its certificate comes from an authority that tls_ca_file does not have here");
+        .isEqualTo("its certificate was issued by a CA that is not in this node's tls_ca_file");
   }
 
   @Test
@@ -118,7 +118,8 @@ class TlsLinksTest {
         .isEqualTo(
             "its certificate, CN=anna, is a client's: a node needs one for server authentication");
     assertThat(refusal(certificates.security("n1"), certificates.unchecked("anna")))
-        .isEqualTo("its certificate is a client's: give the node one for server authentication");
+        .isEqualTo(
+            "it presented a client certificate: give the node one for server authentication");
   }
 
   @Test

@@ -53,7 +53,7 @@ final class AcceptorHandshake implements SealHandshake {
       answer[REFUSAL_AT] = NO_SECRET_HERE;
       SealException refusal =
           new SealException(
-              "it has a shared_secret, and this node has none: give all nodes the same, in"
+              "it has a shared_secret, and this node has none: give all nodes the same secret, in"
                   + " raled.conf or its shared_secret_file");
       return new Step(Bytes.wrap(answer), null, refusal);
     }
@@ -90,8 +90,8 @@ final class AcceptorHandshake implements SealHandshake {
     last[0] = OTHER_SECRET;
     SealException refusal =
         new SealException(
-            "its shared_secret is not this node's: give all nodes the same, in"
-                + " raled.conf or its shared_secret_file");
+            "its shared_secret is not this node's: give all nodes the same secret, in raled.conf or"
+                + " its shared_secret_file");
     return new Step(Bytes.wrap(last), null, refusal);
   }
 }

@@ -106,13 +106,13 @@ final class DialerHandshake implements SealHandshake {
   private static void checkRefusal(byte refusal) throws SealException {
     if (refusal == NO_SECRET_HERE) {
       throw new SealException(
-          "it has no shared_secret, and this node has one: give all nodes the same, in"
+          "it has no shared_secret, and this node has one: give all nodes the same secret, in"
               + " raled.conf or its shared_secret_file");
     }
     if (refusal == OTHER_SECRET) {
       throw new SealException(
-          "its shared_secret is not this node's: give all nodes the same, in"
-              + " raled.conf or its shared_secret_file");
+          "its shared_secret is not this node's: give all nodes the same secret, in raled.conf or"
+              + " its shared_secret_file");
     }
     if (refusal != WELCOME) {
       throw new SealException(

@@ -51,7 +51,7 @@ final class Frames {
    */
   void open(byte[] frame, int length, byte[] content) throws SealException {
     if (!in.open(++opened, frame, 0, length + AesGcm.TAG_BYTES, content, 0)) {
-      throw new SealException("bytes of the connection were changed on their way");
+      throw new SealException("data was altered in transit");
     }
   }
 }
