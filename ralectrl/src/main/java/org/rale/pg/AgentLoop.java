@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,6 +30,7 @@ import org.rale.ralectrl.Preloader;
 import org.rale.ralectrl.lock.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.settings.ReloadRequests;
 
 /**
  * The command run: passes each input to the {@link Agent}, and hands its actions to the workers.
@@ -47,6 +50,16 @@ final class AgentLoop {
   private final RosterFile roster;
   private volatile Settings settings;
   private boolean restarting;
+
+  /** The reloads that have read rale-pg.conf, and wait for PostgreSQL's part. */
+  private final Queue<PendingReload> reloads = new ConcurrentLinkedQueue<>();
+
+  private record PendingReload(ReloadRequests callers, boolean accepted, String message) {
+    /** The final message differs if PostgreSQL has found a mistake in its own files. */
+    void end(String finalMessage) {
+      callers.answer(accepted && finalMessage.equals(message), List.of(finalMessage));
+    }
+  }
 
   /** The inputs that wait for the loop. */
   private static final class Inbox {
@@ -161,6 +174,8 @@ final class AgentLoop {
       if (input instanceof Input.Exchanged exchanged) {
         server.rememberLease(exchanged.lease());
         server.observe(exchanged.cluster());
+      } else if (input instanceof Input.Reloaded reloaded) {
+        reloads.remove().end(reloaded.message());
       }
       stopping |= input instanceof Input.StopRequested;
       if (inbox.restart.getAndSet(false) && !stopping) {
@@ -239,9 +254,19 @@ final class AgentLoop {
     }
   }
 
-  /** A file with an error, or with a change that needs a restart, changes nothing. */
   private Reloading reload() {
     Settings old = settings;
+    ReloadRequests callers = ReloadRequests.find(System.getenv(), old.stateDirectory());
+    Reloading result = reload(old);
+    // Identity tells: a file without changes yields equal settings.
+    @SuppressWarnings("ReferenceEquality")
+    boolean accepted = result.settings() != old;
+    reloads.add(new PendingReload(callers, accepted, result.message()));
+    return result;
+  }
+
+  /** A file with an error, or with a change that needs a restart, changes nothing. */
+  private Reloading reload(Settings old) {
     String postgres = "PostgreSQL's configuration was reloaded, but ";
     Settings read;
     try {

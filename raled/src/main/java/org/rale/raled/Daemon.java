@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.Lack;
 import org.rale.raled.config.CertificateRenewal;
@@ -30,8 +32,10 @@ import org.rale.raled.process.StartException;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
 import org.rale.settings.Problem;
+import org.rale.settings.ReloadRequests;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs the process around its node: the PID file, the signals, the ready line and the exit code.
@@ -41,6 +45,9 @@ final class Daemon {
 
   /** How often the TLS files are checked for a renewal. */
   private static final int RENEWAL_CHECK_S = 1;
+
+  private static final String NOT_RELOADED =
+      "the configuration was not reloaded, the old one stays in force";
 
   private final Path file;
   private final Map<String, String> environment;
@@ -98,7 +105,7 @@ final class Daemon {
       log.warn("{}; raled runs without it", problem);
     }
     try {
-      Signals.install(actions());
+      Signals.install(actions(pidFile.toAbsolutePath().resolve("..").normalize()));
       Signals.letQuitKill();
       watchCertificates();
       out.println(rejoin == null ? node.start(/* mayFound= */ true) : rejoinAndStart(rejoin));
@@ -135,11 +142,14 @@ final class Daemon {
     return ready;
   }
 
-  Map<String, Runnable> actions() {
+  /**
+   * @param runtimeDirectory see {@link ReloadRequests#find}
+   */
+  Map<String, Runnable> actions(Path runtimeDirectory) {
     Map<String, Runnable> actions = new LinkedHashMap<>();
     actions.put("TERM", () -> stop("SIGTERM"));
     actions.put("INT", () -> stop("SIGINT"));
-    actions.put("HUP", this::reload);
+    actions.put("HUP", () -> reload(runtimeDirectory));
     actions.put("USR1", () -> log.info("status: {}", node.status()));
     actions.put("USR2", () -> log.info("health: {}", node.health()));
     // If the reader of our output is gone, only that write must fail, not the process.
@@ -157,37 +167,54 @@ final class Daemon {
   }
 
   /** Each signal has its own thread, so two reloads may come at the same time. */
-  synchronized void reload() {
+  private synchronized void reload(Path runtimeDirectory) {
     // First, even if the configuration is invalid: logrotate has renamed the files and is waiting.
     logs.reopen();
     log.info("SIGHUP: reloading {}", file);
+    ReloadRequests callers = ReloadRequests.find(environment, runtimeDirectory);
+    List<String> lines = new ArrayList<>();
+    boolean accepted =
+        reload(
+            (level, line) -> {
+              log.atLevel(level).log("{}", line);
+              lines.add(line);
+            });
+    callers.answer(accepted, lines);
+  }
+
+  /** Returns whether the new configuration is in force. */
+  private boolean reload(BiConsumer<Level, String> report) {
     Loaded loaded = ConfigReader.read(file, environment);
-    loaded.problems().forEach(Daemon::log);
+    loaded.problems().forEach(problem -> report.accept(level(problem), problem.render()));
     if (loaded.config().isEmpty()) {
-      log.error("the configuration was not reloaded, the old one stays in force");
-      return;
+      report.accept(Level.ERROR, NOT_RELOADED);
+      return false;
     }
     Optional<String> objection = Reload.objection(config, loaded.config().get(), Instant.now());
     if (objection.isPresent()) {
-      log.error(
-          "the configuration was not reloaded, the old one stays in force: the new certificate {}."
-              + " Replace it, because a restart would use it",
-          objection.get());
-      return;
+      report.accept(
+          Level.ERROR,
+          NOT_RELOADED
+              + ": the new certificate "
+              + objection.get()
+              + ". Replace it, because a restart would use it");
+      return false;
     }
     Reload reload = Reload.between(config, loaded.config().get());
-    reload.needRestart().forEach(Daemon::log);
+    reload.needRestart().forEach(problem -> report.accept(level(problem), problem.render()));
     try {
       logs.apply(reload.config());
     } catch (IOException e) {
-      log.error(
-          "the configuration was not reloaded, the old one stays in force: {}", e.getMessage());
-      return;
+      report.accept(Level.ERROR, NOT_RELOADED + ": " + e.getMessage());
+      return false;
     }
     apply(reload.config());
     watchCertificates();
     List<String> changed = reload.changed();
-    log.info("reloaded: {}", changed.isEmpty() ? "nothing changed" : String.join(", ", changed));
+    report.accept(
+        Level.INFO,
+        "reloaded: " + (changed.isEmpty() ? "nothing changed" : String.join(", ", changed)));
+    return true;
   }
 
   private void apply(NodeConfig next) {
@@ -232,11 +259,11 @@ final class Daemon {
   }
 
   static void log(Problem problem) {
-    if (problem.isError()) {
-      log.error("{}", problem.render());
-    } else {
-      log.warn("{}", problem.render());
-    }
+    log.atLevel(level(problem)).log("{}", problem.render());
+  }
+
+  private static Level level(Problem problem) {
+    return problem.isError() ? Level.ERROR : Level.WARN;
   }
 
   /** Prints the message, and also logs it unless the log goes to standard error too. */

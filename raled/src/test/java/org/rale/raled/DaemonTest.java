@@ -51,7 +51,7 @@ class DaemonTest {
   }
 
   private void signal(String name) {
-    daemon.actions().get(name).run();
+    daemon.actions(dir).get(name).run();
   }
 
   @Test
@@ -121,6 +121,53 @@ class DaemonTest {
     signal("HUP");
     assertThat(log()).startsWith("INFO raled: SIGHUP: reloading");
     assertThat(dir.resolve("raled1.log.1")).isEmptyFile();
+  }
+
+  /** Runs ExecReload for a process that turns SIGHUP into a line, and passes the signal on. */
+  private Process systemctlReload() throws Exception {
+    String relay = "trap 'echo HUP' HUP; echo ready; while :; do sleep 0.05; done";
+    Process standIn = new ProcessBuilder("sh", "-c", relay).start();
+    try {
+      assertThat(standIn.inputReader().readLine()).isEqualTo("ready");
+      Process reload =
+          new ProcessBuilder("../conf/package/reload", "" + standIn.pid(), dir.toString()).start();
+      assertThat(standIn.inputReader().readLine()).isEqualTo("HUP");
+      assertThat(reload.isAlive()).as("it waits for the outcome").isTrue();
+      signal("HUP");
+      reload.waitFor();
+      return reload;
+    } finally {
+      standIn.destroyForcibly();
+    }
+  }
+
+  @Test
+  void theUnitsReloadReportsWhatHasChanged() throws Exception {
+    write("dstore_keep_alive_timeout = 20\n");
+    Process reload = systemctlReload();
+    assertThat(reload.exitValue()).isZero();
+    assertThat(reload.inputReader().lines())
+        .containsExactly("reloaded: dstore_keep_alive_timeout: 10 to 20");
+    assertThat(dir).isDirectoryNotContaining("glob:**/reload.*");
+  }
+
+  @Test
+  void theUnitsReloadFailsWithTheReason() throws Exception {
+    Files.writeString(file, "node_id = x\n");
+    Process reload = systemctlReload();
+    assertThat(reload.exitValue()).isEqualTo(1);
+    assertThat(reload.errorReader().readLine())
+        .startsWith(file + ":1: error: invalid value for node_id");
+  }
+
+  @Test
+  void aReloadAnswersInNoLinkAndInNoFileWithContent() throws IOException {
+    Path target = Files.createFile(dir.resolve("target"));
+    Files.createSymbolicLink(dir.resolve("reload.link"), target);
+    Path notes = Files.writeString(dir.resolve("reload.txt"), "notes");
+    signal("HUP");
+    assertThat(target).isEmptyFile();
+    assertThat(notes).hasContent("notes");
   }
 
   @Test
