@@ -322,6 +322,10 @@ final class Engine {
     return view;
   }
 
+  long[] latestSyncMicros() {
+    return disk.syncs().latestMicros();
+  }
+
   long appliedIndex() {
     return appliedIndex;
   }

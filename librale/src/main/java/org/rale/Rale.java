@@ -257,6 +257,14 @@ public final class Rale implements AutoCloseable {
   }
 
   /**
+   * Returns how long each of the last 32 batches of writes took to become durable, in microseconds
+   * and in no order. Never blocks.
+   */
+  public long[] latestSyncMicros() {
+    return engine.latestSyncMicros();
+  }
+
+  /**
    * Shuts the node down in an orderly way:
    *
    * <ol>

@@ -2,6 +2,7 @@ package org.rale.loop;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
@@ -31,6 +32,8 @@ public final class Durations {
 
   private final AtomicLongArray counts = new AtomicLongArray(BOUNDS_MICROS.length + 1);
   private final LongAdder micros = new LongAdder();
+  private final AtomicLongArray latest = new AtomicLongArray(32);
+  private final AtomicLong added = new AtomicLong();
 
   /**
    * What was counted so far.
@@ -54,6 +57,14 @@ public final class Durations {
     }
     counts.incrementAndGet(range);
     micros.add(duration);
+    latest.set((int) (added.getAndIncrement() % latest.length()), duration);
+  }
+
+  /** Returns the last 32 durations, or all if there are fewer, in microseconds and in no order. */
+  public long[] latestMicros() {
+    return IntStream.range(0, (int) Math.min(added.get(), latest.length()))
+        .mapToLong(latest::get)
+        .toArray();
   }
 
   public Histogram histogram() {

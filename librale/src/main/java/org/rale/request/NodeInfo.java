@@ -35,6 +35,9 @@ public record NodeInfo(
   /** The value of {@code matchIndex} and {@code lag} if this node does not lead. */
   public static final long UNKNOWN = -1;
 
+  /** A {@code lag} above this is more than a busy leader has under way. */
+  public static final long FAR_BEHIND = 50_000;
+
   /** Creates a member without measurements. */
   public NodeInfo(
       int id,

@@ -7,6 +7,17 @@ import org.junit.jupiter.api.Test;
 
 final class DurationsTest {
   @Test
+  void onlyTheLatestDurationsAreKeptOneByOne() {
+    Durations durations = new Durations();
+    durations.add(5_000);
+    assertThat(durations.latestMicros()).containsExactly(5);
+    for (int i = 0; i < 32; i++) {
+      durations.add(7_000);
+    }
+    assertThat(durations.latestMicros()).hasSize(32).containsOnly(7);
+  }
+
+  @Test
   void aDurationBelongsToTheFirstRangeThatEndsBehindIt() {
     Durations durations = new Durations();
     durations.add(TimeUnit.MICROSECONDS.toNanos(100));

@@ -7,10 +7,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -87,6 +85,7 @@ public final class RaleNode implements Node {
   private final Access access;
   private final Joins joins;
   private final Renewal renewal = new Renewal();
+  private final StatusFields statusFields;
   private volatile boolean graceful = true;
   private volatile boolean failed;
   private volatile @Nullable Network network;
@@ -107,6 +106,7 @@ public final class RaleNode implements Node {
             "ralectrl --socket " + config.controlSocket() + " USER add NAME --role admin");
     this.joins = new Joins(handler(0), security, config, Clock.systemUTC());
     access.serveJoins(joins);
+    this.statusFields = new StatusFields(config, security, access, renewal, leaderAge);
   }
 
   @Override
@@ -129,6 +129,7 @@ public final class RaleNode implements Node {
     try {
       net.transport().observe(this::viewChanged, this::turned);
       Rale node = Rale.init(config.raleConfig(), net.transport(), progress);
+      statusFields.start();
       rale = node;
       log.info("{}", describeFile(node.view().self()));
       MemberListCheck.warningOfOwnEntry(ownEntry(), node.view().membership()).ifPresent(log::warn);
@@ -290,45 +291,8 @@ public final class RaleNode implements Node {
     }
   }
 
-  /**
-   * Adds the fields that the library does not know: the leader's age, the process id, the state of
-   * security and the HTTP address.
-   */
   private Response withProcess(Response status) {
-    if (!(status instanceof Response.StatusReport report)) {
-      return status;
-    }
-    List<Response.Field> fields = new ArrayList<>(report.fields());
-    fields.add(Response.Field.of("leader_known_ms", leaderAge.ms()));
-    fields.add(Response.Field.of("pid", ProcessHandle.current().pid()));
-    fields.addAll(securityFields());
-    if (config.httpPort() != 0) {
-      fields.add(Response.Field.of("http_port", config.httpPort()));
-      config.ownHttpIp().ifPresent(ip -> fields.add(Response.Field.of("http_ip", ip)));
-    }
-    return new Response.StatusReport(fields);
-  }
-
-  private List<Response.Field> securityFields() {
-    List<Response.Field> fields = new ArrayList<>();
-    Network net = network;
-    if (net != null && !security.settings().isOpen()) {
-      if (security.tls().isPresent()) {
-        fields.add(Response.Field.of("clients_plain", net.plainConnections()));
-      }
-      fields.add(Response.Field.of("links_unprotected", net.transport().unprotectedLinks()));
-    }
-    security
-        .tls()
-        .map(tls -> tls.credentials().expires())
-        .ifPresent(end -> fields.add(Response.Field.of("certificate_expires", end.toString())));
-    if (security.tls().flatMap(tls -> tls.credentials().expiry(Instant.now())).isPresent()) {
-      fields.add(Response.Field.of("certificate_warning", "renew_it"));
-    }
-    if (security.tls().isPresent()) {
-      fields.addAll(renewal.fields());
-    }
-    return fields;
+    return statusFields.addTo(status, Objects.requireNonNull(network), rale);
   }
 
   @Override
@@ -444,6 +408,7 @@ public final class RaleNode implements Node {
       access.close();
       joins.close();
       renewal.close();
+      statusFields.close();
       // Only now, because the last hook reports that this node no longer leads.
       hooks.stop(graceful || failed ? HOOKS_TIMEOUT : Duration.ZERO);
     }

@@ -49,7 +49,7 @@ record RunningNode(
         config.nodeName(),
         Main.version(),
         net.connections(),
-        net.plainConnections(),
+        net.plainClients().count(),
         net.transport().unprotectedLinks(),
         net.transport().formerSecretLinks(),
         net.transport().rejectedDatagrams(),

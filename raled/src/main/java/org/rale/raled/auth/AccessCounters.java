@@ -5,6 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.rale.access.StoredPassword;
 import org.rale.access.Users;
+import org.rale.raled.limits.RecentHosts;
 
 /** The metrics about logins and rights. */
 public final class AccessCounters {
@@ -12,6 +13,13 @@ public final class AccessCounters {
   final LongAdder withoutLogin = new LongAdder();
   final LongAdder forbidden = new LongAdder();
   private final Map<String, Long> formerPassword = new ConcurrentHashMap<>();
+
+  private final RecentHosts hostsWithoutLogin = new RecentHosts(System::nanoTime);
+
+  /** The hosts whose requests {@code require_auth} would have refused for lack of a login. */
+  public RecentHosts hostsWithoutLogin() {
+    return hostsWithoutLogin;
+  }
 
   /** How many logins failed. */
   public long loginsFailed() {

@@ -49,6 +49,9 @@ public final class HttpGate {
     Route.Endpoint checked =
         (request, answer) -> {
           Caller caller = answer.caller();
+          if (!(need instanceof Need.Nothing)) {
+            answer.session().noteIfWithoutLogin(caller);
+          }
           Failed refusal = access.refusal(caller, need);
           if (refusal != null) {
             refuse(answer, caller.equals(Caller.NOBODY) ? LOG_IN : refusal);

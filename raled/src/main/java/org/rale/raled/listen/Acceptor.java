@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.CommandParser;
@@ -71,7 +70,7 @@ final class Acceptor {
   final ConnectionGate tcpGate;
   final ConnectionGate controlGate;
   final ConnectionGate httpGate;
-  final AtomicInteger plainConnections = new AtomicInteger();
+  final PlainClients plainClients;
   private final ConnectionFailureLog failures = new ConnectionFailureLog(log);
   private final AnonymousConnections anonymous;
   private final AnonymousTimeLimit anonymousTime = new AnonymousTimeLimit(System::nanoTime);
@@ -85,6 +84,9 @@ final class Acceptor {
     this.limits = limits;
     this.transport = transport;
     this.layers = layers;
+    this.plainClients =
+        new PlainClients(
+            () -> layers.security().tls().isPresent() && layers.allowsPlain(), System::nanoTime);
     this.parser = new CommandParser(limits.maxValueBytes());
     this.anonymous = new AnonymousConnections(() -> layers.security().settings().requireAuth());
     int files = OpenFiles.limit();
@@ -228,13 +230,13 @@ final class Acceptor {
     @Override
     public void client(ChannelHandlerContext ctx, boolean json) {
       Channel channel = ctx.channel();
+      boolean refused = layers.refusesClient(channel);
       if (!Tls.isUsedOn(channel)) {
-        plainConnections.incrementAndGet();
-        channel.closeFuture().addListener(closed -> plainConnections.decrementAndGet());
+        plainClients.add(channel, refused);
       }
       openSession(channel, transport.callers().of(channel));
       ctx.pipeline().addLast(anonymousTime.meter());
-      boolean refused = layers.refusesClient(channel);
+
       if (gate == httpGate && refused) {
         ctx.pipeline().addLast(new PlainHttpRefusal());
       } else if (gate == httpGate) {

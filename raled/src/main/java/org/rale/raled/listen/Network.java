@@ -244,9 +244,8 @@ public final class Network implements AutoCloseable {
     return acceptor.tcpGate.open() + acceptor.controlGate.open() + acceptor.httpGate.open();
   }
 
-  /** How many of them came over TCP without TLS. */
-  public int plainConnections() {
-    return acceptor.plainConnections.get();
+  public PlainClients plainClients() {
+    return acceptor.plainClients;
   }
 
   private static InetAddress address(String setting, String host) throws PortException {

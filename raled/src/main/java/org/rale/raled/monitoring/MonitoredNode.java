@@ -30,7 +30,7 @@ public interface MonitoredNode extends RequestHandler {
   /**
    * The figures that the library does not know.
    *
-   * @param plainClients the client connections over TCP without TLS
+   * @param plainClients the client connections over TCP without TLS, as STATUS counts them
    * @param unprotectedLinks the links that lack a configured layer, such as TLS
    * @param formerSecretLinks the links that rely on a secret other than the preferred one
    * @param rejectedDatagrams those that were malformed, not from a member, forged or replayed

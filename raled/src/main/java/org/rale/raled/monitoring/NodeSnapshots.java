@@ -56,7 +56,11 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     data(figures.maxSizeBytes(), metrics);
     requests(metrics.requests());
     gauge("rale_clients", "Open connections of clients.", figures.clients());
-    gauge("rale_clients_plain", "Those that came over TCP without TLS.", figures.plainClients());
+    gauge(
+        "rale_clients_plain",
+        "Those over TCP without TLS; with allow_plain, at least 1 for a minute after one was"
+            + " served.",
+        figures.plainClients());
     gauge(
         "rale_links_unprotected",
         "Links to other nodes that lack a security that is in force here, such as TLS.",

@@ -9,14 +9,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.rale.raled.members.NodeReport;
 import org.rale.raled.page.RaleCluster.Member;
+import org.rale.request.NodeInfo;
+import org.rale.request.Room;
 
 /** Says what is wrong with the nodes of RALE, and what to do about it. */
 final class Diagnosis {
   /** An election takes a fraction of this. */
   private static final int ELECTION_MS = 5_000;
-
-  /** More than a busy leader has under way. */
-  private static final int MUCH_LAG = 50_000;
 
   private static final String START = "systemctl start raled";
   private static final String LOG = "journalctl -u raled -n 50";
@@ -169,7 +168,7 @@ final class Diagnosis {
                   + " HOST:PORT"));
     } else if (!what.isEmpty()) {
       findings.add(new Finding(WARNING, member.name() + what, Finding.sentence(member.problem())));
-    } else if (member.lag() > MUCH_LAG) {
+    } else if (member.lag() > NodeInfo.FAR_BEHIND) {
       findings.add(
           new Finding(
               WARNING,
@@ -182,8 +181,7 @@ final class Diagnosis {
     String warning = own.text("memory_warning");
     if (!warning.isEmpty()) {
       boolean full =
-          own.number("memory_bytes")
-              > own.number("memory_limit_bytes") - StoreDiagnosis.NO_ROOM_BYTES;
+          Room.of(own.number("memory_bytes"), own.number("memory_limit_bytes")) == Room.NONE;
       findings.add(
           new Finding(
               full ? BROKEN : WARNING,

@@ -7,15 +7,10 @@ import static org.rale.raled.page.Finding.Level.WARNING;
 import java.util.ArrayList;
 import java.util.List;
 import org.rale.raled.postgres.PostgresKeys.Extent;
+import org.rale.request.Room;
 
 /** Says whether the store has room, and whether the page knows all that is in it. */
 final class StoreDiagnosis {
-  /** Most writes need less room than this, and some more. */
-  static final long NO_ROOM_BYTES = 4 << 10;
-
-  /** From here on it is time to act, as the alert RaleStoreNearlyFull has it. */
-  private static final double NEARLY_FULL = 0.8;
-
   private static final String MAKE_ROOM =
       "Writes that do not fit are refused. Delete unused keys, or raise max_size on all nodes"
           + " and restart them one by one.";
@@ -29,9 +24,10 @@ final class StoreDiagnosis {
    */
   static List<Finding> of(long bytes, long maxBytes, Extent searched) {
     List<Finding> findings = new ArrayList<>();
-    if (maxBytes > 0 && bytes > maxBytes - NO_ROOM_BYTES) {
+    Room room = Room.of(bytes, maxBytes);
+    if (room == Room.NONE) {
       findings.add(new Finding(BROKEN, "The data has reached max_size", MAKE_ROOM));
-    } else if (maxBytes > 0 && bytes > maxBytes * NEARLY_FULL) {
+    } else if (room == Room.LOW) {
       findings.add(new Finding(WARNING, "The data has nearly reached max_size", MAKE_ROOM));
     }
     if (searched != Extent.ALL) {

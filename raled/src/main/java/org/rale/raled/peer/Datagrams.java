@@ -25,6 +25,15 @@ import org.rale.wire.PeerMessage;
 final class Datagrams implements DatagramPort.Listener {
   private static final int SEQUENCE_SHIFT = 20;
 
+  private static final long PROBE_MS = 1_000;
+
+  /**
+   * What followers send each other, so that a firewall between them shows before an election needs
+   * the path. No leader has term 0, so a release without probes ignores it.
+   */
+  private static final Message PROBE =
+      new Message.HeartbeatResponse(0, 0, Message.HeartbeatResponse.LOSS_UNKNOWN);
+
   private record Outgoing(Identity sender, Peer peer, Message message) {}
 
   private final PeerTable peers;
@@ -102,6 +111,24 @@ final class Datagrams implements DatagramPort.Listener {
     }
   }
 
+  /** Probes the paths to the other followers, now and then. */
+  void probe() {
+    ClusterView now = view;
+    if (now != null
+        && now.self().inCluster()
+        && now.leaderId() >= 0
+        && now.leaderId() != now.self().nodeId()) {
+      send(
+          peers.all().stream()
+              .filter(peer -> peer.nodeId != now.leaderId() && peer.linked())
+              .map(peer -> new Outgoing(now.self(), peer, PROBE))
+              .toList());
+    }
+    if (!peers.isClosed()) {
+      peers.loop.schedule(this::probe, PROBE_MS);
+    }
+  }
+
   private void send(List<Outgoing> batch) {
     for (Outgoing each : batch) {
       Peer peer = each.peer();
@@ -141,12 +168,17 @@ final class Datagrams implements DatagramPort.Listener {
       peers.counters.count(Drop.FOREIGN_DATAGRAM);
     } else if (!peer.replayWindow.accept(datagram.sequence())) {
       peers.counters.count(Drop.REPLAYED_DATAGRAM);
+    } else if (datagram.message().term() == 0
+        && datagram.message() instanceof Message.HeartbeatResponse) {
+      // A probe is too rare to say that the path works now, so votes keep using the link as well.
+      peer.datagramContact.heard();
     } else if (opener != null && !peer.quality.isFresh(datagram.stamps())) {
       peers.counters.count(Drop.STALE_DATAGRAM);
       // An attacker may have delayed it. Only its clock reading is used, so that this node's next
       // datagram can prove to be recent.
       peer.quality.arrived(datagram.sequence(), datagram.stamps());
     } else {
+      peer.datagramContact.heard();
       peer.datagramReceived(datagram);
       if (!peers.events().received(datagram.sender(), new PeerMessage.Raft(datagram.message()))) {
         peers.counters.count(Drop.INBOX_FULL);

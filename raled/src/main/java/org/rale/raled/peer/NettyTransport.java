@@ -24,6 +24,7 @@ import org.rale.raled.peer.udp.UdpPath;
 import org.rale.raled.security.Layers;
 import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
+import org.rale.request.Response.Field;
 import org.rale.wire.PeerMessage;
 
 /**
@@ -98,6 +99,7 @@ public final class NettyTransport implements Transport {
           datagrams.applySecurity();
           port.open(datagrams);
           links.publish(first);
+          datagrams.probe();
         });
   }
 
@@ -214,6 +216,19 @@ public final class NettyTransport implements Transport {
   public PathInfo path(int nodeId) {
     Peer peer = peers.get(nodeId);
     return peer == null ? PathInfo.NOTHING : peer.path();
+  }
+
+  /** For STATUS: the open links to each node, and the milliseconds since its last datagram. */
+  public List<Field> linkFields() {
+    List<Field> fields = new ArrayList<>();
+    for (Peer peer : peers.all()) {
+      fields.add(Field.of("peer_" + peer.nodeId + "_links", peer.linkDirections()));
+      long silentMs = peer.datagramContact.silentMs();
+      if (silentMs != PathInfo.UNKNOWN) {
+        fields.add(Field.of("peer_" + peer.nodeId + "_last_datagram_ms", silentMs));
+      }
+    }
+    return fields;
   }
 
   List<PeerPath> paths() {

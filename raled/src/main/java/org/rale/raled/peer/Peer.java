@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.peer.udp.PathQuality;
@@ -25,6 +26,9 @@ final class Peer {
 
   /** Any thread may use this. */
   final LastContact contact;
+
+  /** When the last datagram arrived, even a probe. Any thread may use this. */
+  final LastContact datagramContact;
 
   /** Only {@link DatagramKeys#sealer} is for any thread. */
   final DatagramKeys datagramKeys = new DatagramKeys();
@@ -49,11 +53,17 @@ final class Peer {
   /**
    * @param firstSequence the sequence number after which datagrams to the node are numbered
    */
-  Peer(int nodeId, UdpPath udpPath, PathQuality quality, LastContact contact, long firstSequence) {
+  Peer(
+      int nodeId,
+      UdpPath udpPath,
+      PathQuality quality,
+      LongSupplier nanoClock,
+      long firstSequence) {
     this.nodeId = nodeId;
     this.udpPath = udpPath;
     this.quality = quality;
-    this.contact = contact;
+    this.contact = new LastContact(nanoClock);
+    this.datagramContact = new LastContact(nanoClock);
     this.lastSequence = firstSequence;
   }
 
@@ -200,6 +210,16 @@ final class Peer {
     return Stream.of(Optional.ofNullable(dialled), Optional.ofNullable(accepted))
         .flatMap(Optional::stream)
         .toList();
+  }
+
+  /**
+   * Which links are open: both, out (dialled by this node), in, or none. Any thread may call this.
+   */
+  String linkDirections() {
+    if (dialled != null) {
+      return accepted != null ? "both" : "out";
+    }
+    return accepted != null ? "in" : "none";
   }
 
   boolean linked() {

@@ -109,7 +109,7 @@ final class PeerTable {
                 id,
                 new UdpPath(clock, heartbeatIntervalMs),
                 new PathQuality(() -> (clock.getAsLong() - startNanos) / 1_000 + 1),
-                new LastContact(clock),
+                clock,
                 firstSequence));
   }
 

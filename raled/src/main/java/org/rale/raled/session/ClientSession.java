@@ -3,6 +3,7 @@ package org.rale.raled.session;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
+import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -38,6 +39,8 @@ public final class ClientSession {
   private static final AttributeKey<ClientSession> KEY =
       AttributeKey.valueOf(ClientSession.class, "session");
 
+  private static final long NOTE_PAUSE_NANOS = 1_000_000_000;
+
   final SessionFactory shared;
   final Channel channel;
   private final GuardedLoop loop;
@@ -53,6 +56,7 @@ public final class ClientSession {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private Runnable afterReplies = () -> {};
+  private long noteAgainNanos = System.nanoTime();
 
   /**
    * Whether each reply starts a waiting request, so that the work of this session never runs out.
@@ -150,7 +154,29 @@ public final class ClientSession {
    *     its {@link ReplySize} to {@link #replyMemory}
    */
   public void submit(Caller caller, Request request, int timeoutMs, Consumer<Response> reply) {
+    // Nodes and ralectrl DOCTOR ask for the state, and are no clients to be changed.
+    if (!(request instanceof Request.Ping
+        || request instanceof Request.Status
+        || request instanceof Request.ListNodes)) {
+      noteIfWithoutLogin(caller);
+    }
     new NodeRequest(this, caller, request, timeoutMs, reply).submit();
+  }
+
+  /**
+   * Remembers the client's host for STATUS if its request is served only because logins are
+   * optional.
+   */
+  public void noteIfWithoutLogin(Caller caller) {
+    if (caller.equals(Caller.NOBODY)
+        && !shared.access.isRequired()
+        && System.nanoTime() - noteAgainNanos >= 0) {
+      noteAgainNanos = System.nanoTime() + NOTE_PAUSE_NANOS;
+      SocketAddress client = channel.remoteAddress();
+      if (client != null) {
+        shared.access.counters().hostsWithoutLogin().add(client);
+      }
+    }
   }
 
   /** Does the same for a login, or for a request about users and roles. */

@@ -12,11 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.ByteWriter;
 import org.rale.raft.Member;
+import org.rale.raft.Membership;
 import org.rale.raft.Message;
 import org.rale.raled.peer.TestNode.Received;
 import org.rale.raled.peer.TestNode.Up;
 import org.rale.raled.peer.udp.RoundTrip;
 import org.rale.raled.peer.udp.TransportCounters.Drop;
+import org.rale.replica.ClusterView;
 import org.rale.request.PathInfo;
 import org.rale.wire.Datagram;
 import org.rale.wire.Datagram.Stamps;
@@ -90,6 +92,30 @@ final class DatagramsTest {
     return message instanceof PeerMessage.Raft raft
         && raft.message() instanceof Message.Heartbeat heartbeat
         && heartbeat.round() == round;
+  }
+
+  private static boolean hasHeard(TestNode node) {
+    return node.transport.linkFields().stream()
+        .anyMatch(field -> field.name().endsWith("_last_datagram_ms"));
+  }
+
+  @Test
+  void followersProbeEachOtherAndGoOnUsingTheLink() {
+    udp(true);
+    toOne.drop(true);
+    Membership members =
+        new Membership(
+            List.of(
+                one.member(toOne.port(), ONE.incarnation()),
+                two.member(toTwo.port(), TWO.incarnation())));
+    one.transport.publish(new ClusterView(ONE, members, List.of(), 3, 1));
+    two.transport.publish(new ClusterView(TWO, members, List.of(), 3, 1));
+
+    TestNode.until("node 2 has a probe", () -> hasHeard(two));
+
+    assertThat(hasHeard(one)).isFalse();
+    assertThat(two.path(1).datagrams()).isFalse();
+    assertThat(two.count(Received.class)).isZero();
   }
 
   @Test

@@ -35,11 +35,7 @@ final class PeerTest {
   private long sequence;
   private final Peer peer =
       new Peer(
-          2,
-          new UdpPath(this::nanos, HEARTBEAT_MS),
-          new PathQuality(() -> micros),
-          new LastContact(this::nanos),
-          0);
+          2, new UdpPath(this::nanos, HEARTBEAT_MS), new PathQuality(() -> micros), this::nanos, 0);
 
   private long nanos() {
     return TimeUnit.MICROSECONDS.toNanos(micros);
