@@ -132,7 +132,9 @@ final class Credentials implements ConnectionSecurity {
 
   /** Returns the configuration of the node on this machine; null if this user can read none. */
   private @Nullable ConfigFile nodeConfig() {
-    String named = options.config();
+    // rale-restart asks other servers as the node, and --config can't be used with --server.
+    String named =
+        options.config() != null ? options.config() : environment.get("RALE_NODE_CONFIG");
     File file = named == null ? DefaultNode.file(environment) : new File(named);
     try {
       return file == null ? null : ConfigFile.read(file.toPath(), environment);

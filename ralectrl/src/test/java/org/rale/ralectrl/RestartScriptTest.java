@@ -1,0 +1,145 @@
+package org.rale.ralectrl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * scripts/rale-restart on node 1 of three, with stand-ins for the programs that it calls, and for
+ * the clock.
+ */
+@Timeout(120)
+class RestartScriptTest {
+  private static final String WELL =
+      "state=ok, cluster_id=c1, voters=3, role=follower, commit_index=100, last_applied=100";
+
+  @TempDir Path dir;
+  private String output = "";
+
+  @BeforeEach
+  void install() throws IOException {
+    script("rale-restart", Files.readString(Path.of("../scripts/rale-restart")));
+    Files.writeString(dir.resolve("now"), "0");
+    Files.createFile(dir.resolve("raled.conf"));
+    script("date", "cat now");
+    script("sleep", "echo $(($(cat now) + 100)) >now");
+    script("raled", "echo 'ok      dstore port 10.0.0.1:7401/tcp'");
+    script("systemctl", "case $1 in show) echo 7 ;; restart) cp now restarted ;; esac");
+    script(
+        "ralectrl",
+        """
+        case $* in
+          *' LOCK '*) while [ "$1" != -- ]; do shift; done; shift; exec "$@" ;;
+          *' GET '*) exec ./lock ;;
+          *LIST) printf '%s\\n' 'id name ip' '1 a 10.0.0.1 7400 7401' '2 b 10.0.0.2 7400 7401' '3 c 10.0.0.3 7400 7401' ;;
+          *--server=*) test -f "$RALE_NODE_CONFIG" && address=${3%:*} && exec "./node${address##*.}" ;;
+          *) exec ./node1 ;;
+        esac
+        """);
+    script("lock", "exit 4");
+    for (int id = 1; id <= 3; id++) {
+      node(id, WELL);
+    }
+  }
+
+  private void script(String name, String text) throws IOException {
+    Files.setPosixFilePermissions(
+        Files.writeString(dir.resolve(name), "#!/bin/sh\n" + text + "\n"),
+        PosixFilePermissions.fromString("rwx------"));
+  }
+
+  /** The fields may use {@code $now}, and the last of a name counts. */
+  private void node(int id, String fields) throws IOException {
+    script(
+        "node" + id,
+        "now=$(cat now); echo \"STATUS: node_id=%d, pid=7, %s\"".formatted(id, fields));
+  }
+
+  private int run() throws Exception {
+    ProcessBuilder builder =
+        new ProcessBuilder(dir + "/rale-restart", "--config", "raled.conf")
+            .directory(dir.toFile())
+            .redirectErrorStream(true);
+    builder.environment().merge("PATH", dir + ":", (path, first) -> first + path);
+    Process process = builder.start();
+    output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return process.waitFor();
+  }
+
+  private void givesUpBecause(String reason) throws Exception {
+    assertThat(run()).as(output).isEqualTo(1);
+    assertThat(output)
+        .contains("nothing was restarted", reason)
+        .doesNotContain("systemctl restart");
+    assertThat(dir.resolve("restarted")).doesNotExist();
+  }
+
+  @Test
+  void itRestartsAtOnceIfTheOthersAreWell() throws Exception {
+    assertThat(run()).isZero();
+    assertThat(output).isEqualTo("rale-restart: node 1 was restarted\n");
+    assertThat(dir.resolve("restarted")).hasContent("0");
+  }
+
+  @Test
+  void itShowsWhyANodeDoesNotAnswer() throws Exception {
+    script(
+        "node3",
+        "printf 'ralectrl: %s\\n' 'error: no server' 'detail: bad certificate' >&2; exit 3");
+    givesUpBecause("node 3 at 10.0.0.3:7401 did not answer: no server; bad certificate");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "last_applied=99, is catching up",
+    "state=disk_full, is in state disk_full",
+    "role=learner, does not vote yet",
+    "cluster_id=c2, is not the node that the cluster expects",
+    "peer_2_path=none, reaches no majority without this node"
+  })
+  void aNodeThatWouldNotCountPreventsTheRestart(String field, String reason) throws Exception {
+    node(3, WELL + ", " + field);
+    givesUpBecause("node 3 at 10.0.0.3:7401 " + reason);
+  }
+
+  @Test
+  void itWaitsAsLongAsANodeMakesProgress() throws Exception {
+    node(3, WELL + ", last_applied=$((now / 8))");
+    assertThat(run()).as(output).isZero();
+    assertThat(dir.resolve("restarted")).hasContent("800");
+  }
+
+  @Test
+  void itFollowsTheLongStartOfTheNodeThatHoldsTheLock() throws Exception {
+    script("lock", "[ $(cat now) -lt 800 ] && echo c");
+    node(
+        3,
+        WELL + "$([ $now -eq 0 ] || [ $now -ge 800 ] || echo , state=starting, read_bytes=$now)");
+    assertThat(run()).as(output).isZero();
+    assertThat(dir.resolve("restarted")).hasContent("800");
+  }
+
+  @Test
+  void aNodeThatKeepsCrashingMakesNoProgress() throws Exception {
+    script(
+        "node3",
+        "[ $(($(cat now) % 200)) = 0 ] && echo 'STATUS: node_id=3, state=starting, read_bytes=5'");
+    givesUpBecause("no progress for 300 s");
+  }
+
+  @Test
+  void aLockThatIsNeverReleasedIsNamed() throws Exception {
+    script("lock", "echo c");
+    givesUpBecause("another node is being restarted: c");
+  }
+}
