@@ -26,6 +26,7 @@ class UsageTest {
         "CAS",
         "DB",
         "DELETE",
+        "DOCTOR",
         "GET",
         "HELP",
         "KEYS",
@@ -183,7 +184,8 @@ class UsageTest {
         .failed(
             2,
             "ralectrl: error: %s\n".formatted(message)
-                + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, GET, HELP, INIT,"
+                + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, DOCTOR, GET,"
+                + " HELP, INIT,"
                 + " JOIN, KEYS, LEADER, LEASE, LIST, LOCK, PING, PUT, REMOVE, ROLE, START, STATUS,"
                 + " STOP, TOKEN, TRANSFER, TXN, USER, WAIT, WATCH, WATCH-LEADER.\n");
   }

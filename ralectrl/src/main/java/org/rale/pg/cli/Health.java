@@ -11,12 +11,15 @@ import org.rale.pg.cluster.Member;
 import org.rale.ralectrl.output.Output;
 
 /**
- * What is wrong with a cluster, for both status and check.
+ * What is wrong with a cluster, for status, check and ralectrl DOCTOR.
  *
  * @param critical why applications can't write
  * @param warnings what else needs attention
  */
-record Health(List<String> critical, List<String> warnings) {
+public record Health(List<String> critical, List<String> warnings) {
+  /** The warning that a failover is impossible. */
+  public static final String NO_SUCCESSOR = "no standby could take over";
+
   /** Reports are about a second old, so a lag in bytes proves nothing under load. */
   private static final long LAGGING_SECONDS = 10;
 
@@ -39,7 +42,7 @@ record Health(List<String> critical, List<String> warnings) {
 
   // Scripts search the output of status for "NODE .* primary " and read lines that begin with the
   // word NODE as rows of its table, so a line about a server begins with "NODE:".
-  static Health of(ClusterState state) {
+  public static Health of(ClusterState state) {
     List<String> critical = new ArrayList<>();
     List<String> warnings = new ArrayList<>();
     Member leader = state.leader();
@@ -49,7 +52,7 @@ record Health(List<String> critical, List<String> warnings) {
               ? state.holder() + ": holds the lock, but does not accept writes"
               : "no primary: no server holds the lock");
     } else if (!hasSuccessor(state)) {
-      warnings.add("no standby could take over");
+      warnings.add(NO_SUCCESSOR);
     }
     for (Member member : state.members()) {
       String subject = member.name() + ": ";

@@ -24,6 +24,7 @@ public final class Catalog {
           "STATUS",
           "LIST",
           "PING",
+          "DOCTOR",
           "INIT",
           "TOKEN",
           "JOIN",
@@ -64,6 +65,7 @@ public final class Catalog {
       case "STATUS" -> new StatusCommand();
       case "LIST" -> new ListCommand();
       case "PING" -> new PingCommand();
+      case "DOCTOR" -> new DoctorCommand();
       case "INIT" -> new InitCommand();
       case "TOKEN" -> new TokenCommand();
       case "JOIN" -> new JoinCommand();

@@ -1,0 +1,117 @@
+package org.rale.ralectrl.commands;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.ClusterDbFile;
+import org.rale.clusterdb.Survey;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.doctor.Doctor;
+import org.rale.ralectrl.doctor.Report;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+
+final class DoctorCommand implements Command {
+  /** A TLS handshake and a login take seconds on a busy machine. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  private int exitCode;
+
+  @Override
+  public Syntax syntax() {
+    return new Syntax(
+        "DOCTOR",
+        "check the whole cluster, and say what to do",
+        List.of("ralectrl [GLOBAL OPTIONS] DOCTOR"),
+        List.of(
+            "Asks every node, and checks the nodes, the number of voters, TCP and datagrams between"
+                + " all nodes, versions, sync times, room, security, certificates, clients without"
+                + " TLS or a login, and whether each PostgreSQL cluster could fail over. Each"
+                + " finding is ok, a warning or a problem. Nothing is changed.",
+            "Run it as root on a node, or elsewhere as a user who may read all keys. --timeout"
+                + " limits each request (15).",
+            "Exits with 0 if there is no problem, even with warnings; with 1 if there is one or the"
+                + " login is refused; and with 3 if no node answers."),
+        null,
+        List.of());
+  }
+
+  @Override
+  public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
+    Report report;
+    try {
+      report = examine(new Doctor(context.access(), context.timeout(TIMEOUT)), context);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("the main thread is never interrupted", e);
+    }
+    context.output().line(context.output().isJson() ? report.json() : report.text());
+    exitCode = report.hasProblem() ? ExitCode.FAILED : ExitCode.DONE;
+  }
+
+  @Override
+  public int exitCode() {
+    return exitCode;
+  }
+
+  private static Report examine(Doctor doctor, CommandContext context)
+      throws Failure, InterruptedException {
+    try {
+      return doctor.examine(context.servers());
+    } catch (Failure e) {
+      List<ServerAddress> others =
+          e.exitCode() == ExitCode.UNAVAILABLE ? othersOfLocalNode(context) : List.of();
+      if (others.isEmpty()) {
+        throw e;
+      }
+      try {
+        return doctor.examine(others);
+      } catch (Failure again) {
+        throw e.with(again.details());
+      }
+    }
+  }
+
+  /**
+   * Returns the other members according to the file of this machine's node, if that was asked and
+   * the file can be read.
+   */
+  private static List<ServerAddress> othersOfLocalNode(CommandContext context) throws Failure {
+    String named = context.options().config();
+    Path config =
+        named != null
+            ? Path.of(named)
+            : ServerSelection.isNamed(context.options(), context.environment())
+                ? null
+                : DefaultNode.find(context.environment()).configuration();
+    String data =
+        config == null
+            ? null
+            : ConfigFile.read(config, context.environment()).setting(List.of("path", "data_dir"));
+    Path path = data == null ? null : Path.of(data, "cluster.db");
+    List<ServerAddress> others = new ArrayList<>();
+    if (path == null || !Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
+      return others;
+    }
+    try (ClusterDbFile file = ClusterDbFile.open(path)) {
+      // A survey holds all the data in memory.
+      Survey.Held held =
+          file.size() < Runtime.getRuntime().maxMemory() / 8
+              ? file.survey(/* applyLog= */ false).held()
+              : null;
+      if (held != null) {
+        held.membership().members().stream()
+            .filter(member -> member.id() != file.identity().nodeId())
+            .forEach(
+                member -> others.add(new ServerAddress.Tcp(member.host(), member.dstorePort())));
+      }
+    } catch (IOException | ClusterDbException ignored) {
+      // The failure to reach the node is reported instead, with the advice to use --server.
+    }
+    return others;
+  }
+}

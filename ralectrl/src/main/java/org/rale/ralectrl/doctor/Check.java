@@ -1,0 +1,39 @@
+package org.rale.ralectrl.doctor;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.ralectrl.doctor.Finding.Level;
+
+/** Collects the findings of one check. */
+final class Check {
+  private final String name;
+  private final List<Finding> findings = new ArrayList<>();
+
+  Check(String name) {
+    this.name = name;
+  }
+
+  void warning(String message, String hint) {
+    findings.add(new Finding(Level.WARNING, name, message, hint));
+  }
+
+  void problem(String message, String hint) {
+    findings.add(new Finding(Level.PROBLEM, name, message, hint));
+  }
+
+  /** Adds one warning for all these nodes, if there are any. Their names replace {@code %s}. */
+  void warning(List<Node> nodes, String message, String hint) {
+    if (!nodes.isEmpty()) {
+      warning(message.replace("%s", Node.names(nodes)), hint);
+    }
+  }
+
+  List<Finding> findings() {
+    return List.copyOf(findings);
+  }
+
+  /** Returns the findings, or else that all is well in these words. */
+  List<Finding> orOk(String message) {
+    return findings.isEmpty() ? List.of(new Finding(Level.OK, name, message, "")) : findings();
+  }
+}

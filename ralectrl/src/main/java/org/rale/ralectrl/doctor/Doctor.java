@@ -1,0 +1,198 @@
+package org.rale.ralectrl.doctor;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.rale.ralectrl.client.ConnectionSecurity;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.client.SingleServerClient;
+import org.rale.ralectrl.doctor.Finding.Level;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.NodeInfo;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/**
+ * Asks the members of a cluster, and runs the checks.
+ *
+ * @param timeout the time limit of each request
+ */
+public record Doctor(ConnectionSecurity access, Duration timeout) {
+  /** A node that has just started needs a moment for its links and its first probe. */
+  private static final int NETWORK_ATTEMPTS = 3;
+
+  private static final long NETWORK_PAUSE_MS = 1_000;
+  private static final Executor THREAD_EACH = task -> new Thread(task, "doctor").start();
+
+  /**
+   * Examines the cluster of the first server that answers.
+   *
+   * @throws Failure if none does, or the login is refused
+   */
+  public Report examine(List<ServerAddress> servers) throws Failure, InterruptedException {
+    Node first = first(servers);
+    if (!first.serves()) {
+      return new Report(NodeChecks.nodes(new Cluster(List.of(first))));
+    }
+    Cluster cluster = survey(first);
+    for (int attempt = 1;
+        attempt < NETWORK_ATTEMPTS && !isWell(NetworkCheck.of(cluster));
+        attempt++) {
+      Thread.sleep(NETWORK_PAUSE_MS);
+      String id = first.text("cluster_id");
+      cluster =
+          new Cluster(
+              inParallel(
+                  cluster.nodes(),
+                  node -> node.answers() ? ask(node.member(), node.server(), id) : node));
+    }
+    List<Finding> findings = new ArrayList<>(checkNodes(cluster, Instant.now()));
+    if (cluster.leaderId() < 0) {
+      findings.addAll(PostgresCheck.withoutLeader());
+    } else {
+      try (SingleServerClient client =
+          new SingleServerClient(cluster.leader().orElse(first).server(), access, timeout)) {
+        findings.addAll(PostgresCheck.of(request -> client.ask(request).response()));
+      }
+    }
+    return new Report(findings);
+  }
+
+  static List<Finding> checkNodes(Cluster cluster, Instant now) {
+    if (cluster.serving().isEmpty()) {
+      return NodeChecks.nodes(cluster);
+    }
+    return Stream.of(
+            NodeChecks.nodes(cluster),
+            NodeChecks.voters(cluster),
+            NetworkCheck.of(cluster),
+            NodeChecks.versions(cluster),
+            StorageChecks.syncs(cluster),
+            StorageChecks.room(cluster),
+            SecurityChecks.settings(cluster),
+            SecurityChecks.certificates(cluster, now),
+            SecurityChecks.clients(cluster))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static boolean isWell(List<Finding> findings) {
+    return findings.stream().allMatch(finding -> finding.level() == Level.OK);
+  }
+
+  /** Returns the first server that is in a cluster, or else the first that answers. */
+  private Node first(List<ServerAddress> servers) throws Failure {
+    Node outsider = null;
+    Failure failure = null;
+    for (ServerAddress server : servers) {
+      try {
+        Node node = ask(server);
+        if (node.serves()) {
+          return node;
+        }
+        outsider = outsider == null ? node : outsider;
+      } catch (Failure e) {
+        failure = failure == null ? e : failure.with(e.details());
+      }
+    }
+    if (outsider == null) {
+      throw Objects.requireNonNull(failure);
+    }
+    return outsider;
+  }
+
+  /** The first node may be behind, so the leader's list of members takes precedence. */
+  private Cluster survey(Node first) {
+    Cluster known = survey(first, List.of(first));
+    return known
+        .leader()
+        .filter(leader -> !leader.members().isEmpty())
+        .map(leader -> survey(leader, known.nodes()))
+        .orElse(known);
+  }
+
+  private Cluster survey(Node source, List<Node> asked) {
+    // A node that has just been added may not know the members yet.
+    List<NodeInfo> members =
+        source.members().isEmpty() ? List.of(source.member()) : source.members();
+    return new Cluster(
+        inParallel(
+            members,
+            member ->
+                asked.stream()
+                    .filter(node -> node.id() == member.id())
+                    .findFirst()
+                    .orElseGet(
+                        () ->
+                            ask(
+                                member,
+                                new ServerAddress.Tcp(member.host(), member.dstorePort()),
+                                source.text("cluster_id")))));
+  }
+
+  private static <T> List<Node> inParallel(List<T> all, Function<T, Node> ask) {
+    List<CompletableFuture<Node>> answers =
+        all.stream()
+            .map(each -> CompletableFuture.supplyAsync(() -> ask.apply(each), THREAD_EACH))
+            .toList();
+    return answers.stream().map(CompletableFuture::join).toList();
+  }
+
+  private Node ask(NodeInfo member, ServerAddress server, String clusterId) {
+    String failure;
+    try {
+      Node node = ask(server);
+      if (node.id() == member.id()
+          && (!node.serves() || node.text("cluster_id").equals(clusterId))) {
+        return new Node(member, server, node.status(), node.members(), "");
+      }
+      failure = "%s is node %d of cluster %s".formatted(server, node.id(), node.text("cluster_id"));
+    } catch (Failure e) {
+      failure =
+          e.details().isEmpty()
+              ? e.text()
+              : String.join("; ", e.details().stream().distinct().toList());
+    }
+    return new Node(member, server, Map.of(), List.of(), failure);
+  }
+
+  private Node ask(ServerAddress server) throws Failure {
+    try (SingleServerClient client = new SingleServerClient(server, access, timeout)) {
+      Map<String, String> status = new HashMap<>();
+      client
+          .ask(new Request.Status())
+          .as(Response.StatusReport.class)
+          .fields()
+          .forEach(field -> status.put(field.name(), field.value()));
+      // A node that reads its file refuses LIST.
+      List<NodeInfo> members =
+          "starting".equals(status.get("state"))
+              ? List.of()
+              : client.ask(new Request.ListNodes()).as(Response.Nodes.class).nodes();
+      String id = status.getOrDefault("node_id", "");
+      NodeInfo outsider =
+          new NodeInfo(
+              id.matches("[0-9]{1,9}") ? Integer.parseInt(id) : 0,
+              status.getOrDefault("node_name", server.toString()),
+              "",
+              0,
+              0,
+              "unknown",
+              true);
+      NodeInfo self =
+          members.stream()
+              .filter(member -> member.id() == outsider.id())
+              .findFirst()
+              .orElse(outsider);
+      return new Node(self, server, status, members, "");
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package org.rale.ralectrl.doctor;
+
+import java.util.Locale;
+
+/**
+ * One result of a check.
+ *
+ * @param message what was found, without a full stop
+ * @param hint what to do, in sentences; empty if there is nothing to do
+ */
+record Finding(Level level, String check, String message, String hint) {
+  /** The best comes first. */
+  enum Level {
+    OK,
+    /** The cluster works, but needs attention, or a part of it could not be checked. */
+    WARNING,
+    /** Something has failed, or the next failure would not be survived as planned. */
+    PROBLEM;
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package org.rale.ralectrl.doctor;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.request.NodeInfo;
+
+/**
+ * A member of the cluster, and what it says.
+ *
+ * @param server where it was asked
+ * @param status the fields of its STATUS; empty if it gave none
+ * @param members its LIST; empty if it gave none
+ * @param failure why it gave no STATUS; empty if it did
+ */
+record Node(
+    NodeInfo member,
+    ServerAddress server,
+    Map<String, String> status,
+    List<NodeInfo> members,
+    String failure) {
+  private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,9})?");
+
+  Node {
+    status = Map.copyOf(status);
+    members = List.copyOf(members);
+  }
+
+  static String names(List<Node> nodes) {
+    return nodes.stream().map(Node::name).collect(Collectors.joining(", "));
+  }
+
+  int id() {
+    return member.id();
+  }
+
+  String name() {
+    return member.name();
+  }
+
+  boolean answers() {
+    return !status.isEmpty();
+  }
+
+  /** Whether it has read its data and belongs to a cluster, so that its figures count. */
+  boolean serves() {
+    return answers() && !Set.of("starting", "no_cluster", "removed").contains(text("state"));
+  }
+
+  /** Whether its release reports versions, links, disk and security settings. */
+  boolean isRecent() {
+    return status.containsKey("version");
+  }
+
+  /** Returns a field of STATUS; empty if it is missing. */
+  String text(String field) {
+    return status.getOrDefault(field, "");
+  }
+
+  boolean is(String field) {
+    return text(field).equals("true");
+  }
+
+  /** Returns a field of STATUS; -1 if it is missing or no number. */
+  double decimal(String field) {
+    return NUMBER.matcher(text(field)).matches() ? Double.parseDouble(text(field)) : -1;
+  }
+
+  long number(String field) {
+    return (long) decimal(field);
+  }
+
+  /** Returns this node's entry for a member. */
+  Optional<NodeInfo> sees(int id) {
+    return members.stream().filter(each -> each.id() == id).findFirst();
+  }
+}

@@ -1,0 +1,109 @@
+package org.rale.ralectrl.doctor;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.bytes.Bytes;
+import org.rale.pg.cli.Health;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Limits;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/** Checks that each PostgreSQL cluster could fail over, by the rules of {@code rale-pg check}. */
+final class PostgresCheck {
+  private static final String NAME = "postgresql";
+  private static final Pattern RALE_PG = Pattern.compile("pg/([^/]+)/(system|last|node/[^/]+)");
+  private static final Pattern PATRONI = Pattern.compile("/service/(.+)/initialize");
+
+  private PostgresCheck() {}
+
+  static List<Finding> withoutLeader() {
+    Check check = new Check(NAME);
+    check.warning(
+        "not checked: without a leader, no failover is possible and a primary stops",
+        "Repair the nodes first.");
+    return check.findings();
+  }
+
+  static List<Finding> of(ClusterStore.Channel store) {
+    List<Finding> findings = new ArrayList<>();
+    Check search = new Check(NAME);
+    try {
+      for (String name : names(store, "pg/", RALE_PG, search)) {
+        findings.addAll(ralePg(name, new ClusterStore(store, name).read()));
+      }
+      for (String name : names(store, "/service/", PATRONI, search)) {
+        search.warning(
+            "cluster " + name + " is managed by Patroni, and was not checked",
+            "See \"patronictl list\", or the status page of a node.");
+      }
+    } catch (Failure e) {
+      if (e.code() == ErrorCode.FORBIDDEN) {
+        search.warning(
+            "clusters may be missing here: " + e.text(),
+            "Log in as a user who may read all keys, or run DOCTOR as root on a node.");
+      } else {
+        search.problem(
+            "the keys could not be read: " + StoreChannel.sentence(e), "Repair the nodes first.");
+      }
+    }
+    findings.addAll(
+        findings.isEmpty()
+            ? search.orOk("there is no PostgreSQL cluster; rale-pg setup creates one")
+            : search.findings());
+    return findings;
+  }
+
+  private static Set<String> names(
+      ClusterStore.Channel store, String prefix, Pattern key, Check search) throws Failure {
+    Set<String> names = new TreeSet<>();
+    if (store.ask(new Request.Keys(Bytes.utf8(prefix), Limits.MAX_KEYS))
+        instanceof Response.KeyList list) {
+      list.keys().stream()
+          .map(each -> key.matcher(each.toText()))
+          .filter(Matcher::matches)
+          .forEach(match -> names.add(match.group(1)));
+      if (list.truncated()) {
+        search.warning(
+            "clusters may be missing here: more than %d keys begin with %s"
+                .formatted(Limits.MAX_KEYS, prefix),
+            "Check each cluster with its own tool, such as rale-pg check.");
+      }
+    }
+    return names;
+  }
+
+  static List<Finding> ralePg(String name, ClusterState state) {
+    Check check = new Check(NAME);
+    Health health = Health.of(state);
+    String cluster = "cluster " + name + ": ";
+    String look = "On one of its servers, see \"rale-pg status\" and \"journalctl -u rale-pg\".";
+    health.critical().forEach(text -> check.problem(cluster + text, look));
+    for (String text : health.warnings()) {
+      if (!text.equals(Health.NO_SUCCESSOR)) {
+        check.warning(cluster + text, look);
+      } else if (state.servers().size() <= 1 && state.members().size() == 1) {
+        check.warning(cluster + text, "Add one: run \"rale-pg setup\" on another machine.");
+      } else {
+        check.problem(
+            cluster + text,
+            "A standby must stream, be allowed to lead, and be synchronous if commits are. "
+                + look);
+      }
+    }
+    String guarantee =
+        state.quorum().isEmpty()
+            ? "; commits are asynchronous, so the latest could be lost"
+            : " with every commit";
+    return check.orOk(
+        cluster + state.holder() + " is the primary, and a standby could take over" + guarantee);
+  }
+}

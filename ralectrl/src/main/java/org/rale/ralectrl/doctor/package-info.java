@@ -1,0 +1,12 @@
+/**
+ * The checks of {@code ralectrl DOCTOR}.
+ *
+ * <p>{@link org.rale.ralectrl.doctor.Doctor} asks every member for STATUS and LIST, and gives the
+ * answers to the checks, which do no I/O. Only the check of PostgreSQL reads keys. Nothing is
+ * written. A node of an earlier release lacks some fields, and the checks then say what they could
+ * not see.
+ */
+@NullMarked
+package org.rale.ralectrl.doctor;
+
+import org.jspecify.annotations.NullMarked;
