@@ -105,7 +105,7 @@ class RestartScriptTest {
     "state=disk_full, is in state disk_full",
     "role=learner, does not vote yet",
     "cluster_id=c2, is not the node that the cluster expects",
-    "peer_2_path=none, reaches no majority without this node"
+    "peer_2_path=none, 'is up to date, but has no link to node 2'"
   })
   void aNodeThatWouldNotCountPreventsTheRestart(String field, String reason) throws Exception {
     node(3, WELL + ", " + field);
