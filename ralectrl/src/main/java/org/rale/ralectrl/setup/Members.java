@@ -32,7 +32,10 @@ public final class Members {
 
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** An ADD may fail once because the new certificate is not yet valid by a member's clock. */
+  /** How often to try if no server answers: on a busy machine, a first handshake may time out. */
+  private static final int SILENT_ROUNDS = 3;
+
+  /** An ADD may fail at first because the new certificate is not yet valid by a member's clock. */
   private static final int ADD_ROUNDS = 3;
 
   /** The errors that pass by themselves, if a server reports them. */
@@ -141,7 +144,7 @@ public final class Members {
   }
 
   /**
-   * @param rounds how often to try after an error that is not transient
+   * @param rounds how often to try after a refusal that is not transient
    * @param unreachable the hint if no server answers
    */
   private <T> T ask(int rounds, String unreachable, Attempt<T> attempt) throws Failure {
@@ -168,7 +171,8 @@ public final class Members {
           }
         }
       }
-      if (deadline.leftMs() < 4 * PAUSE.toMillis() || (!passing && round >= rounds)) {
+      boolean again = passing || round < (refusal == null ? SILENT_ROUNDS : rounds);
+      if (!again || deadline.leftMs() < 4 * PAUSE.toMillis()) {
         throw refusal != null
             ? refusal
             : Failure.of(

@@ -64,8 +64,8 @@ public final class Joins implements JoinHandler, AutoCloseable {
   private static final int MAX_TOKENS = 256;
 
   private static final int MAX_TRIES = 20;
-  private static final int READ_MS = 2_000;
-  private static final int CHANGE_MS = 5_000;
+  private static final int READ_MS = 5_000;
+  private static final int CHANGE_MS = 10_000;
   private static final String NEW_TOKEN = "get a new one with ralectrl TOKEN on any node";
 
   private final RequestHandler node;

@@ -87,6 +87,7 @@ final class AccessTest {
           "KEYS",
           "USER LIST",
           "ROLE LIST",
+          "TOKEN",
           "BACKUP",
           "USER ADD eve e1 admin",
           "REMOVE 1",
@@ -96,7 +97,18 @@ final class AccessTest {
         }) {
       isRefused(nobody, line, "this request needs a login; log in first: AUTH user password");
     }
-    assertThat(node.access.counters().withoutLogin()).isEqualTo(13);
+    assertThat(node.access.counters().withoutLogin()).isEqualTo(14);
+  }
+
+  @Test
+  void keysAreNotHandedOutToUsersOrWithoutTls() throws Exception {
+    isRefused(node.client("bob", "b1"), "TOKEN 60", "user bob is not an administrator");
+    assertThat(
+            node.client(Caller.NOBODY)
+                .ask(
+                    "{\"command\":\"JOIN\",\"secret\":\"s\",\"machine\":\"m\",\"name\":\"n\","
+                        + "\"ip\":\"127.0.0.1\",\"rale_port\":1,\"dstore_port\":2}"))
+        .contains("JOIN needs TLS");
   }
 
   @Test
