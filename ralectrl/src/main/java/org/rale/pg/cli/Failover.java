@@ -58,6 +58,32 @@ final class Failover {
     List<String> lines = new ArrayList<>();
     Position has = target.position();
     lines.add(target.name() + " has WAL up to " + has + ".");
+    if (state.isRestored()) {
+      lines.add("raled was restored, so it does not know what the last primary acknowledged.");
+    } else {
+      addReports(lines, state, has);
+    }
+    for (Member other : state.members()) {
+      if (other.position().isAfter(has)) {
+        lines.add(other.name() + " has more WAL, up to " + other.position() + ".");
+      }
+    }
+    for (KnownServer missing : Health.missing(state)) {
+      lines.add(missing.name() + " is missing, and may have more WAL.");
+    }
+    if (state.isRestored()) {
+      lines.add("Stop each missing server first: it may still be running as the primary.");
+    } else if (state.term() != 0) {
+      lines.add(
+          "Failover is fast, so "
+              + state.get(Key.SYNC).word(0)
+              + " may still be running without the lock, with standbys that are missing here."
+              + " Stop it first, or two servers will accept writes.");
+    }
+    return lines;
+  }
+
+  private static void addReports(List<String> lines, ClusterState state, Position has) {
     lines.add(
         state.position().timeline() == 0
             ? "No position of the last primary is on record."
@@ -69,22 +95,6 @@ final class Failover {
       lines.add(compare(has, reporter.acknowledged(), "It acknowledged commits up to"));
     }
     lines.add("Writes after its last report are unknown, and may be lost too.");
-    for (Member other : state.members()) {
-      if (other.position().isAfter(has)) {
-        lines.add(other.name() + " has more WAL, up to " + other.position() + ".");
-      }
-    }
-    for (KnownServer missing : Health.missing(state)) {
-      lines.add(missing.name() + " is missing, and may have more WAL.");
-    }
-    if (state.term() != 0) {
-      lines.add(
-          "Failover is fast, so "
-              + state.get(Key.SYNC).word(0)
-              + " may still be running without the lock, with standbys that are missing here."
-              + " Stop it first, or two servers will accept writes.");
-    }
-    return lines;
   }
 
   private static String compare(Position has, Position known, String subject) {
