@@ -43,7 +43,7 @@ final class Store implements ClusterStore.Channel {
   private ClusterState state = ClusterState.EMPTY;
   private long downUntil;
   private long pausedUntil;
-  private long restores;
+  private int restores;
 
   Store(World world) {
     this.world = world;
@@ -97,7 +97,7 @@ final class Store implements ClusterStore.Channel {
       }
       append(StoreCodec.encode(client.prepare(update)));
       // A new cluster never repeats the ids of leases.
-      append(StoreCodec.encode(new StoreCommand.SkipLeaseIds(++restores << 20)));
+      append(StoreCodec.encode(new StoreCommand.SkipLeaseIds(1L << (20 + restores++))));
       entries.clear();
       for (Bytes key : table.keys(Bytes.utf8(PREFIX), Integer.MAX_VALUE)) {
         reread(new TxnOp.Delete(key));
