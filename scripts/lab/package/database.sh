@@ -59,7 +59,14 @@ synchronous() {
   inserts_go_on
 }
 
+# Its exit code would allow warnings.
+doctor_is_clean() {
+  local report code=0
+  report=$(at witness ralectrl DOCTOR) || code=$?
+  ! grep -v '^ok ' <<<"$report" && ((code == 0))
+}
+
 healthy() {
   synchronous
-  within 60 at witness ralectrl DOCTOR
+  within 60 doctor_is_clean
 }
