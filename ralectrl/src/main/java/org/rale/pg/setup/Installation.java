@@ -75,7 +75,7 @@ record Installation(Path bin, int version) {
     if (wanted != NEWEST && wanted < OLDEST_SUPPORTED) {
       throw Journal.failure(
           "the database has PostgreSQL %d, and rale-pg needs 14 or later".formatted(wanted),
-          "Upgrade it first.");
+          "Upgrade it first, or make a new database beside it with --port and a free port.");
     }
     Optional<Installation> best =
         available.stream()

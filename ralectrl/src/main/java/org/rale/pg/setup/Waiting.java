@@ -60,6 +60,7 @@ record Waiting(
         if (deadline.isOver()) {
           throw noPrimary(state, founder);
         }
+        refused = null;
         journal.waiting(
             state.has(Key.SYSTEM) || founder.revision() == 0
                 ? "waiting for a primary"

@@ -1,0 +1,140 @@
+package org.rale.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** rale-pg setup without systemd, beside a raled with TLS and logins. */
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class PgSetupIT {
+  private static final Path BIN =
+      Path.of(System.getenv().getOrDefault("RALE_PG_BIN", "/usr/lib/postgresql/15/bin"));
+  private static final String LAUNCHER =
+      Path.of("../scripts/postgresql/rale-pg").toAbsolutePath().normalize().toString();
+
+  @TempDir Path home;
+  private final Map<String, Integer> ports = Map.of("a", Ports.free(), "b", Ports.free());
+
+  @Test
+  void twoServersAtOnceBecomePrimaryAndStandby() throws Exception {
+    assumeTrue(Files.isExecutable(BIN.resolve("initdb")), "no PostgreSQL; set RALE_PG_BIN");
+    assumeTrue(
+        !System.getProperty("user.name").equals("root")
+            || new ProcessBuilder("setpriv", "--reuid=postgres", "test", "-r", LAUNCHER)
+                    .start()
+                    .waitFor()
+                == 0,
+        "the user postgres can't read this checkout");
+    Path tls = home.resolve("tls");
+    Certificates.run("new", tls.toString(), "node1=127.0.0.1");
+    Files.setPosixFilePermissions(tls, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
+    try (Daemon raled = new Daemon(home, 1).secure(tls)) {
+      raled.set("tls_ca_key_file", tls.resolve("ca.key").toString());
+      raled.set("cluster_members", raled.founder()).start();
+      Until.holds("a leader", () -> raled.says("role", "leader"));
+
+      RalePg first = setUp(raled, "a");
+      RalePg second = setUp(raled, "b");
+      String both = succeeded(first) + succeeded(second);
+
+      assertThat(both)
+          .containsOnlyOnce("\"role\":\"primary\"")
+          .containsOnlyOnce("\"role\":\"standby\"");
+      assertThat(both).contains("port=%d,%d ".formatted(ports.get("a"), ports.get("b")));
+      assertThat(log("a") + log("b"))
+          .containsOnlyOnce("initdb begins")
+          .contains("cloned from")
+          .doesNotContain("failed");
+      assertThat(
+              query(
+                  "select string_agg(concat_ws(' ', ssl, client_dn), '') from pg_stat_ssl where pid"
+                      + " = pg_backend_pid()"))
+          .isEqualTo("t /CN=rale_main");
+      assertThat(succeeded(setUp(raled, "a"))).contains("\"changed\":false");
+    }
+  }
+
+  private RalePg setUp(Daemon raled, String node) throws IOException {
+    List<String> command = new ArrayList<>(List.of(LAUNCHER, "setup", "--output", "json"));
+    command.addAll(List.of("--config", home + "/" + node + ".conf", "--node", node));
+    command.addAll(List.of("--raled-config", raled.config().toString()));
+    command.addAll(List.of("--directory", home + "/" + node, "--port", "" + ports.get(node)));
+    command.addAll(List.of("--bin-directory", BIN.toString()));
+    Path out = home.resolve(node + ".out");
+    Path err = home.resolve(node + ".err");
+    ProcessBuilder builder =
+        new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
+    return new RalePg(builder.start(), out, err);
+  }
+
+  private String succeeded(RalePg setup) throws Exception {
+    assertThat(setup.process().waitFor()).as(Files.readString(setup.err())).isZero();
+    return Files.readString(setup.out());
+  }
+
+  private String log(String node) throws IOException {
+    return Files.readString(home.resolve(node + "/data.log"));
+  }
+
+  /** Asks the primary through the connection string that the set-up has printed. */
+  private String query(String sql) throws Exception {
+    String connection =
+        Files.readString(home.resolve("a.out"))
+            .replaceFirst("(?s).*\"connection\":\"([^\"]*)\".*", "$1");
+    String login =
+        " dbname=postgres user=rale_main sslcert=%1$s/tls/pg-main-a-client.crt sslkey=%1$s/a/client.key"
+            .formatted(home);
+    Process psql =
+        new ProcessBuilder(
+                BIN + "/psql", "-XwAt", "-c", sql, connection + login + " connect_timeout=60")
+            .redirectErrorStream(true)
+            .start();
+    return new String(psql.getInputStream().readAllBytes(), UTF_8).strip();
+  }
+
+  /** PostgreSQL and its guard are no children of this process, but each names the directory. */
+  @AfterEach
+  void killServers() {
+    List<ProcessHandle> all = new ArrayList<>();
+    for (String file :
+        List.of(
+            "a/data.lock",
+            "b/data.lock",
+            "a/data.rale/guard",
+            "b/data.rale/guard",
+            "a/data/postmaster.pid",
+            "b/data/postmaster.pid")) {
+      try (Stream<String> lines = Files.lines(home.resolve(file))) {
+        lines
+            .limit(1)
+            .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid.strip().split(" ")[0])).stream())
+            .filter(process -> process.info().commandLine().orElse("").contains(home.toString()))
+            .forEach(
+                process -> {
+                  all.add(process);
+                  process.descendants().forEach(all::add);
+                });
+      } catch (IOException e) {
+        // That process was never started.
+      }
+    }
+    all.forEach(ProcessHandle::destroyForcibly);
+    Until.holds(
+        "the end of the servers",
+        () -> all.stream().allMatch(process -> process.info().command().isEmpty()));
+  }
+}
