@@ -126,14 +126,22 @@ class StrangersIT {
   void S_17_whatWouldFillTheMemoryIsRefused() throws Exception {
     String body = "{\"compare\":[" + "{},".repeat(900_000) + "{}]}";
     Client json = connect(node.httpPort);
-    json.sendRaw(
-        bytes("POST /v3/kv/txn HTTP/1.1\r\nContent-Length: " + body.length() + "\r\n\r\n" + body));
-    assertThat(json.reply()).contains("400");
+    // Without a login, a slow node may close the connection before so long a body has arrived.
+    assertThat(head(json, "/metrics", LOGIN)).contains("200");
+    assertThat(txn(json, body)).contains("400");
+    assertThat(txn(connect(node.httpPort), "{" + " ".repeat(17_000) + "}")).contains("400");
 
     assertThatThrownBy(() -> sendAndReadForEver(streamsWithoutEnd()))
         .isInstanceOfAny(EOFException.class, SocketException.class);
 
     assertThat(head(connect(node.httpPort), "/metrics", LOGIN)).contains("200");
+  }
+
+  /** Returns the status line. */
+  private static String txn(Client client, String body) throws IOException {
+    client.sendRaw(
+        bytes("POST /v3/kv/txn HTTP/1.1\r\nContent-Length: " + body.length() + "\r\n\r\n" + body));
+    return client.reply();
   }
 
   private void sendAndReadForEver(byte[] input) throws IOException {
