@@ -111,11 +111,11 @@ record Adoption(Database database) {
     Path data = database.data();
     Path source = database.configuration();
     if (!source.equals(data)) {
-      for (String file :
-          postgres
-              .require("find", "-L", source.toString(), "-type", "f", "-printf", "%P\\n")
-              .lines()
-              .toList()) {
+      // include_dir fails without its directory, even if that is empty.
+      for (String directory : below(source, "d")) {
+        postgres.createDirectory(data.resolve(directory));
+      }
+      for (String file : below(source, "f")) {
         if (!NOT_COPIED.contains(file)) {
           String text = postgres.read(source.resolve(file));
           put(data.resolve(file), file.endsWith(".conf") ? withoutPlaces(text) : text, journal);
@@ -149,6 +149,16 @@ record Adoption(Database database) {
     database.retire(journal);
   }
 
+  /** Returns the relative paths of the entries that have a type of find(1), parents first. */
+  private List<String> below(Path directory, String type) throws Failure {
+    return database
+        .postgres()
+        .require(
+            "find", "-L", directory.toString(), "-mindepth", "1", "-type", type, "-printf", "%P\\n")
+        .lines()
+        .toList();
+  }
+
   static String withoutPlaces(String configuration) {
     return PLACES.matcher(configuration).replaceAll("#$0");
   }
@@ -163,7 +173,6 @@ record Adoption(Database database) {
     if (exists) {
       postgres.require("cp", "--force", "--backup=numbered", file.toString(), file.toString());
     }
-    postgres.createDirectory(Disk.parent(file));
     postgres.write(file, text, /* secret= */ true);
     journal.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);
   }

@@ -132,6 +132,33 @@ class SetupTest {
   }
 
   @Test
+  void adoptionMovesDebiansConfigurationOnce() throws Exception {
+    Path etc = Files.createDirectories(home.resolve("etc/conf.d")).getParent();
+    Path data = Files.createDirectory(home.toRealPath().resolve("data"));
+    Files.writeString(etc.resolve("postgresql.conf"), "hba_file = 'x'\n");
+    Files.writeString(etc.resolve("pg_hba.conf"), "clients\n");
+    Files.writeString(etc.resolve("start.conf"), "# how\nauto\n");
+    Files.writeString(data.resolve("pg_hba.conf"), "older\n");
+    // Answers "postgres -C NAME -D DIRECTORY". Without pg_ctl, the server counts as stopped.
+    Path program =
+        Files.writeString(home.resolve("postgres"), "#!/bin/sh\necho \"$4/pg_${2%_file}.conf\"\n");
+    assertThat(program.toFile().setExecutable(true)).isTrue();
+    Adoption adoption =
+        new Adoption(new Database(Account.SELF, new Installation(home, 15), data, etc, etc));
+
+    adoption.carryOut("standbys\n", journal);
+    adoption.carryOut("standbys\n", journal);
+
+    assertThat(data.toFile().list())
+        .containsExactlyInAnyOrder(
+            "conf.d", "postgresql.conf", "pg_ident.conf", "pg_hba.conf", "pg_hba.conf.~1~");
+    assertThat(data.resolve("postgresql.conf")).hasContent("#hba_file = 'x'\n");
+    assertThat(data.resolve("pg_hba.conf")).hasContent("standbys\n\nclients\n");
+    assertThat(data.resolve("pg_hba.conf.~1~")).hasContent("older\n");
+    assertThat(etc.resolve("start.conf")).hasContent("# how\ndisabled\n");
+  }
+
+  @Test
   void anAdoptedConfigurationNamesNoOtherPlace() {
     String text =
         Adoption.withoutPlaces("  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
