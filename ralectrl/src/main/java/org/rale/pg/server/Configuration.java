@@ -71,10 +71,12 @@ record Configuration(
           %s) s
       """;
 
+  /** PostgreSQL has one text for an invalid value and for a change that needs a restart. */
   private static final String ERRORS =
       """
       select concat(sourcefile, ':', sourceline, ': ', name || ': ', error) from pg_file_settings
-          where error <> 'setting could not be applied'
+          where error is not null and (error <> 'setting could not be applied'
+            or lower(name) not in (select lower(name) from pg_settings where context = 'postmaster'))
         union all select concat('pg_hba.conf:', line_number, ': ', error) from pg_hba_file_rules
           where error is not null
       """;
