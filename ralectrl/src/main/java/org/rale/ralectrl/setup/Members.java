@@ -163,7 +163,7 @@ public final class Members {
             notes.addAll(e.details());
             continue;
           }
-          refusal = e;
+          refusal = e.with(List.of("This answer came from " + servers.get(index) + "."));
           passing |= TRANSIENT.contains(e.code());
           if (OF_CLUSTER.contains(e.code())) {
             passing = false;

@@ -78,7 +78,7 @@ public record NodeFile(
         rale_port = %s
         dstore_port = %s
         # For clients of etcd and for monitoring. 127.0.0.1 admits only this machine; port 0 is off.
-        http_ip = 127.0.0.1
+        %shttp_ip = 127.0.0.1
         http_port = %s
 
         path = %s
@@ -100,6 +100,8 @@ public record NodeFile(
                 address,
                 ralePort,
                 dstorePort,
+                // raled warns of an address without a port.
+                httpPort == 0 ? "#" : "",
                 httpPort,
                 quoted(data),
                 quoted(machine.home().resolve("log")),
