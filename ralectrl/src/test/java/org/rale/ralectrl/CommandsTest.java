@@ -172,8 +172,8 @@ class CommandsTest {
       assertThat(run.err())
           .isEqualTo(
               "ralectrl: note: node 2 founded a new cluster and is its only member. Add the other"
-                  + " nodes with ADD. (Only if this node lost its data and belongs to another"
-                  + " cluster: stop it, empty its data directory, and use raled --rejoin.)\n");
+                  + " nodes with ADD. (A node that should return to an existing cluster needs raled"
+                  + " --rejoin --replace instead.)\n");
     }
   }
 

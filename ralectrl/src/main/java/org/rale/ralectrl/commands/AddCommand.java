@@ -78,8 +78,7 @@ final class AddCommand implements Command {
   private static String foundedNote(int id) {
     return "node "
         + id
-        + " founded a new cluster and is its only member. Add the other nodes with ADD. (Only if"
-        + " this node lost its data and belongs to another cluster: stop it, empty its data"
-        + " directory, and use raled --rejoin.)";
+        + " founded a new cluster and is its only member. Add the other nodes with ADD. (A node"
+        + " that should return to an existing cluster needs raled --rejoin --replace instead.)";
   }
 }

@@ -55,7 +55,7 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     peers(node, replica.raft());
     data(figures.maxSizeBytes(), metrics);
     requests(metrics.requests());
-    gauge("rale_clients", "Open connections of clients.", figures.clients());
+    gauge("rale_clients", "Open client connections.", figures.clients());
     gauge(
         "rale_clients_plain",
         "Those over TCP without TLS; with allow_plain, at least 1 for a minute after one was"
@@ -63,11 +63,11 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
         figures.plainClients());
     gauge(
         "rale_links_unprotected",
-        "Links to other nodes that lack a security that is in force here, such as TLS.",
+        "Links to other nodes that lack a protection enabled on this node, such as TLS.",
         figures.unprotectedLinks());
     gauge(
         "rale_links_former_secret",
-        "Links to other nodes that rely on another secret than the first one here.",
+        "Links to other nodes that use a shared secret other than this node's first.",
         figures.formerSecretLinks());
     counter(
         "rale_datagrams_rejected",
@@ -95,7 +95,9 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     gauge("rale_has_leader", "1 if this node knows a leader.", raft.leaderId() < 0 ? 0 : 1);
     gauge("rale_is_leader", "1 if this node leads.", leads ? 1 : 0);
     counter(
-        "rale_leader_changes", "How often this node has come to know a new leader.", leaderChanges);
+        "rale_leader_changes",
+        "The number of leader changes that this node has seen.",
+        leaderChanges);
     gauge("rale_term", "The present term.", raft.term());
     gauge("rale_voters", "The members that vote.", raft.membership().voters().size());
     gauge(
@@ -104,7 +106,7 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
         replica.votersOnline());
     gauges(
         "rale_state",
-        "1 for the state of this node, as STATUS has it.",
+        "1 for the current state of this node, as shown by STATUS.",
         List.of(point(1, Labels.of("state", replica.state()))));
     counter(
         "rale_entries_committed",
@@ -144,7 +146,10 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
   private void data(long maxSizeBytes, NodeMetrics metrics) {
     ReplicaMetrics replica = metrics.replica();
     gauge("rale_keys", "The keys in the table.", replica.keys());
-    gauge("rale_live_bytes", "What counts against max_size.", replica.liveBytes());
+    gauge(
+        "rale_live_bytes",
+        "The size of the live data, which max_size limits.",
+        replica.liveBytes());
     if (maxSizeBytes > 0) {
       gauge("rale_max_size_bytes", "The setting max_size, if there is one.", maxSizeBytes);
     }
@@ -166,7 +171,7 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
   private void requests(NodeMetrics.Requests requests) {
     counters(
         "rale_requests",
-        "Requests of this node's clients, by command.",
+        "Requests from this node's clients, by command.",
         counts(requests.byCommand(), command -> Labels.of("command", command)));
     counters(
         "rale_requests_failed",
@@ -191,11 +196,11 @@ record NodeSnapshots(MetricSnapshots.Builder all) {
     counter("rale_logins_failed", "Logins with a wrong user or password.", access.loginsFailed());
     counter(
         "rale_requests_forbidden",
-        "Requests of users who lack the right, and that require_auth refuses.",
+        "Requests from users without permission, which require_auth refuses.",
         access.forbidden());
     counters(
         "rale_requests_former_password",
-        "Requests of logins with a kept former password, by user.",
+        "Requests authenticated with a former password, by user.",
         counts(access.formerPassword(), user -> Labels.of("user", user)));
   }
 
