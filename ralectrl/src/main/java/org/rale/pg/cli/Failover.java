@@ -34,7 +34,8 @@ final class Failover {
   }
 
   private static Member target(ClusterState state, String name) throws Failure {
-    if (state.has(Key.PRIMARY)) {
+    // The lock in a restored store is that of the backup.
+    if (state.has(Key.PRIMARY) && !state.isRestored()) {
       throw Session.failure(
           state.holder() + " holds the lock: use rale-pg switchover, which loses nothing");
     }

@@ -121,7 +121,7 @@ final class Operator {
   void forceIfStuck(Machine target) {
     ClusterState state = world.store.state();
     Member member = state.member(target.name);
-    if (state.has(Key.PRIMARY)
+    if ((state.has(Key.PRIMARY) && !state.isRestored())
         || state.has(Key.HANDOVER)
         || state.has(Key.PAUSE)
         || world.store.isDown()
