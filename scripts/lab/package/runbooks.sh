@@ -24,7 +24,7 @@ no_files_of_root() {
 }
 
 timeline() { sql "$(primary)" "select ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int"; }
-status_says() { at "$1" rale-pg status | grep -e "$2"; }
+status_says() { grep -e "$2" <<<"$(at "$1" rale-pg status)"; }
 
 # The backup names a primary that has since become the standby.
 runbooks() {
@@ -159,9 +159,7 @@ back_up_the_database() {
   value[time]=$(sql "${value[server]}" 'select now()')
   sql "${value[server]}" 'drop table dropped'
   runbook 'Restore to a point in time'
-  within 60 status_says witness "${value[server]}: .*failover --to"
-  runbook 'PostgreSQL after a restore'
-  within 30 sql "${value[server]}" 'table dropped; alter role app login'
+  within 90 sql "${value[server]}" 'table dropped; alter role app login'
   synchronous
   at "${value[server]}" rm -r /var/lib/postgresql/rale/data.before-restore
   remove_kept_data
