@@ -184,11 +184,13 @@ final class Repair {
     }
     Wal own = c.data().wal();
     Position fork = own.forkFrom(found.primary());
+    // A server that was forced may have written on a shared timeline, so even WAL before the fork
+    // can hold commits that the primary lacks.
+    boolean abandoned = isAbandoned(fork);
     if (isLookalike(found.primary(), fork) || fork.timeline() == 0) {
       plan("these data have a history of their own", new Job.Clone(from, null, found.commits()));
     } else if (hasDiverged(fork, found.commits())) {
-      // A server that was forced may have written on a shared timeline before the fork.
-      boolean forced = isAbandoned(fork) && c.position().isAfter(fork);
+      boolean forced = abandoned && c.position().isAfter(fork);
       boolean keep = forced || (found.commits() && mayHoldAcknowledged(fork));
       boolean rewind = !keep && suspicion != Suspicion.REINIT && rewinds < MAX_REWINDS;
       plan(
@@ -201,11 +203,11 @@ final class Repair {
       problem = "";
       cleared = true;
     } else if (suspicion == Suspicion.STALLED) {
-      stalled(from, found, began);
+      stalled(from, found, began, abandoned);
     } else {
       plan(
           suspicion == Suspicion.REINIT ? "rale-pg reinit was run" : "recovery fails on these data",
-          new Job.Clone(from, null, false));
+          new Job.Clone(from, null, abandoned));
     }
   }
 
@@ -253,7 +255,7 @@ final class Repair {
     return position.isAfter(fork) && c.data().wal().endOn(position.timeline()) > 0;
   }
 
-  private void stalled(Address from, Job.Result.Inspected found, long began) {
+  private void stalled(Address from, Job.Result.Inspected found, long began, boolean keep) {
     if (c.health.stalledMs(Context.LONG_AGO) < c.now - began) {
       // It has moved on meanwhile.
       return;
@@ -288,9 +290,9 @@ final class Repair {
           "even a fresh clone does not stream: see PostgreSQL's log, and raise wal_keep_size on the"
               + " primary if WAL was removed";
     } else if (removed) {
-      plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, false));
+      plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, keep));
     } else if (restarted) {
-      plan("recovery makes no progress on these data", new Job.Clone(from, null, false));
+      plan("recovery makes no progress on these data", new Job.Clone(from, null, keep));
     } else {
       c.log("the standby does not stream although the primary accepts it: PostgreSQL is restarted");
       restarted = true;
