@@ -64,6 +64,7 @@ class ConfigKeysTest {
             "tls_cert_file",
             "tls_key_file",
             "tls_ca_file",
+            "tls_ca_key_file",
             "shared_secret",
             "shared_secret_file",
             "require_auth",
