@@ -166,7 +166,7 @@ public final class Bootstrap {
       return Failures.notFounded(
           context.nodeId(),
           "node " + id + " was in a cluster when this node met it",
-          "ADD this node there; if that cluster is gone for good, start this node again");
+          "ADD this node there; if that cluster no longer exists, start this node again");
     }
     return isFounder() ? othersMissing() : founderMissing();
   }
