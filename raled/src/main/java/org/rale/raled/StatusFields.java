@@ -77,18 +77,20 @@ final class StatusFields implements AutoCloseable {
       return status;
     }
     List<Field> fields = new ArrayList<>(report.fields());
+    fields.add(Field.of("version", Main.version()));
+    fields.add(Field.of("java_version", Runtime.version().toString()));
+    if (node != null) {
+      addStorage(fields, node);
+      fields.addAll(net.transport().linkFields());
+    }
+    addSettings(fields);
+    // Scripts may rely on how the line ends, so new fields go above.
     fields.add(Field.of("leader_known_ms", leaderAge.ms()));
     fields.add(Field.of("pid", ProcessHandle.current().pid()));
     addSecurity(fields, net);
     if (config.httpPort() != 0) {
       fields.add(Field.of("http_port", config.httpPort()));
       config.ownHttpIp().ifPresent(ip -> fields.add(Field.of("http_ip", ip)));
-    }
-    fields.add(Field.of("version", Main.version()));
-    fields.add(Field.of("java_version", Runtime.version().toString()));
-    if (node != null) {
-      addStorage(fields, node);
-      fields.addAll(net.transport().linkFields());
     }
     return new Response.StatusReport(fields);
   }
@@ -110,7 +112,11 @@ final class StatusFields implements AutoCloseable {
       }
       fields.addAll(renewal.fields());
     }
-    fields.add(flag("enable_tls", tls.isPresent()));
+  }
+
+  private void addSettings(List<Field> fields) {
+    SecuritySettings settings = security.settings();
+    fields.add(flag("enable_tls", settings.tls().isPresent()));
     fields.add(flag("has_secret", !settings.secrets().isEmpty()));
     fields.add(flag("require_auth", settings.requireAuth()));
     fields.add(flag("allow_plain", settings.allowPlain()));
