@@ -154,7 +154,7 @@ public record Main(
     }
     if (options.exitWhenDone && (modes == 0 || options.daemon)) {
       return "--exit-when-done requires --rejoin, --restore or --force-new-cluster, without"
-                 + " --daemon";
+          + " --daemon";
     }
     if (options.replace && options.restore == null && options.server == null) {
       return "--replace requires --restore, or --rejoin with --server";
