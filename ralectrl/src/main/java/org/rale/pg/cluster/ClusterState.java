@@ -116,6 +116,11 @@ public final class ClusterState {
             || (has(Key.POSITION) && get(Key.POSITION).revision() <= restored));
   }
 
+  /** Returns whether no database has been created yet, or the store has lost all record of it. */
+  public boolean knowsNoDatabase() {
+    return !has(Key.SYSTEM) && !has(Key.TIMELINE);
+  }
+
   /** Returns the last position that a primary reported; {@link Position#ZERO} if none. */
   public Position position() {
     return position;

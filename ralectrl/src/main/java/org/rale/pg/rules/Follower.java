@@ -160,6 +160,7 @@ final class Follower {
     if (standby == null || !c.policy.mayLead()) {
       return;
     }
+    recovery.prepareSyncNames();
     String target = c.cluster.switchoverTarget();
     boolean chosen =
         target.equals(c.node()) || (target.equals("any") && c.cluster.syncAllows(c.node()));

@@ -73,8 +73,10 @@ final class Lock {
   void renewed(Input.Exchanged reply, long sentAt) {
     lease = reply.lease();
     validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - c.policy.fenceMarginMs();
+    // A backup from before initdb has the first lock, but no database to mark as restored.
     held =
         !c.cluster.isRestored()
+            && !(armed && c.cluster.knowsNoDatabase())
             && c.cluster.holder().equals(c.node())
             && c.cluster.get(Key.PRIMARY).value().equals(value());
     if (held && armed) {

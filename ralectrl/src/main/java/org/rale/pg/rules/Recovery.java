@@ -20,6 +20,9 @@ final class Recovery {
   private long scannedAt;
   private long readersEndedAt = Context.LONG_AGO;
 
+  /** The standby's synchronous_standby_names; null if an earlier agent has set it. */
+  private @Nullable String syncNames;
+
   Recovery(Context c) {
     this.c = c;
   }
@@ -43,9 +46,22 @@ final class Recovery {
       c.log("PostgreSQL starts as a standby" + (source == null ? "" : " of " + source));
     }
     c.emit(new Action.Deadline(Action.Deadline.NONE));
-    c.health.start(new Command.Start(source, firstSyncNames(c.policy)));
+    syncNames = firstSyncNames(c.policy);
+    c.health.start(new Command.Start(source, syncNames));
     archiveUsed = true;
     return true;
+  }
+
+  /**
+   * Applies a new synchronous_mode ahead of a promotion. Commits obey it only once the checkpointer
+   * has reloaded, which a restartpoint can delay.
+   */
+  void prepareSyncNames() {
+    String wanted = firstSyncNames(c.policy);
+    if (!wanted.equals(syncNames)) {
+      syncNames = wanted;
+      c.command(new Command.SetSyncNames(wanted));
+    }
   }
 
   void useArchive(boolean use) {

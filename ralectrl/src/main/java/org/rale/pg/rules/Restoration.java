@@ -97,7 +97,7 @@ final class Restoration {
       }
     } else if (cluster.has(Key.RESTORED)) {
       c.write(Update.NONE.delete(Key.RESTORED));
-    } else if (!cluster.has(Key.SYSTEM) && !cluster.has(Key.TIMELINE) && isOnRoster()) {
+    } else if (cluster.knowsNoDatabase() && isOnRoster()) {
       c.log("raled has no record of this database, although it belonged to a cluster");
       c.write(
           Update.NONE
