@@ -11,6 +11,7 @@ import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Permissions;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.etcd.EtcdServer;
+import org.rale.raled.etcd.GrpcWarmup;
 import org.rale.raled.etcd.service.ClientUrls;
 import org.rale.raled.http.AllowedHosts;
 import org.rale.raled.http.HttpGate;
@@ -55,6 +56,7 @@ final class HttpServices {
     etcd =
         new EtcdServer(
             requests, access, node::view, node::appliedIndex, net.loops().clientLoop(), urls);
+    GrpcWarmup.run(access, net.loops().clientLoop(), urls);
     HttpGate checks = new HttpGate(access);
     gate = checks;
     monitoring =
