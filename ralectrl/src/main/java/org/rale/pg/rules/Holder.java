@@ -192,7 +192,7 @@ final class Holder {
     } else if (c.health.mayStart()) {
       c.log("PostgreSQL starts as the primary, from its clean shutdown at " + end);
       c.lock.arm();
-      c.health.start(new Command.Resume(Recovery.firstSyncNames(c.policy)));
+      c.health.start(new Command.Resume(recovery.firstSyncNames()));
     }
   }
 
@@ -238,7 +238,7 @@ final class Holder {
       c.lock.arm();
       // A promotion asks the archive six times. It has nothing that a proven candidate needs.
       recovery.useArchive(Eligibility.isForced(c.cluster));
-      c.command(new Command.SetSyncNames(Recovery.firstSyncNames(c.policy)));
+      c.command(new Command.SetSyncNames(recovery.firstSyncNames()));
       c.command(new Command.Promote(reserved));
     }
   }

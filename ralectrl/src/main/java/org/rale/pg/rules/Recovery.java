@@ -28,9 +28,10 @@ final class Recovery {
   }
 
   /** Returns synchronous_standby_names for a server that is about to accept writes. */
-  static String firstSyncNames(Policy policy) {
-    // It must acknowledge nothing before the store knows which servers have its WAL.
-    return policy.mode() == Policy.Mode.OFF ? "" : Command.NOBODY;
+  String firstSyncNames() {
+    // It must acknowledge nothing before the store knows which servers have its WAL. Mode off
+    // promises no copy, but the key may still name standbys from before the change of mode.
+    return c.policy.mode() == Policy.Mode.OFF && c.cluster.quorum().isEmpty() ? "" : Command.NOBODY;
   }
 
   /** Starts the stopped server as a standby, unless that was tried a moment ago. */
@@ -46,7 +47,7 @@ final class Recovery {
       c.log("PostgreSQL starts as a standby" + (source == null ? "" : " of " + source));
     }
     c.emit(new Action.Deadline(Action.Deadline.NONE));
-    syncNames = firstSyncNames(c.policy);
+    syncNames = firstSyncNames();
     c.health.start(new Command.Start(source, syncNames));
     archiveUsed = true;
     return true;
@@ -57,7 +58,7 @@ final class Recovery {
    * has reloaded, which a restartpoint can delay.
    */
   void prepareSyncNames() {
-    String wanted = firstSyncNames(c.policy);
+    String wanted = firstSyncNames();
     if (!wanted.equals(syncNames)) {
       syncNames = wanted;
       c.command(new Command.SetSyncNames(wanted));
