@@ -39,10 +39,11 @@ record CompareTable(
     line(
         text,
         "The machine: 4 KiB written and synced in %.0f us; echo over loopback in %.0f us, with 64"
-            + " under way %.0f/s",
+            + " under way %.0f/s; a write to three bare nodes in %.0f us",
         limits.syncMicros(),
         limits.echoMicros(),
-        limits.echoes64());
+        limits.echoes64(),
+        limits.writeMicros());
     if (!idleCosts.isEmpty()) {
       line(text, "");
       line(text, "%-34s %9s %9s %9s %9s", "an idle node", "% of core", "MB", "own MB", "wakes/s");
@@ -119,7 +120,7 @@ record CompareTable(
     json.put("java", Runtime.version().feature());
     json.put("value_size", valueBytes).put("keys", keys).put("seconds", seconds);
     json.put("sync_us", limits.syncMicros()).put("echo_us", limits.echoMicros());
-    json.put("echoes_64_per_second", limits.echoes64());
+    json.put("echoes_64_per_second", limits.echoes64()).put("bare_write_us", limits.writeMicros());
     names.forEach(name -> json.withObject("/names").put(name.key(), name.label()));
     for (int index = 0; index < idleCosts.size(); index++) {
       IdleCost one = idleCosts.get(index);

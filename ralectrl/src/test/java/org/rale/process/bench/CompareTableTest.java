@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CompareTableTest {
-  private static final MachineLimits LIMITS = new MachineLimits(200, 100, 400_000);
+  private static final MachineLimits LIMITS = new MachineLimits(200, 100, 400_000, 400);
 
   @Test
   void saysHowManyTimesAsManyOperationsRaleTakes() {
@@ -30,7 +30,7 @@ class CompareTableTest {
             "under way                               op/s    p50 ms    p99 ms CPU ms/op"
                 + "  client's  of limit  "
                 + " RALE is",
-            // A sync and two round trips take 400 us.
+            // Three bare nodes take 400 us.
             "put-1            RALE                   1000     0.900     6.000     1.800"
                 + "     0.700     0.400",
             "                 etcd 3                  500     1.500     9.000     2.400"

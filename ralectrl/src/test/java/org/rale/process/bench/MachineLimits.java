@@ -5,12 +5,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,36 +19,37 @@ import java.util.Set;
  * @param syncMicros the median time to overwrite and sync 4 KiB
  * @param echoMicros the median round trip of 256 bytes to another thread over loopback
  * @param echoes64 such round trips per second, with 64 in flight on one connection
+ * @param writeMicros the median time of a lone write to a {@link BareCluster}
  */
-record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
-  private static final int BLOCK = 4 << 10;
-  private static final int BLOCKS = 4 << 10;
+record MachineLimits(double syncMicros, double echoMicros, double echoes64, double writeMicros) {
   private static final int MESSAGE = 256;
   private static final int UNDER_WAY = 64;
 
   /**
-   * @param seconds for each of the three
+   * @param seconds for each of the four
    */
   static MachineLimits measure(Path directory, double seconds) throws Exception {
     long nanos = (long) (seconds * 1e9);
     return new MachineLimits(
         sync(directory, nanos),
         withEcho(channel -> roundTrip(channel, nanos)),
-        withEcho(channel -> rate(channel, UNDER_WAY, nanos)));
+        withEcho(channel -> rate(channel, UNDER_WAY, nanos)),
+        BareCluster.run(directory, channel -> roundTrip(channel, nanos)));
   }
 
   /**
-   * The highest possible rate. A lone operation needs a round trip to the client, another to a
-   * follower if a majority must confirm it, and a sync if it writes. Concurrent operations are
-   * bounded by the throughput of one connection.
+   * The highest possible rate. A lone read needs a round trip to the client, and another to a
+   * follower if a majority must confirm it. Concurrent operations are bounded by the throughput of
+   * one connection.
    */
   double rate(String operation, int outstanding) {
     if (outstanding > 1) {
       return echoes64;
     }
-    double roundTrips = operation.equals("local") ? 1 : 2;
-    double sync = Set.of("put", "watch").contains(operation) ? syncMicros : 0;
-    return 1e6 / (roundTrips * echoMicros + sync);
+    if (Set.of("put", "watch").contains(operation)) {
+      return 1e6 / writeMicros;
+    }
+    return 1e6 / ((operation.equals("local") ? 1 : 2) * echoMicros);
   }
 
   /** Takes the better value of each limit, because other load on the machine varies. */
@@ -59,28 +57,20 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
     return new MachineLimits(
         Math.min(syncMicros, other.syncMicros),
         Math.min(echoMicros, other.echoMicros),
-        Math.max(echoes64, other.echoes64));
+        Math.max(echoes64, other.echoes64),
+        Math.min(writeMicros, other.writeMicros));
   }
 
   private static double sync(Path directory, long nanos) throws IOException {
-    Path path = directory.resolve("sync");
     List<Double> micros = new ArrayList<>();
-    try (FileChannel file =
-        FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      ByteBuffer block = ByteBuffer.allocateDirect(BLOCK);
-      for (int index = 0; index < BLOCKS; index++) {
-        file.write(block.clear(), (long) index * BLOCK);
-      }
-      file.force(true);
+    try (SyncedFile file = new SyncedFile(directory.resolve("sync"))) {
       long end = System.nanoTime() + nanos;
-      for (int index = 0; System.nanoTime() < end; index++) {
+      while (System.nanoTime() < end) {
         long start = System.nanoTime();
-        file.write(block.clear(), (long) (index % BLOCKS) * BLOCK);
-        file.force(false);
+        file.writeAndSync();
         micros.add((System.nanoTime() - start) / 1e3);
       }
     }
-    Files.delete(path);
     return median(micros);
   }
 
@@ -90,7 +80,7 @@ record MachineLimits(double syncMicros, double echoMicros, double echoes64) {
   }
 
   /** A client's measurement against an echo server. */
-  private interface Exchange {
+  interface Exchange {
     double run(SocketChannel channel) throws IOException;
   }
 
