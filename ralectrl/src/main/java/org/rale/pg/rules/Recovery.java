@@ -20,7 +20,7 @@ final class Recovery {
   private long scannedAt;
   private long readersEndedAt = Context.LONG_AGO;
 
-  /** The standby's synchronous_standby_names; null if an earlier agent has set it. */
+  /** The standby's synchronous_standby_names; null if unknown. */
   private @Nullable String syncNames;
 
   Recovery(Context c) {
@@ -31,7 +31,8 @@ final class Recovery {
   String firstSyncNames() {
     // It must acknowledge nothing before the store knows which servers have its WAL. Mode off
     // promises no copy, but the key may still name standbys from before the change of mode.
-    return c.policy.mode() == Policy.Mode.OFF && c.cluster.quorum().isEmpty() ? "" : Command.NOBODY;
+    boolean alone = c.policy.mode() == Policy.Mode.OFF && c.fresh && c.cluster.quorum().isEmpty();
+    return alone ? "" : Command.NOBODY;
   }
 
   /** Starts the stopped server as a standby, unless that was tried a moment ago. */
@@ -59,7 +60,9 @@ final class Recovery {
    */
   void prepareSyncNames() {
     String wanted = firstSyncNames();
-    if (!wanted.equals(syncNames)) {
+    if (!c.report.failure().isEmpty()) {
+      syncNames = null;
+    } else if (!wanted.equals(syncNames)) {
       syncNames = wanted;
       c.command(new Command.SetSyncNames(wanted));
     }

@@ -95,7 +95,7 @@ final class SyncStandby {
   /** Returns whether both are as they should be, so that other duties may follow. */
   boolean step(Server.Primary primary) {
     if (c.policy.mode() == Policy.Mode.OFF) {
-      return waitForNone(primary);
+      return removeKey(publisher.acknowledged(primary, Quorum.NONE)) && waitFor(primary, "");
     }
     Entry sync = c.cluster.get(Key.SYNC);
     boolean own = sync.word(0).equals(c.node());
@@ -143,6 +143,13 @@ final class SyncStandby {
    * streams.
    */
   void stepBlind() {
+    if (c.policy.mode() == Policy.Mode.OFF) {
+      if (removeKey(publisher.recorded()) && !"".equals(requested)) {
+        requested = "";
+        c.command(new Command.SetSyncNames(""));
+      }
+      return;
+    }
     Entry sync = c.cluster.get(Key.SYNC);
     Quorum recorded = sync.word(0).equals(c.node()) ? c.cluster.quorum() : Quorum.NONE;
     int streaming = 0;
@@ -162,15 +169,16 @@ final class SyncStandby {
     }
   }
 
-  private boolean waitForNone(Server.Primary primary) {
+  /** Returns whether the key is gone, so that commits need no longer wait. */
+  private boolean removeKey(long acknowledged) {
     barrier = null;
     if (c.shortLease.active()) {
       // Without the key any standby could be promoted, while another still grants the lease.
-      weaken(Quorum.NONE, Quorum.NONE, 0, publisher.acknowledged(primary, Quorum.NONE));
+      weaken(Quorum.NONE, Quorum.NONE, 0, acknowledged);
     } else if (c.cluster.has(Key.SYNC)) {
       c.write(unchanged().delete(Key.SYNC));
     }
-    return c.update == null && waitFor(primary, "");
+    return c.update == null;
   }
 
   /** Returns whether every running agent takes part in fast failover. */
