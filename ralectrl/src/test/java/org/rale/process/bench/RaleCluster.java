@@ -31,13 +31,17 @@ final class RaleCluster implements Contender {
         : new RaleCluster("rale", "RALE", home, Host.LOOPBACK, etcdProtocol, false);
   }
 
-  /** Another built checkout. Its launcher replaces the first word of each node's command. */
-  static RaleCluster other(Path checkout, Path home, boolean etcdProtocol) throws IOException {
-    String launcher = checkout.resolve("scripts/raled").toString();
+  /**
+   * Another checkout, or an installation. Its launcher replaces the first word of each node's
+   * command.
+   */
+  static RaleCluster other(Path root, Path home, boolean etcdProtocol) throws IOException {
+    Path installed = root.resolve("bin/raled");
+    String launcher =
+        (Files.exists(installed) ? installed : root.resolve("scripts/raled")).toString();
     Host host =
         new Host(Host.LOOPBACK.ip(), List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", launcher));
-    return new RaleCluster(
-        checkout.toString(), checkout.toString(), home, host, etcdProtocol, false);
+    return new RaleCluster(root.toString(), root.toString(), home, host, etcdProtocol, false);
   }
 
   private RaleCluster(
