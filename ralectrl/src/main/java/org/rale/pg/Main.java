@@ -14,6 +14,7 @@ import org.rale.ralectrl.Preloader;
 import org.rale.ralectrl.Ralectrl;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.ShutdownAction;
 
 /** The main class of rale-pg. */
 public final class Main {
@@ -29,7 +30,7 @@ public final class Main {
     } catch (Failure e) {
       code = terminal.report(e);
     }
-    System.exit(code);
+    ShutdownAction.exit(code);
   }
 
   private static int run(Arguments arguments, Terminal terminal)

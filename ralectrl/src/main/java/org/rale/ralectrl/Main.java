@@ -5,6 +5,7 @@ import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import org.rale.InstalledFiles;
+import org.rale.ralectrl.output.ShutdownAction;
 
 /** The main class of ralectrl. */
 public final class Main {
@@ -29,6 +30,6 @@ public final class Main {
             new FileOutputStream(FileDescriptor.out),
             new FileOutputStream(FileDescriptor.err),
             Boolean.getBoolean(TERMINAL_PROPERTY));
-    System.exit(program.run(arguments));
+    ShutdownAction.exit(program.run(arguments));
   }
 }

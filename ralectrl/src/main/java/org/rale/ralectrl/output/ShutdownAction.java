@@ -5,6 +5,8 @@ package org.rale.ralectrl.output;
  * the process exits.
  */
 public final class ShutdownAction {
+  private static volatile boolean used;
+
   private final Thread hook;
 
   /**
@@ -13,12 +15,22 @@ public final class ShutdownAction {
    * @param action runs in a thread of its own, or at once if the process is already ending
    */
   public ShutdownAction(Runnable action) {
+    used = true;
     hook = new Thread(action, "ralectrl-interrupted");
     try {
       Runtime.getRuntime().addShutdownHook(hook);
     } catch (IllegalStateException e) {
       action.run();
     }
+  }
+
+  /** Ends the process, after the actions that are registered or running. */
+  public static void exit(int code) {
+    if (used) {
+      System.exit(code);
+    }
+    // From Java 21 on, System.exit searches all jars for a logger, which takes 25 ms.
+    Runtime.getRuntime().halt(code);
   }
 
   /** Cancels the action. */
