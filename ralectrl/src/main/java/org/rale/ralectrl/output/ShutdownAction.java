@@ -15,13 +15,17 @@ public final class ShutdownAction {
    * @param action runs in a thread of its own, or at once if the process is already ending
    */
   public ShutdownAction(Runnable action) {
-    used = true;
     hook = new Thread(action, "ralectrl-interrupted");
     try {
-      Runtime.getRuntime().addShutdownHook(hook);
+      register(hook);
     } catch (IllegalStateException e) {
       action.run();
     }
+  }
+
+  private static void register(Thread hook) {
+    used = true;
+    Runtime.getRuntime().addShutdownHook(hook);
   }
 
   /** Ends the process, after the actions that are registered or running. */
