@@ -55,9 +55,9 @@ final class AgentLoop {
   private final Queue<PendingReload> reloads = new ConcurrentLinkedQueue<>();
 
   private record PendingReload(ReloadRequests callers, boolean accepted, String message) {
-    /** The final message differs if PostgreSQL has found a mistake in its own files. */
+    /** The final message begins differently if PostgreSQL has found a mistake in its own files. */
     void end(String finalMessage) {
-      callers.answer(accepted && finalMessage.equals(message), List.of(finalMessage));
+      callers.answer(accepted && finalMessage.startsWith(message), List.of(finalMessage));
     }
   }
 
@@ -258,10 +258,7 @@ final class AgentLoop {
     Settings old = settings;
     ReloadRequests callers = ReloadRequests.find(System.getenv(), old.stateDirectory());
     Reloading result = reload(old);
-    // Identity tells: a file without changes yields equal settings.
-    @SuppressWarnings("ReferenceEquality")
-    boolean accepted = result.settings() != old;
-    reloads.add(new PendingReload(callers, accepted, result.message()));
+    reloads.add(new PendingReload(callers, result.accepted(), result.message()));
     return result;
   }
 
@@ -272,25 +269,31 @@ final class AgentLoop {
     try {
       read = Settings.read(old.file());
     } catch (Failure e) {
-      return new Reloading(old, postgres + "not rale-pg's, which has a mistake: " + e.text());
+      return new Reloading(
+          old, false, postgres + "not rale-pg's, which has a mistake: " + e.text());
     }
     if (!read.fixed().equals(old.fixed())) {
       return new Reloading(
           old,
+          false,
           postgres
               + old.file()
-              + " needs a restart of rale-pg: a reload changes only rale and its files,"
-              + " synchronous_mode, the two timeouts, maximum_lag, passfile, replication_*_file,"
-              + " may_lead, http_port, clone_command and the hooks");
+              + " needs a restart of rale-pg, and none of its changes apply until then:"
+              + " systemctl restart rale-pg will also restart PostgreSQL");
     }
     try {
       health.configure(read);
     } catch (Failure e) {
-      return new Reloading(old, postgres + "not rale-pg's: " + e.text());
+      return new Reloading(old, false, postgres + "not rale-pg's: " + e.text());
     }
     settings = read;
     store.configure(read);
-    return new Reloading(read, old.file() + " and PostgreSQL's configuration were reloaded");
+    return new Reloading(
+        read,
+        true,
+        old.file()
+            + " and PostgreSQL's configuration were reloaded, the latter from "
+            + read.dataDirectory());
   }
 
   /** Returns whether the next agent will be able to take over the running PostgreSQL. */

@@ -120,6 +120,20 @@ class AgentCommandsIT {
   }
 
   @Test
+  void reloadAsksEveryServerAndFailsIfOneRejectsAFile() throws Exception {
+    RalePg command = start("", "reload", "--all");
+    await("request", "reload pg2");
+    put("request", "done pg2 PostgreSQL~rejected~pg_hba.conf:9");
+    await("request", "reload pg1");
+    put("request", "done pg1 all~fine");
+
+    Cli.Ended ended = command.end();
+    assertThat(ended.exitCode()).isEqualTo(1);
+    assertThat(ended.out()).contains("pg_hba.conf:9", "pg1: all fine");
+    assertThat(ended.err()).contains("the configuration of pg2 has errors");
+  }
+
+  @Test
   void reloadAsksThePrimaryLastAndNamesAMissingServer() throws Exception {
     put("server/pg3", "conn=db3:5432");
     RalePg command = start("", "reload", "--all");

@@ -1,5 +1,7 @@
 package org.rale.pg.cli;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
@@ -11,33 +13,55 @@ import org.rale.ralectrl.output.Failure;
 
 /** The commands restart and reload, which ask one agent at a time through {@link Key#REQUEST}. */
 final class Requests {
+  /** How the agents of all releases report an error in a configuration file. */
+  private static final List<String> REJECTIONS =
+      List.of("PostgreSQL rejected ", "PostgreSQL ignores a mistake", "but not rale-pg's");
+
   private Requests() {}
 
   static void run(Session session, Arguments arguments) throws Failure, InterruptedException {
-    String only = arguments.node().isEmpty() ? session.settings.node() : arguments.node();
+    List<String> rejecting = new ArrayList<>();
+    for (String node : servers(session, arguments)) {
+      if (REJECTIONS.stream().anyMatch(ask(session, arguments.verb(), node)::contains)) {
+        rejecting.add(node);
+      }
+    }
+    if (!rejecting.isEmpty()) {
+      throw Session.failure(
+          "the configuration of "
+              + String.join(", ", rejecting)
+              + " has errors: correct them before any restart, and reload again");
+    }
+  }
+
+  /** Returns the servers to ask, the primary last. */
+  private static List<String> servers(Session session, Arguments arguments) throws Failure {
     if (!arguments.all()) {
+      String only = arguments.node().isEmpty() ? session.settings.node() : arguments.node();
       if (only.isEmpty()) {
         throw Failure.usage(
             session.settings.file() + " names no node", "Use --node NODE or --all.");
       }
-      ask(session, arguments.verb(), only);
-      return;
+      return List.of(only);
     }
     ClusterState state = session.store.read();
     for (KnownServer server : Health.missing(state)) {
       session.terminal.note(server.name() + " is skipped, because its agent is not running");
     }
+    List<String> servers = new ArrayList<>();
     for (Member member : state.members()) {
       if (!member.name().equals(state.holder())) {
-        ask(session, arguments.verb(), member.name());
+        servers.add(member.name());
       }
     }
     if (!state.holder().isEmpty()) {
-      ask(session, arguments.verb(), state.holder());
+      servers.add(state.holder());
     }
+    return servers;
   }
 
-  private static void ask(Session session, String verb, String node)
+  /** Prints and returns the agent's answer. */
+  private static String ask(Session session, String verb, String node)
       throws Failure, InterruptedException {
     ClusterState state = session.store.read();
     if (state.member(node) == null) {
@@ -74,5 +98,6 @@ final class Requests {
     if (answer.contains("nothing was done")) {
       throw Session.failure(node + " refused the " + verb);
     }
+    return answer;
   }
 }

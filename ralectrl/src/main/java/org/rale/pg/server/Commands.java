@@ -69,20 +69,20 @@ final class Commands {
     set(name, value);
   }
 
-  /** Reloads PostgreSQL's configuration, and returns the errors in it. */
-  List<String> reload() {
+  /** Reloads PostgreSQL's configuration. */
+  ReloadOutcome reload() {
     monitor.setHurried(false);
     Configuration before = monitor.configuration();
     monitor.postmaster().reload();
     if (before == null || !monitor.hasSession()) {
-      return List.of();
+      return ReloadOutcome.UNKNOWN;
     }
     await(Configuration.LOADED_AT + "::text <> " + Session.literal(before.loadedAt()));
     try {
-      return Configuration.errors(monitor.session());
+      return ReloadOutcome.read(host, monitor.session());
     } catch (SQLException e) {
       monitor.disconnect();
-      return List.of();
+      return ReloadOutcome.UNKNOWN;
     }
   }
 

@@ -71,16 +71,6 @@ record Configuration(
           %s) s
       """;
 
-  /** PostgreSQL has one text for an invalid value and for a change that needs a restart. */
-  private static final String ERRORS =
-      """
-      select concat(sourcefile, ':', sourceline, ': ', name || ': ', error) from pg_file_settings
-          where error is not null and (error <> 'setting could not be applied'
-            or lower(name) not in (select lower(name) from pg_settings where context = 'postmaster'))
-        union all select concat('pg_hba.conf:', line_number, ': ', error) from pg_hba_file_rules
-          where error is not null
-      """;
-
   static Configuration read(Session session) throws SQLException {
     Session.Row facts = session.row(FACTS);
     Map<String, String> hidden = new TreeMap<>();
@@ -97,11 +87,6 @@ record Configuration(
         facts.isTrue(3),
         restoreCommand,
         hidden);
-  }
-
-  /** Returns the errors in the configuration files. */
-  static List<String> errors(Session session) throws SQLException {
-    return session.query(ERRORS).stream().map(row -> row.text(0)).toList();
   }
 
   /**

@@ -205,11 +205,8 @@ final class Visitor {
   private void reload(Reloading reloading) {
     observer.watch();
     Monitor monitor = observer.monitor();
-    List<String> errors = monitor == null ? List.of() : new Commands(host, monitor).reload();
-    String message = reloading.message();
-    if (!errors.isEmpty()) {
-      message = "PostgreSQL ignores a mistake in " + String.join("; ", errors) + "; " + message;
-    }
-    inputs.accept(new Input.Reloaded(reloading.settings().policy(), message));
+    ReloadOutcome outcome =
+        monitor == null ? ReloadOutcome.UNKNOWN : new Commands(host, monitor).reload();
+    inputs.accept(new Input.Reloaded(reloading.settings().policy(), outcome.describe(reloading)));
   }
 }

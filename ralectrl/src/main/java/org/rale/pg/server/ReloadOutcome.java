@@ -1,0 +1,140 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.session.Session;
+
+/**
+ * What PostgreSQL made of its configuration files in a reload.
+ *
+ * @param errors the lines that it rejected, each with its place and the reason
+ * @param notes what else the administrator has to act on
+ */
+record ReloadOutcome(List<String> errors, List<String> notes) {
+  static final ReloadOutcome UNKNOWN = new ReloadOutcome(List.of(), List.of());
+
+  /** PostgreSQL has this one text for an invalid value and for a change that needs a restart. */
+  private static final String NOT_APPLIED = "setting could not be applied";
+
+  private static final int CHECK_SECONDS = 2;
+
+  /** The columns are file, line, setting, error, and whether a restart may be all that it needs. */
+  private static final String ERRORS =
+      """
+      select sourcefile, sourceline, name, error,
+          lower(name) in (select lower(name) from pg_settings where context = 'postmaster')
+        from pg_file_settings where error is not null
+      union all select current_setting('hba_file'), line_number, null, error, false
+        from pg_hba_file_rules where error is not null
+      """;
+
+  private static final String IDENT_ERRORS =
+      """
+      union all select current_setting('ident_file'), line_number, null, error, false
+        from pg_ident_file_mappings where error is not null
+      """;
+
+  /** A group or a pattern may include the role. */
+  private static final String ADMITS_STANDBYS =
+      """
+      select exists (select from pg_hba_file_rules, unnest(user_name) name
+        where type <> 'local' and 'replication' = any (database) and auth_method <> 'reject'
+          and (name in ('all', %s) or name ~ '^[+/]'))
+      """;
+
+  static ReloadOutcome read(Host host, Session session) throws SQLException {
+    List<Session.Row> rows = session.query(ERRORS + (host.version() >= 15 ? IDENT_ERRORS : ""));
+    List<String> errors = errors(rows, rows.isEmpty() ? List.of() : startupErrors(host));
+    List<String> notes = new ArrayList<>();
+    String user = host.settings().replicationUser();
+    if (!session.row(ADMITS_STANDBYS.formatted(Session.literal(user))).isTrue(0)) {
+      notes.add(
+          "warning: pg_hba.conf has no replication rule for "
+              + user
+              + ", so no standby can connect");
+    }
+    List<String> pending = Configuration.read(session).pendingRestart();
+    if (!pending.isEmpty()) {
+      notes.add(
+          "a restart is pending for "
+              + String.join(", ", pending)
+              + ": rale-pg restart --node "
+              + host.settings().node());
+    }
+    return new ReloadOutcome(errors, notes);
+  }
+
+  /** Returns what PostgreSQL would log if these files kept it from starting. */
+  private static List<String> startupErrors(Host host) {
+    try {
+      Runner.Output output =
+          new Runner(host)
+              .run(
+                  CHECK_SECONDS,
+                  host.program("postgres"),
+                  "-D",
+                  host.data().path().toString(),
+                  "-C",
+                  "port");
+      return output.succeeded() ? List.of() : output.lines();
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  /** Describes the rows of {@link #ERRORS}, except for valid changes that need a restart. */
+  static List<String> errors(List<Session.Row> rows, List<String> startupErrors) {
+    List<String> errors = new ArrayList<>();
+    for (Session.Row row : rows) {
+      String name = row.text(2);
+      String reason = name.isEmpty() ? row.text(3) : name + ": " + row.text(3);
+      if (row.text(3).equals(NOT_APPLIED)) {
+        String logged = messageAbout(name, startupErrors);
+        if (logged.isEmpty() && row.isTrue(4)) {
+          continue;
+        }
+        reason = logged.isEmpty() ? reason : logged;
+      } else if (row.number(1) == 1 && Disk.read(Path.of(row.text(0))).startsWith("\uFEFF")) {
+        reason = "save the file without a byte order mark";
+      }
+      errors.add(row.text(0) + ":" + row.text(1) + ": " + reason.replace('"', '\''));
+    }
+    return errors;
+  }
+
+  /** Returns the log message that names a setting, with its hint; empty if there is none. */
+  private static String messageAbout(String name, List<String> log) {
+    for (int index = 0; index < log.size(); index++) {
+      String[] words = log.get(index).toLowerCase(Locale.ROOT).split("[^a-z0-9_.]+", -1);
+      if (List.of(words).contains(name.toLowerCase(Locale.ROOT))) {
+        boolean hasHint = index + 1 < log.size() && log.get(index + 1).contains("HINT:  ");
+        return withoutPrefix(log.get(index))
+            + (hasHint ? " (" + withoutPrefix(log.get(index + 1)) + ")" : "");
+      }
+    }
+    return "";
+  }
+
+  private static String withoutPrefix(String line) {
+    return line.replaceFirst("^.*?:  ", "");
+  }
+
+  /**
+   * Returns the answer to a reload. It begins with the agent's own result unless there are errors.
+   */
+  String describe(Reloading agent) {
+    if (errors.isEmpty()) {
+      return agent.message() + (notes.isEmpty() ? "" : "; " + String.join("; ", notes));
+    }
+    return "PostgreSQL rejected "
+        + String.join("; ", errors)
+        + (agent.accepted() ? "" : "; " + agent.message());
+  }
+}

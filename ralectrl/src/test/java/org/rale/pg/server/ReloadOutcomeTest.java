@@ -1,0 +1,52 @@
+package org.rale.pg.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.pg.server.session.Session;
+
+class ReloadOutcomeTest {
+  private static Session.Row notApplied(String name, boolean needsRestart) {
+    return new Session.Row(
+        List.of("a.conf", "7", name, "setting could not be applied", needsRestart ? "t" : "f"));
+  }
+
+  @Test
+  void onlyAnInvalidValueIsAnErrorInASettingThatNeedsARestart() {
+    List<Session.Row> rows =
+        List.of(notApplied("Shared_Buffers", true), notApplied("huge_pages", true));
+    List<String> log =
+        List.of(
+            "12:00:00 GMT [9] LOG:  invalid value for parameter \"shared_buffers\": \"1gb\"",
+            "12:00:00 GMT [9] HINT:  Valid units are \"GB\".",
+            "12:00:00 GMT [9] FATAL:  configuration file \"a.conf\" contains errors");
+
+    assertThat(ReloadOutcome.errors(rows, List.of())).isEmpty();
+    assertThat(ReloadOutcome.errors(rows, log))
+        .containsExactly(
+            "a.conf:7: invalid value for parameter 'shared_buffers': '1gb' (Valid units are"
+                + " 'GB'.)");
+  }
+
+  @Test
+  void anyOtherSettingThatWasNotAppliedIsAnError() {
+    assertThat(ReloadOutcome.errors(List.of(notApplied("work_mem", false)), List.of()))
+        .containsExactly("a.conf:7: work_mem: setting could not be applied");
+  }
+
+  @Test
+  void aByteOrderMarkIsNamed(@TempDir Path directory) throws Exception {
+    Path file = Files.writeString(directory.resolve("a.conf"), "\uFEFF# comment\n");
+    List<Session.Row> rows =
+        List.of(new Session.Row(List.of(file.toString(), "1", "", "syntax error", "")));
+
+    assertThat(ReloadOutcome.errors(rows, List.of()))
+        .containsExactly(file + ":1: save the file without a byte order mark");
+    Files.writeString(file, "=\n");
+    assertThat(ReloadOutcome.errors(rows, List.of())).containsExactly(file + ":1: syntax error");
+  }
+}
