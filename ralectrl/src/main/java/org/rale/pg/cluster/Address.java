@@ -16,11 +16,19 @@ public record Address(String host, int port) {
     return isHost(host) && port >= 1 && port <= 65535 ? new Address(host, (int) port) : null;
   }
 
-  /** Returns whether the text can be an IPv4 address or a host name. */
+  /** Returns whether the text can be a host name, or an IP address without brackets. */
   public static boolean isHost(String text) {
-    return Text.consistsOf(text, ".-") && !text.startsWith("-");
+    return text.contains(":")
+        ? text.matches("[0-9A-Fa-f]{0,4}(:[0-9A-Fa-f.]*){2,7}")
+        : Text.consistsOf(text, ".-") && !text.startsWith("-");
   }
 
+  /** Returns the form for people, which has an IPv6 address in brackets. */
+  public String display() {
+    return host.contains(":") ? "[" + host + "]:" + port : toString();
+  }
+
+  /** Returns the form that is stored, in which the last colon precedes the port. */
   @Override
   public String toString() {
     return host + ":" + port;

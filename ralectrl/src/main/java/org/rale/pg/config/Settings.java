@@ -134,7 +134,8 @@ public record Settings(
   private static Policy policy(SettingsFile file) throws Failure {
     String node = node(file);
     if (!Address.isHost(file.text("host"))) {
-      throw file.wrong("host", "is an IPv4 address or a host name");
+      throw file.wrong(
+          "host", "is an IPv4 address, an IPv6 address without brackets, or a host name");
     }
     long ttl = file.number("ttl", 5, 300);
     long margin = file.number("fence_margin", 500, 100_000);

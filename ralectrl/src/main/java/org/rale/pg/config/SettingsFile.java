@@ -197,7 +197,13 @@ public final class SettingsFile {
   @Nullable Path readable(String key) throws Failure {
     Path path = optionalPath(key);
     if (path != null && !Files.isReadable(path)) {
-      throw invalid(key + ": " + System.getProperty("user.name") + " can't read " + path);
+      throw invalid(
+          key
+              + ": "
+              + System.getProperty("user.name")
+              + " can't read "
+              + path
+              + (Files.notExists(path) ? "" : "; grant that user access, or run commands as root"));
     }
     return path;
   }

@@ -77,8 +77,9 @@ public final class LocalNetwork {
     return Optional.empty();
   }
 
-  private static String text(InetAddress address) {
-    return address.getHostAddress().replaceFirst("%.*", "");
+  /** Returns an address without its scope, and with a run of zeros in IPv6 abbreviated. */
+  static String text(InetAddress address) {
+    return address.getHostAddress().replaceFirst("%.*", "").replaceFirst("(^|:)0(:0)+(:|$)", "::");
   }
 
   /** Fails unless raled could listen as the file says. */

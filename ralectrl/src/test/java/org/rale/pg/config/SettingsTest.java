@@ -160,6 +160,8 @@ class SettingsTest {
           synchronous_mode = yes | off, on or strict
           may_lead = true | on or off
           host = -h | host is an IPv4 address
+          host = db1:5432 | host is an IPv4 address
+          host = fd00::1%eth0 | host is an IPv4 address
           data_directory = data | absolute path
           data_directory = /srv/data/ | without a trailing /
           data_directory = /srv/../data | without a trailing /
@@ -219,5 +221,13 @@ class SettingsTest {
     Path login = Files.write(home.resolve("login"), content);
     Files.setPosixFilePermissions(login, PosixFilePermissions.fromString(permissions));
     return Settings.read(file("rale_login_file = " + login)).store().login();
+  }
+
+  @Test
+  void theHostMayBeAnIpv6Address() throws Exception {
+    Address address = Settings.read(file("host = fd00::1")).address();
+
+    assertThat(address.host()).isEqualTo("fd00::1");
+    assertThat(Address.parse(address.toString())).isEqualTo(address);
   }
 }

@@ -2,7 +2,10 @@ package org.rale.ralectrl.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LocalNetworkTest {
   @Test
@@ -11,5 +14,12 @@ class LocalNetworkTest {
     assertThat(LocalNetwork.nodeName("_db+1")).isEqualTo("db-1");
     assertThat(LocalNetwork.nodeName("")).isEqualTo("node");
     assertThat(LocalNetwork.nodeName("x".repeat(70))).hasSize(64);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"10.0.0.1", "fd00::1", "::1", "fd00:10::", "fd00:0:1:2:3:4:5:6", "a0::b:0:0:c"})
+  void anAddressIsWrittenAsPeopleWriteIt(String text) throws Exception {
+    assertThat(LocalNetwork.text(InetAddress.getByName(text))).isEqualTo(text);
   }
 }
