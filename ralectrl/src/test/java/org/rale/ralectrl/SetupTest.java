@@ -124,6 +124,20 @@ class SetupTest {
   }
 
   @Test
+  void aTokenMayBePastedWithABlank() throws Exception {
+    int server = Ports.free();
+    String token = token(server);
+    Program.Run run =
+        run(
+            "JOIN",
+            token.substring(0, 30),
+            token.substring(30),
+            "--rale-port=" + Ports.free(),
+            "--dstore-port=" + Ports.free());
+    assertThat(run.err()).contains("127.0.0.1:" + server + ": connection refused");
+  }
+
+  @Test
   void theAuthorOfAFileIsRecognized() throws Exception {
     Path bin = Files.createDirectories(directory.resolve("bin"));
     Machine machine = Machine.of(config, Files.createFile(bin.resolve("raled")), Duration.ZERO);

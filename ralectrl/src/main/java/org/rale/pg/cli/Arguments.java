@@ -31,7 +31,7 @@ public record Arguments(
   /** The text of --help, from which the manual page and the completions are made. */
   public static final String USAGE =
       """
-      Usage: rale-pg --config FILE COMMAND
+      Usage: rale-pg [--config FILE] COMMAND
 
         setup [--yes] [--adopt DIRECTORY] [--output json]
                                  makes this machine a database server, after ralectrl INIT or JOIN. The
@@ -52,7 +52,7 @@ public record Arguments(
         restart [--node NODE | --all]
                                  restarts PostgreSQL, the standbys first; the primary keeps its role
         reload [--node NODE | --all]
-                                 reloads the configuration of PostgreSQL and rale-pg, and reports errors
+                                 reloads the configuration of PostgreSQL and rale-pg; fails on errors
         pause                    begins maintenance: no server is promoted, restarted, rewound or cloned
         resume                   ends maintenance
         reinit                   replaces this standby's data with a new clone (its agent must run)

@@ -60,7 +60,10 @@ public record Health(List<String> critical, List<String> warnings) {
       if (!member.problem().isEmpty()) {
         (isLeader && blocksWrites(member) ? critical : warnings).add(subject + member.problem());
       }
-      if (!isLeader) {
+      if (isDeposed(member, state)) {
+        warnings.add(
+            subject + "lost the lock to " + state.holder() + ", and has not reported since");
+      } else if (!isLeader) {
         for (String problem : standbyProblems(member, hasPrimary(state))) {
           warnings.add(subject + problem);
         }
@@ -86,6 +89,13 @@ public record Health(List<String> critical, List<String> warnings) {
   static boolean hasPrimary(ClusterState state) {
     Member leader = state.leader();
     return leader != null && leader.acceptsWrites();
+  }
+
+  /** After a fast failover, the last report of the lost primary remains until its lease ends. */
+  static boolean isDeposed(Member member, ClusterState state) {
+    return member.acceptsWrites()
+        && !state.holder().isEmpty()
+        && !member.name().equals(state.holder());
   }
 
   /** Returns the servers of the cluster whose agents don't run. */

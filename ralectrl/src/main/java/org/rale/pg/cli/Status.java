@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import org.rale.pg.cluster.Address;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
@@ -34,8 +34,8 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
       lines.add(
           row(
               member.name(),
-              Objects.toString(member.address(), ""),
-              member.state().word(),
+              address(member),
+              stateOf(member),
               member.timeline() < 0 ? "" : Long.toString(member.timeline()),
               member.lsn() < 0 ? "" : Long.toString(member.lsn()),
               member.streaming() ? "1" : "0"));
@@ -64,6 +64,9 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
       }
     }
     lines.addAll(Health.of(state).problems());
+    if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
+      lines.add("there is no database yet: run rale-pg setup on each database server");
+    }
     for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
       StringJoiner values = new StringJoiner(", ", setting.getKey() + " differs: ", "");
       for (Map.Entry<String, String> each : setting.getValue().entrySet()) {
@@ -144,8 +147,8 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
     long lagBytes = standby ? lagBytes(member) : Text.UNKNOWN;
     return new Json()
         .text("node", member.name())
-        .text("address", Objects.toString(member.address(), ""))
-        .text("state", member.state() == Member.State.UNKNOWN ? "" : member.state().word())
+        .text("address", address(member))
+        .text("state", member.state() == Member.State.UNKNOWN ? "" : stateOf(member))
         .number("timeline", member.timeline())
         .number("position", member.lsn())
         .bool("streaming", member.streaming())
@@ -156,6 +159,15 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
         .texts("pending_restart", member.pendingRestart())
         .text("says", member.problem())
         .text("lsn", lsn(member));
+  }
+
+  private static String address(Member member) {
+    Address address = member.address();
+    return address == null ? "" : address.display();
+  }
+
+  private String stateOf(Member member) {
+    return Health.isDeposed(member, state) ? "deposed" : member.state().word();
   }
 
   private static String lsn(Member member) {

@@ -32,7 +32,12 @@ final class Switchover {
       // The primary waits for a standby that is starting.
       if (target == null
           || (target.state() != Member.State.REPLICA && target.state() != Member.State.STARTING)) {
-        throw Session.failure(to + " is not a running standby; see rale-pg status");
+        throw Session.failure(
+            to
+                + " is not a running standby; "
+                + (to.equals(before.holder())
+                    ? "it is already the primary"
+                    : "see rale-pg status"));
       }
     }
     ClusterState released = request(session, before, to, arguments.force());

@@ -17,7 +17,9 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
   public int report(Failure failure) {
     if (Arguments.USAGE.equals(failure.hint())) {
       note(failure.text());
-      err.print(Arguments.USAGE);
+      // The whole text would scroll the error off the screen.
+      err.print(Arguments.USAGE.substring(0, Arguments.USAGE.indexOf('\n') + 1));
+      err.println("Try \"rale-pg --help\" for the commands and their options.");
     } else {
       note(StoreChannel.sentence(failure));
     }
@@ -48,7 +50,7 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
       throw Session.failure("no answer, so nothing was changed; a script can confirm with --yes");
     }
     if (!answer.strip().equalsIgnoreCase("yes")) {
-      throw Session.failure("not confirmed, so nothing was changed");
+      throw Session.failure("not confirmed, so nothing was changed; to confirm, type yes in full");
     }
   }
 }

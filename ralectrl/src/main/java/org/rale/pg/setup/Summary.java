@@ -92,13 +92,15 @@ record Summary(Settings settings, ClusterState state) {
     text.append(
         """
 
-        Create your application's role and database on %s:
+        This server's postgresql.conf and pg_hba.conf are in %s.
+        To create a role and a database for an application, run on %s:
           %screateuser%s --pwprompt app
           %screatedb%s --owner app app
         This connection string follows the primary%s:
           dbname=app user=app %s
         """
             .formatted(
+                settings.dataDirectory(),
                 state.holder(),
                 as,
                 where,

@@ -183,13 +183,13 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
     if (adoption != null) {
       text.append(
           """
-          rale-pg can adopt %s. Back it up first. The data stay in %s.
+          rale-pg can adopt %s. Back it up first. The data stays in %s.
           Its configuration is kept there too from now on, with rules for replication in pg_hba.conf.
           It will be stopped and disabled, and rale-pg will start it again on all network addresses.
           (For a new database beside it, answer no, and use --port with a free port.)
           """
               .formatted(adoption.database(), adoption.database().data()));
     }
-    return text.isEmpty() ? "" : text + "No data are deleted.";
+    return text.isEmpty() ? "" : text + "No data is deleted.";
   }
 }

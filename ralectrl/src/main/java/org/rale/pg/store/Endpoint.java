@@ -172,7 +172,9 @@ final class Endpoint implements ConnectionSecurity, Closeable {
       advice = "check rale and rale_ca_file";
     } else if (address instanceof ServerAddress.Unix unix && isClosedToUs(unix.path())) {
       reason = "the socket does not admit the user " + System.getProperty("user.name");
-      advice = "join the socket's group, or name that raled's address and dstore_port in rale";
+      advice =
+          "run this as root, join the socket's group, or name that raled's address and dstore_port"
+              + " in rale";
     }
     close();
     return advice.isEmpty()

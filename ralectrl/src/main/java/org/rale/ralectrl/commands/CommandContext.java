@@ -140,7 +140,8 @@ public record CommandContext(
     try {
       command.run(arguments, this);
     } catch (Failure e) {
-      throw ServerSelection.explained(e, options, environment);
+      // JOIN takes its servers from the token.
+      throw command instanceof JoinCommand ? e : ServerSelection.explained(e, options, environment);
     }
   }
 

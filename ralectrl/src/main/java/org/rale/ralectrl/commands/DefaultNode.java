@@ -69,6 +69,30 @@ record DefaultNode(ServerAddress address, @Nullable Path configuration, List<Str
     }
   }
 
+  /** Adds to a failure to reach this node where it was looked for, and whether it exists yet. */
+  Failure explain(Failure failure, Map<String, String> environment) {
+    Failure noted = failure.with(notes);
+    return isTemplate(environment)
+        ? Failure.of(
+            noted.exitCode(),
+            noted.code(),
+            noted.text(),
+            noted.details(),
+            "This machine is not a node yet. Run ralectrl INIT or ralectrl JOIN, or specify a"
+                + " server with --server.")
+        : noted;
+  }
+
+  /** The package's raled.conf leaves the node id empty. */
+  private boolean isTemplate(Map<String, String> environment) {
+    try {
+      return configuration != null
+          && "".equals(ConfigFile.read(configuration, environment).setting(List.of("node_id")));
+    } catch (Failure e) {
+      return false;
+    }
+  }
+
   private static DefaultNode configured(Path file, NodeAddresses node, List<String> notes)
       throws Failure {
     ServerAddress.Unix socket = node.socket();

@@ -63,7 +63,7 @@ final class InitCommand implements Command {
   }
 
   /** A second cluster with the same keys could have a second primary. */
-  private static Failure dataLost(NodeSetup setup) {
+  private static Failure dataLost(NodeSetup setup) throws Failure, IOException {
     return NodeSetup.refusal(
         "this machine was a node of a cluster, and has lost its data",
         "To return to that cluster, JOIN it with a new token. " + setup.startOver());
@@ -118,7 +118,7 @@ final class InitCommand implements Command {
                 second.token().text(),
                 first.expires(),
                 setup.configOption(),
-                setup.advice()));
+                setup.advice(1)));
     setup.progress().end();
   }
 }

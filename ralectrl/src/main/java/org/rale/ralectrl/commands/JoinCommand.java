@@ -52,11 +52,11 @@ final class JoinCommand implements Command {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    if (arguments.positions().size() != 1) {
-      throw CommandValues.usageError(
-          "JOIN", "expected 1 TOKEN, got " + arguments.positions().size());
+    if (arguments.positions().isEmpty()) {
+      throw CommandValues.usageError("JOIN", "expected 1 TOKEN, got 0");
     }
-    JoinToken token = token(arguments.positions().get(0), context);
+    // The shell splits a token that was pasted with a blank in it.
+    JoinToken token = token(String.join(" ", arguments.positions()), context);
     String replace =
         arguments.has(REPLACE)
             ? SetupOptions.name(REPLACE.name(), arguments.text(REPLACE, ""))
@@ -217,6 +217,6 @@ final class JoinCommand implements Command {
                 replaced == null ? "" : " in place of " + replaced,
                 size,
                 size < 3 ? ", and survives the loss of one only after a third has joined" : "",
-                setup.advice()));
+                setup.advice(size)));
   }
 }

@@ -286,15 +286,15 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
             + configOption());
   }
 
-  private Failure otherOptions() {
+  private Failure otherOptions() throws Failure, IOException {
     return refusal(
         "this machine is already a node, with other settings than the options say",
         "See " + machine.config() + ". " + startOver());
   }
 
-  String startOver() {
-    return "To set the machine up from scratch, stop raled, and move %s, %s and the data directory away."
-        .formatted(machine.config(), machine.tls(""));
+  String startOver() throws Failure, IOException {
+    return "To set the machine up from scratch, stop raled, and move %s, %s and %s away."
+        .formatted(machine.config(), machine.tls(""), dataFile().getParent());
   }
 
   static Failure refusal(String message, String hint) {
@@ -316,17 +316,19 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
             + (path.matches("[A-Za-z0-9/._-]+") ? path : "'" + path.replace("'", "'\\''") + "'");
   }
 
-  /** What a new node's user should know. */
-  String advice() {
+  /** What a new node's user should know, in a cluster with this many members. */
+  String advice(int members) {
     return """
-    Once there are three nodes, run "rale-pg setup" on each database server, then "ralectrl DOCTOR%s".
-    Remote clients need %s and a login. To create the first:
-      ralectrl USER add NAME --role admin%s
-    The key of the certificate authority is %s, on every node.
-    To take it off the nodes, move that file from each to a safe place. TOKEN, JOIN and the renewal
-    of certificates then wait until you put it back.\
+    Every node holds the key of the certificate authority, in %s.
+    To take it off the nodes, move that file to a safe place; TOKEN, JOIN and the renewal of
+    certificates then wait until you put it back.
+
+    %s, run "rale-pg setup" on each database server, then "ralectrl DOCTOR%s".\
     """
-        .formatted(configOption(), machine.tls("ca.crt"), configOption(), machine.tls("ca.key"));
+        .formatted(
+            machine.tls("ca.key"),
+            members < 3 ? "Once there are three nodes" : "Next",
+            configOption());
   }
 
   /** Begins the result in JSON. */

@@ -61,7 +61,7 @@ final class ServerSelection {
     boolean unreached =
         failure.code() == ErrorCode.NODE_UNREACHABLE || failure.code() == ErrorCode.TIMEOUT;
     return unreached && failure.json() == null && !isNamed(options, environment)
-        ? failure.with(DefaultNode.find(environment).notes())
+        ? DefaultNode.find(environment).explain(failure, environment)
         : failure;
   }
 

@@ -54,7 +54,8 @@ final class NodeChecks {
       check.problem(
           "%s does not answer: %s".formatted(node.name(), node.failure()),
           "On that machine, see \"systemctl status raled\" and the firewall. If the machine is"
-              + " lost, replace it: ralectrl JOIN --replace "
+              + " lost, run ralectrl TOKEN here, and on its replacement: ralectrl JOIN TOKEN"
+              + " --replace "
               + node.name());
     }
   }

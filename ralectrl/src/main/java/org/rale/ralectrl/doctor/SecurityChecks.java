@@ -73,7 +73,7 @@ final class SecurityChecks {
             + day(first)
             + (manual.isEmpty()
                 ? "; the nodes renew them"
-                : "; renew them yourself, because raled does not on " + Node.names(manual)));
+                : "; raled lacks the authority's key to renew them on " + Node.names(manual)));
   }
 
   private static void expiry(Check check, Node node, Instant end, Instant now) {
@@ -81,7 +81,12 @@ final class SecurityChecks {
         "the certificate of %s %s on %s"
             .formatted(node.name(), now.isBefore(end) ? "expires" : "expired", day(end));
     String hint =
-        renews(node) ? "It should have been renewed: the node's log says why it was not." : RENEW;
+        renews(node)
+            ? "It should have been renewed: the node's log says why it was not."
+            : node.text("certificate_renewal").equals("manual")
+                ? "Put the authority's key, ca.key, back on that node until it has renewed its"
+                    + " certificates."
+                : RENEW;
     if (now.plus(URGENT).isAfter(end)) {
       check.problem(message, hint);
     } else if (!node.text("certificate_warning").isEmpty()) {

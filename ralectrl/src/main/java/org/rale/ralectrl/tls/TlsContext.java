@@ -2,6 +2,7 @@ package org.rale.ralectrl.tls;
 
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -151,7 +152,9 @@ public final class TlsContext {
           ErrorCode.BAD_REQUEST,
           "cannot use " + file + " for TLS",
           List.of(problem.message()),
-          problem.hint());
+          problem.hint() == null && !Files.isReadable(file)
+              ? "Run this as root, or as another user who can read the file."
+              : problem.hint());
     }
     return pem.get();
   }

@@ -1,8 +1,12 @@
 package org.rale.pg.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -50,5 +54,16 @@ class ArgumentsTest {
     assertThatThrownBy(() -> parse(line))
         .hasMessageContaining(message)
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
+  }
+
+  @Test
+  void aUsageErrorStaysOnTheScreen() {
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Terminal terminal =
+        new Terminal(InputStream.nullInputStream(), System.out, new PrintStream(err, true, UTF_8));
+
+    assertThatThrownBy(() -> parse("stats"))
+        .isInstanceOfSatisfying(Failure.class, terminal::report);
+    assertThat(err.toString(UTF_8)).contains("stats", "Usage: ", "--help").hasLineCount(3);
   }
 }

@@ -174,4 +174,27 @@ class StatusTest {
     assertThat(Failover.consequences(later, later.member("pg2")).get(1))
         .endsWith("all that was written on that timeline would be lost.");
   }
+
+  @Test
+  void theLastReportOfALostPrimaryIsNotASecondPrimary() {
+    Status status = status(healthy("primary=pg2 i 4", "node/pg2=state=primary tl=3 lsn=50331700"));
+
+    assertThat(status.text())
+        .containsPattern("pg1 +db1:5432 +deposed ")
+        .containsPattern("pg2 +primary ")
+        .contains("pg1: lost the lock to pg2");
+    assertThat(status.json()).containsOnlyOnce("\"state\":\"primary\"");
+  }
+
+  @Test
+  void anEmptyClusterSaysHowToBegin() {
+    assertThat(status(States.of()).text()).contains("run rale-pg setup");
+    assertThat(status(healthy()).text()).doesNotContain("setup");
+  }
+
+  @Test
+  void anIpv6AddressIsShownInBrackets() {
+    assertThat(status(healthy("node/pg2=conn=fd00::2:5432 state=replica")).text())
+        .contains(" [fd00::2]:5432 ");
+  }
 }

@@ -157,7 +157,7 @@ class ChecksTest {
   @Test
   void itNamesTheNodesThatDoNotRenewTheirCertificates() {
     assertThat(new Report(examine(WELL, WELL, WELL + " certificate_renewal=manual")).text())
-        .contains("renew them yourself, because raled does not on n3\n");
+        .contains("raled lacks the authority's key to renew them on n3\n");
   }
 
   @Test

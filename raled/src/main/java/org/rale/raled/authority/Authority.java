@@ -2,6 +2,7 @@ package org.rale.raled.authority;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -39,6 +40,14 @@ record Authority(X509Certificate certificate, String pem, Secret key) {
         throw new BadValueException("It does not match the first certificate in " + file + ".");
       }
       return new Authority(certificate, pem, new Secret(key));
+    } catch (AccessDeniedException e) {
+      throw new Refusal(
+          ErrorCode.NOT_SUPPORTED,
+          "raled may not read " + e.getFile(),
+          "make raled's user its owner: chown "
+              + System.getProperty("user.name")
+              + " "
+              + e.getFile());
     } catch (IOException e) {
       throw unusable(keyFile, e.toString());
     } catch (BadValueException e) {
