@@ -59,6 +59,8 @@ runbooks() {
 
 more_runbooks() {
   assign_roles
+  runbook 'Change a PostgreSQL setting'
+  answers "$(standby)" 'show work_mem' 16MB || fail 'the setting was not reloaded'
   runbook 'Restart or upgrade'
   healthy
   runbook 'Upgrade RALE'
