@@ -45,6 +45,9 @@ final class Bounds {
     if (command instanceof StoreCommand.Compact compact) {
       return refuseRevision(compact.revision());
     }
+    if (command instanceof StoreCommand.Advance advance) {
+      return refuseRevision(advance.revision());
+    }
     if (command instanceof StoreCommand.Txn txn) {
       return refuse(txn, maxValueBytes);
     }

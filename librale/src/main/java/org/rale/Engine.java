@@ -66,6 +66,7 @@ final class Engine {
   private final Replica replica;
   private volatile ClusterView view;
   private volatile long appliedIndex;
+  private volatile long revision;
   private volatile @Nullable Throwable failure;
   private volatile boolean stopped;
 
@@ -85,7 +86,7 @@ final class Engine {
     this.disk = new DiskThread("rale-disk-" + nodeId, opened.db(), events, this::fail);
     this.replica = new Replica(settings.replica(), opened.recovered(), random, new ReplicaOutbox());
     this.view = replica.view();
-    this.appliedIndex = replica.appliedIndex();
+    publishTable();
     long cut = opened.recovered().cutBytes();
     if (cut > 0) {
       LOG.warn(
@@ -212,10 +213,22 @@ final class Engine {
       // A thread in await() may count on a longer rest.
       inbox.wake();
     }
-    appliedIndex = replica.appliedIndex();
+    publishTable();
     transport.flush();
     tellMetrics();
     return true;
+  }
+
+  /**
+   * The revision comes first: a thread that has read an applied index finds its revision or a later
+   * one.
+   */
+  private void publishTable() {
+    long applied = replica.appliedIndex();
+    if (applied != appliedIndex) {
+      revision = replica.revision();
+      appliedIndex = applied;
+    }
   }
 
   private void tellMetrics() {
@@ -330,6 +343,10 @@ final class Engine {
     return appliedIndex;
   }
 
+  long revision() {
+    return revision;
+  }
+
   private void fail(Throwable e) {
     if (failure == null) {
       failure = e;
@@ -360,6 +377,7 @@ final class Engine {
 
     @Override
     public void reply(long token, Response response) {
+      publishTable();
       Engine.this.reply(token, response);
     }
 

@@ -250,7 +250,7 @@ public final class Rale implements AutoCloseable {
 
   /**
    * Returns the revision of this node's table: the log index up to which it has all changes.
-   * Returns at once, with the value of the last finished turn.
+   * Returns at once, with the value of the last finished turn or of the last reply.
    */
   public long appliedIndex() {
     return engine.appliedIndex();
@@ -262,6 +262,14 @@ public final class Rale implements AutoCloseable {
    */
   public long[] latestSyncMicros() {
     return engine.latestSyncMicros();
+  }
+
+  /**
+   * Returns {@link org.rale.dstore.DStore#revision} of this node's table. It is at least as recent
+   * as an {@link #appliedIndex} that was read before.
+   */
+  public long revision() {
+    return engine.revision();
   }
 
   /**

@@ -51,6 +51,7 @@ final class RequestMeter {
           command(StoreCommand.Delete.class, "DELETE"),
           command(StoreCommand.Txn.class, "TXN"),
           command(StoreCommand.NestedTxn.class, "TXN"),
+          command(StoreCommand.Advance.class, "TXN"),
           command(StoreCommand.Compact.class, "COMPACT"),
           command(StoreCommand.LeaseGrant.class, "LEASE GRANT"),
           command(StoreCommand.SkipLeaseIds.class, "LEASE GRANT"),

@@ -42,6 +42,18 @@ public final class DStore {
   }
 
   /**
+   * Returns the revision that clients of etcd know: the log index of the last change of a key, or a
+   * later one that a {@link StoreCommand.Compact} or {@link StoreCommand.Advance} has named. The
+   * keys are the same at all indexes from there to the applied one.
+   *
+   * <p>It never falls, and is the same on all nodes. So before format 5 it is the applied index,
+   * which older programs report and older images carry.
+   */
+  public long revision() {
+    return format >= StoreCodec.FORMAT_5 ? table.revision() : appliedIndex;
+  }
+
+  /**
    * Returns the highest format of the commands that were applied.
    *
    * <p>A store has the state hash and the image that programs produce which know only its format.
@@ -64,6 +76,8 @@ public final class DStore {
   public Outcome apply(long index, Bytes command) throws MalformedException {
     checkNext(index);
     StoreCommand decoded = StoreCodec.decode(command);
+    // The first command of format 5 starts from the revision that clients have seen.
+    table.raiseRevision(revision());
     format = Math.max(format, StoreCodec.formatOf(decoded));
     appliedIndex = index;
     if (!decoded.origin().isPresent()) {
@@ -307,6 +321,9 @@ public final class DStore {
     if (format >= StoreCodec.LEASE_IDS_FORMAT) {
       hash.add(table.leases.lastId());
     }
+    if (format >= StoreCodec.FORMAT_5) {
+      hash.add(revision());
+    }
     return hash.finish();
   }
 
@@ -327,6 +344,7 @@ public final class DStore {
   public FrozenStore freeze(boolean withHistory) {
     return new FrozenStore(
         appliedIndex,
+        revision(),
         format,
         stateHash(),
         liveBytes(),
@@ -401,10 +419,10 @@ public final class DStore {
     return table;
   }
 
-  /** For loading: sets the applied index, as the last step. The history begins there. */
+  /** For loading: sets the applied index, as the last step. The history begins at the revision. */
   void restoreApplied(long index) {
     skip(index);
-    table.history.beginAt(index);
+    table.history.beginAt(revision());
   }
 
   /** For loading. */
@@ -436,6 +454,9 @@ public final class DStore {
       return grant(index, grant.ttlMs());
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
       return end(index, revoke.lease());
+    } else if (command instanceof StoreCommand.Advance advance) {
+      table.raiseRevision(Math.min(advance.revision(), index));
+      return new Outcome.Txn(/* succeeded= */ true, index, List.of());
     } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
       table.leases.skipIds(skip.random());
       return new Outcome.Applied(index);
@@ -474,6 +495,8 @@ public final class DStore {
           revision, revision >= index ? index - 1 : compactedRevision);
     }
     compactedRevision = revision;
+    // The present revision must stay readable.
+    table.raiseRevision(revision);
     table.sparseHistory.compact(revision);
     return new Outcome.Compacted(index);
   }

@@ -14,6 +14,7 @@ import org.rale.bytes.Bytes;
  */
 public final class FrozenStore {
   private final long index;
+  private final long revision;
   private final int format;
   private final long stateHash;
   private final long liveBytes;
@@ -26,6 +27,7 @@ public final class FrozenStore {
 
   FrozenStore(
       long index,
+      long revision,
       int format,
       long stateHash,
       long liveBytes,
@@ -36,6 +38,7 @@ public final class FrozenStore {
       Session[] sessions,
       @Nullable List<PastEntry> history) {
     this.index = index;
+    this.revision = revision;
     this.format = format;
     this.stateHash = stateHash;
     this.liveBytes = liveBytes;
@@ -103,6 +106,10 @@ public final class FrozenStore {
    */
   public ImagePieces image(int pieceBytes) {
     return new ImagePieces(this, pieceBytes);
+  }
+
+  long revision() {
+    return revision;
   }
 
   long forgottenThrough() {

@@ -7,7 +7,8 @@ package org.rale.dstore;
  * piece     u8 format version, u8 kind, u32 number from 0, then by kind
  *   1 head      u64 applied index, u64 forgotten through, u32 rows, u32 sessions,
  *                 from format 2 on u32 leases, from format 3 on u64 compacted revision,
- *                 from format 4 on u64 last lease id, u64 state hash
+ *                 from format 4 on u64 last lease id, from format 5 on u64 revision,
+ *                 u64 state hash
  *   2 rows      one or more: u16 key length, key, u32 value length, value, u64 revision,
  *                 u64 created revision, u64 version
  *   3 sessions  one or more: u64 client high, u64 client low, u64 forgotten before, u64 last used,

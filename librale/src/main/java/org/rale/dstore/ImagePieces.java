@@ -81,6 +81,9 @@ public final class ImagePieces {
     if (store.format() >= StoreCodec.LEASE_IDS_FORMAT) {
       piece.i64(store.lastLeaseId());
     }
+    if (store.format() >= StoreCodec.FORMAT_5) {
+      piece.i64(store.revision());
+    }
     piece.i64(store.stateHash());
   }
 

@@ -140,6 +140,11 @@ final class ImageReader {
     if (version >= StoreCodec.LEASE_IDS_FORMAT) {
       store.table().leases.restoreLastId(reader.position());
     }
+    if (version >= StoreCodec.FORMAT_5) {
+      long revision = reader.position();
+      check(compacted <= revision && revision <= appliedIndex, "a table of revision " + revision);
+      store.table().raiseRevision(revision);
+    }
     stateHash = reader.i64();
     check(forgottenThrough <= appliedIndex, "a client forgotten after the applied index");
     lastUse = forgottenThrough;
@@ -251,10 +256,10 @@ final class ImageReader {
       hashes = new long[0];
     }
     if (appliedIndex > 0) {
-      if (!hasHistory) {
-        store.table().sparseHistory.beginAt(appliedIndex);
-      }
       store.restoreApplied(appliedIndex);
+      if (!hasHistory) {
+        store.table().sparseHistory.beginAt(store.revision());
+      }
     }
     check(
         store.stateHash() == stateHash,

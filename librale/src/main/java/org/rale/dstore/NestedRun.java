@@ -40,6 +40,7 @@ final class NestedRun {
   }
 
   private final long index;
+  private final long oldest;
   private final Rows before;
   private final Past past;
   private final SortedMap<byte[], ChangedRows.Change> changed = ChangedRows.noChanges();
@@ -51,13 +52,15 @@ final class NestedRun {
   private long undoneLeft = MAX_UNDONE;
   private int deletesLeft = StoreLimits.MAX_TXN_DELETES;
   private long resultBytes;
-  private Outcome.@Nullable Refused refusal;
+  private @Nullable Outcome refusal;
 
   /**
    * @param index the revision of everything that the transaction changes
+   * @param oldest the lowest revision that can be read
    * @param before the rows before the transaction
    */
-  NestedRun(long index, Rows before, Past past, Step.Branch txn) {
+  NestedRun(long index, long oldest, Rows before, Past past, Step.Branch txn) {
+    this.oldest = oldest;
     this.index = index;
     this.before = before;
     this.past = past;
@@ -80,7 +83,7 @@ final class NestedRun {
   }
 
   /** Returns why the transaction can't be carried out; null if it can. */
-  Outcome.@Nullable Refused refusal() {
+  @Nullable Outcome refusal() {
     return refusal;
   }
 
@@ -171,6 +174,10 @@ final class NestedRun {
   private StepResult read(Step.Read read) {
     Rows rows = now;
     if (read.at() != 0) {
+      if (read.at() > index || read.at() < oldest) {
+        refuse(new Outcome.UnknownRevision(read.at(), read.at() > index ? index : oldest));
+        return new StepResult.Found(List.of(), 0);
+      }
       undoneLeft -= past.changesAfter(read.at());
       if (undoneLeft < 0) {
         refuse(Outcome.Refused.TOO_LARGE);
@@ -218,7 +225,7 @@ final class NestedRun {
     return StepResult.KeyItem.of(row);
   }
 
-  private void refuse(Outcome.Refused reason) {
+  private void refuse(Outcome reason) {
     refusal = refusal == null ? reason : refusal;
   }
 

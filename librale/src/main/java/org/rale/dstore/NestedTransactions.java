@@ -19,7 +19,7 @@ final class NestedTransactions {
    * @param index the revision of everything that it changes
    */
   Outcome apply(long index, Step.Branch txn) {
-    NestedRun run = new NestedRun(index, table, table, txn);
+    NestedRun run = new NestedRun(index, index, table, table, txn);
     StepResult.Branch result = run.run(txn);
     Outcome refusal = run.refusal() == null ? leaseRefusal(run.attached()) : run.refusal();
     if (refusal != null) {
@@ -55,7 +55,7 @@ final class NestedTransactions {
     if (before < table.history.floor() || table.changesAfter(before) > StoreLimits.MAX_UNDONE) {
       return first;
     }
-    NestedRun run = new NestedRun(first.revision(), table.allAt(before), table, txn);
+    NestedRun run = new NestedRun(first.revision(), before, table.allAt(before), table, txn);
     return new Outcome.NestedTxn(first.revision(), run.run(txn));
   }
 
@@ -66,32 +66,8 @@ final class NestedTransactions {
    * @param oldest the lowest revision that can be read
    */
   Outcome read(Step.Branch txn, long newest, long oldest) {
-    Outcome unknown = unknownRevision(txn, newest, oldest);
-    if (unknown != null) {
-      return unknown;
-    }
-    NestedRun run = new NestedRun(newest, table, table, txn);
+    NestedRun run = new NestedRun(newest, oldest, table, table, txn);
     StepResult.Branch result = run.run(txn);
     return run.refusal() == null ? new Outcome.NestedTxn(newest, result) : run.refusal();
-  }
-
-  private static @Nullable Outcome unknownRevision(Step.Branch txn, long newest, long oldest) {
-    for (List<Step> steps : List.of(txn.then(), txn.otherwise())) {
-      for (Step step : steps) {
-        Outcome unknown = null;
-        if (step instanceof Step.Branch inner) {
-          unknown = unknownRevision(inner, newest, oldest);
-        } else if (step instanceof Step.Read read && read.at() != 0) {
-          unknown =
-              read.at() > newest
-                  ? new Outcome.UnknownRevision(read.at(), newest)
-                  : read.at() < oldest ? new Outcome.UnknownRevision(read.at(), oldest) : null;
-        }
-        if (unknown != null) {
-          return unknown;
-        }
-      }
-    }
-    return null;
   }
 }

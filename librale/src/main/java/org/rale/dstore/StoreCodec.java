@@ -28,6 +28,8 @@ import org.rale.bytes.MalformedException;
  *             9 compact  u64 revision
  *           format 4:
  *            10 skip     u64 random number; it has no origin
+ *           format 5:
+ *            11 advance  u64 revision
  * origin    u8 0, or u8 1, u64 client high, u64 client low, u64 sequence, u64 acknowledged,
  *             u8 retry, u64 since
  * </pre>
@@ -42,7 +44,10 @@ public final class StoreCodec {
   public static final int FIRST_FORMAT = 1;
 
   /** The newest format that this program knows. */
-  public static final int FORMAT = 4;
+  public static final int FORMAT = 5;
+
+  /** The format that added {@link DStore#revision}. */
+  public static final int FORMAT_5 = 5;
 
   /** The format that added lease ids that no other cluster has. */
   public static final int LEASE_IDS_FORMAT = 4;
@@ -69,6 +74,7 @@ public final class StoreCodec {
   private static final int NESTED_TXN = 8;
   private static final int COMPACT = 9;
   private static final int SKIP_LEASE_IDS = 10;
+  private static final int ADVANCE = 11;
 
   /**
    * An upper limit for the size of everything but key and value: format, kind, origin, lengths,
@@ -80,6 +86,9 @@ public final class StoreCodec {
 
   /** Returns the format in which the command is encoded. */
   public static int formatOf(StoreCommand command) {
+    if (command instanceof StoreCommand.Advance) {
+      return FORMAT_5;
+    }
     if (command instanceof StoreCommand.NestedTxn || command instanceof StoreCommand.Compact) {
       return NESTED_FORMAT;
     }
@@ -129,6 +138,8 @@ public final class StoreCodec {
       return begin(GRANT, command).i64(ttlMs).toBytes();
     } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
       return begin(REVOKE, command).i64(checked(revoke.lease(), "lease")).toBytes();
+    } else if (command instanceof StoreCommand.Advance advance) {
+      return begin(ADVANCE, command).i64(checked(advance.revision(), "revision")).toBytes();
     } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
       return begin(SKIP_LEASE_IDS, command).i64(checked(skip.random(), "number")).toBytes();
     } else {
@@ -164,7 +175,8 @@ public final class StoreCodec {
           case FIRST_FORMAT -> readFirst(kind, origin, reader);
           case TXN_FORMAT -> readSecond(kind, origin, reader);
           case NESTED_FORMAT -> readThird(kind, origin, reader);
-          default -> readFourth(kind, origin, reader);
+          case LEASE_IDS_FORMAT -> readFourth(kind, origin, reader);
+          default -> readFifth(kind, origin, reader);
         };
     reader.finish();
     return command;
@@ -229,6 +241,14 @@ public final class StoreCodec {
       throw new MalformedException("a client that skips lease ids");
     }
     return new StoreCommand.SkipLeaseIds(reader.position());
+  }
+
+  private static StoreCommand readFifth(int kind, Origin origin, ByteReader reader)
+      throws MalformedException {
+    if (kind != ADVANCE) {
+      throw new MalformedException("a command of unknown kind " + kind);
+    }
+    return new StoreCommand.Advance(origin, reader.position());
   }
 
   private static StoreCommand readSecond(int kind, Origin origin, ByteReader reader)

@@ -212,6 +212,25 @@ public sealed interface StoreCommand {
     }
   }
 
+  /**
+   * Moves the store to format 5, and changes no key. Its outcome is that of an empty {@link Txn},
+   * and shows that all members know the format.
+   *
+   * @param revision {@link DStore#revision} is raised to this, but not above the log index of the
+   *     command; 0 leaves it as it is
+   */
+  record Advance(Origin origin, long revision) implements StoreCommand {
+    @Override
+    public Advance withOrigin(Origin other) {
+      return new Advance(other, revision);
+    }
+
+    @Override
+    public long payloadBytes() {
+      return 0;
+    }
+  }
+
   /** Grants a lease. The store chooses its id, see {@link SkipLeaseIds}. */
   record LeaseGrant(Origin origin, long ttlMs) implements StoreCommand {
     @Override

@@ -25,6 +25,9 @@ final class Table implements Rows, NestedRun.Past {
   private long rowsHeapBytes;
   private HistoryLimits historyLimits = HistoryLimits.DEFAULT;
 
+  /** See {@link DStore#revision}. */
+  private long revision;
+
   /** The index at which the table was last frozen. */
   private long frozenAt;
 
@@ -97,6 +100,14 @@ final class Table implements Rows, NestedRun.Past {
     return rows.size();
   }
 
+  long revision() {
+    return revision;
+  }
+
+  void raiseRevision(long index) {
+    revision = Math.max(revision, index);
+  }
+
   long rowsDigest() {
     return rowsDigest;
   }
@@ -119,7 +130,8 @@ final class Table implements Rows, NestedRun.Past {
   }
 
   /** Accounts for a change that is about to enter the history. */
-  private void changed(@Nullable Row old) {
+  private void changed(long index, @Nullable Row old) {
+    raiseRevision(index);
     if (old != null && old.revision() <= frozenAt) {
       retiredHeapBytes += old.heapBytes();
     }
@@ -162,7 +174,7 @@ final class Table implements Rows, NestedRun.Past {
     }
     addToTotals(row);
     leases.move(row.key(), old == null ? 0 : old.lease(), row.lease());
-    changed(old);
+    changed(row.revision(), old);
     history.put(row, old);
   }
 
@@ -179,7 +191,7 @@ final class Table implements Rows, NestedRun.Past {
     rows.remove(number);
     subtractFromTotals(old);
     leases.move(old.key(), old.lease(), 0);
-    changed(old);
+    changed(index, old);
     history.deleted(index, old);
     sparseHistory.replaced(old, index, /* deleted= */ true);
     return 1;

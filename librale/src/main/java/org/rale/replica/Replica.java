@@ -186,6 +186,11 @@ public final class Replica {
     return context.store().appliedIndex();
   }
 
+  /** See {@link org.rale.dstore.DStore#revision}. */
+  public long revision() {
+    return context.store().revision();
+  }
+
   public RaftStatus raftStatus() {
     return context.raft().status();
   }

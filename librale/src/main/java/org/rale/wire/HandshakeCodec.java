@@ -26,7 +26,7 @@ import org.rale.wire.Handshake.Welcome;
  */
 public final class HandshakeCodec {
   /** The newest protocol version that this program speaks. */
-  public static final int VERSION = 7;
+  public static final int VERSION = 8;
 
   /**
    * From this version on, a node understands commands of format 3 ({@link
@@ -39,6 +39,12 @@ public final class HandshakeCodec {
    * org.rale.dstore.StoreCodec#LEASE_IDS_FORMAT}).
    */
   public static final int FORMAT_4_SINCE = 6;
+
+  /**
+   * From this version on, a node understands commands of format 5 ({@link
+   * org.rale.dstore.StoreCodec#FORMAT_5}).
+   */
+  public static final int FORMAT_5_SINCE = 8;
 
   /** The oldest protocol version that this program speaks, and the first that was released. */
   public static final int OLDEST_VERSION = 4;

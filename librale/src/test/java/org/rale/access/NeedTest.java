@@ -67,6 +67,7 @@ final class NeedTest {
     decided.put(change(new StoreCommand.LeaseGrant(Origin.NONE, 1000)), new Need.AnyWrite());
     decided.put(change(new StoreCommand.LeaseRevoke(Origin.NONE, 7)), new Need.KeysOfLease(7));
     decided.put(change(new StoreCommand.LeaseExpire(7)), new Need.Admin());
+    decided.put(change(new StoreCommand.Advance(Origin.NONE, 0)), new Need.Admin());
     decided.put(change(new StoreCommand.SkipLeaseIds(7)), new Need.Admin());
     decided.put(
         change(

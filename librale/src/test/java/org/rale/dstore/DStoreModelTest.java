@@ -48,7 +48,7 @@ final class DStoreModelTest {
       index += 1 + (random.nextInt(6) == 0 ? random.nextInt(3) : 0);
       if (random.nextInt(30) == 0) {
         store.skip(index);
-        model.appliedIndex = index;
+        model.skip(index);
         continue;
       }
       StoreCommand command = commands.next(index, model);
@@ -58,6 +58,7 @@ final class DStoreModelTest {
         outcome = store.recall(nested, applied);
       }
       Outcome right = model.apply(index, command);
+      assertThat(store.revision()).as("step %s, %s", step, command).isEqualTo(model.revision());
       assertThat(outcome)
           .as("step %s, %s", step, command)
           .isEqualTo(outcome instanceof Outcome.Applied ? right.remembered() : right);
@@ -179,6 +180,7 @@ final class DStoreModelTest {
   private static DStore reload(DStore store, SessionBounds bounds) throws Exception {
     DStore loaded = Images.load(Images.pieces(store.freeze(), 500), bounds);
     assertThat(loaded.stateHash()).isEqualTo(store.stateHash());
+    assertThat(loaded.revision()).isEqualTo(store.revision()).isEqualTo(loaded.oldestRevision());
     assertThat(loaded.liveBytes()).isEqualTo(store.liveBytes());
     assertThat(Images.pieces(loaded.freeze(), 500)).isEqualTo(Images.pieces(store.freeze(), 500));
     return loaded;

@@ -33,6 +33,8 @@ public final class NaiveStore {
   long appliedIndex;
   long forgottenThrough;
   long compacted;
+  private long lastChange;
+  private boolean advanced;
 
   /** With the bounds of a real one. */
   public NaiveStore() {
@@ -57,7 +59,25 @@ public final class NaiveStore {
     return items.get(key);
   }
 
+  /** What {@link DStore#revision} must be. */
+  public long revision() {
+    return advanced ? lastChange : appliedIndex;
+  }
+
+  /** Passes an entry without a command. */
+  public void skip(long index) {
+    appliedIndex = index;
+  }
+
   public Outcome apply(long index, StoreCommand command) {
+    lastChange = revision();
+    advanced |= StoreCodec.formatOf(command) >= StoreCodec.FORMAT_5;
+    Outcome outcome = applyOnce(index, command);
+    lastChange = changed.isEmpty() ? Math.max(lastChange, compacted) : index;
+    return outcome;
+  }
+
+  private Outcome applyOnce(long index, StoreCommand command) {
     appliedIndex = index;
     changed.clear();
     Origin origin = command.origin();
@@ -147,6 +167,10 @@ public final class NaiveStore {
       long id = lastLeaseId == 0 ? index : ++lastLeaseId;
       leases.put(id, grant.ttlMs());
       return new Outcome.LeaseGranted(id, grant.ttlMs());
+    }
+    if (command instanceof StoreCommand.Advance advance) {
+      lastChange = Math.max(lastChange, Math.min(advance.revision(), index));
+      return new Outcome.Txn(true, index, List.of());
     }
     if (command instanceof StoreCommand.SkipLeaseIds skip) {
       lastLeaseId +=

@@ -76,7 +76,11 @@ final class RandomCommands {
     return switch (random.nextInt(13)) {
       case 9, 10, 11 -> new StoreCommand.NestedTxn(origin, branch(model, new ArrayList<>(), 3));
       case 12 ->
-          new StoreCommand.Compact(origin, Math.max(1, model.appliedIndex - random.nextInt(100)));
+          random.nextInt(8) == 0
+              ? new StoreCommand.Advance(
+                  origin, random.nextInt(2) * (model.appliedIndex + random.nextInt(3)))
+              : new StoreCommand.Compact(
+                  origin, Math.max(1, model.appliedIndex - random.nextInt(100)));
       case 0 ->
           random.nextInt(20) == 0
               ? new StoreCommand.SkipLeaseIds(random.nextLong() >>> 1)

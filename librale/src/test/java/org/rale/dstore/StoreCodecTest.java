@@ -62,6 +62,7 @@ final class StoreCodecTest {
           TXN,
           new StoreCommand.Txn(Origin.NONE, List.of(), List.of(), List.of()),
           NESTED,
+          new StoreCommand.Advance(ORIGIN, 7),
           new StoreCommand.Compact(ORIGIN, 7),
           new StoreCommand.Put(
               ORIGIN,

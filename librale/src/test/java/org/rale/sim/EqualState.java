@@ -10,7 +10,12 @@ final class EqualState {
 
   private final Map<Long, First> byIndex = new HashMap<>();
 
-  void look(Life life, RaftStatus status, long hash) {
+  void look(Life life, RaftStatus status, long hash, long revision) {
+    if (life.replica().revision() != revision) {
+      throw new SimFailure(
+          "node %d has revision %d at index %d, not %d"
+              .formatted(life.id(), life.replica().revision(), status.appliedIndex(), revision));
+    }
     First first = byIndex.putIfAbsent(status.appliedIndex(), new First(hash, life.id()));
     if (first != null && first.hash() != hash) {
       throw new SimFailure(

@@ -65,7 +65,7 @@ final class Judges {
     appends.look(life, before, status);
     indexes.look(life, before, status);
     applied.look(life, status);
-    states.look(life, status, hash);
+    states.look(life, status, hash, reference.revisionAt(status.appliedIndex()));
     completeness.look(life, status, applied);
     majorities.look(life, before, status);
     matches.look(life, status);

@@ -70,6 +70,11 @@ final class RangeClient {
       change();
     } else if (kind < 80) {
       read(0);
+    } else if (kind < 82) {
+      caller.call(
+          new Request.Change(
+              new StoreCommand.Advance(caller.origin(), dice.chance(0.5) ? 0 : known + 1)),
+          (response, sent) -> rest());
     } else if (kind < 97) {
       read(Math.max(1, known - dice.below(200)));
     } else {

@@ -27,6 +27,7 @@ final class Reference {
   private final NaiveStore model = new NaiveStore();
   private final Map<Bytes, TreeMap<Long, Item>> versions = new HashMap<>();
   private final Map<Long, Outcome> outcomes = new HashMap<>();
+  private final Map<Long, Long> revisions = new HashMap<>();
   private final Map<Change, Long> applied = new HashMap<>();
 
   /** Where a value was put first, and by its client's first attempt. */
@@ -45,6 +46,8 @@ final class Reference {
   /** The next entry that was applied anywhere. */
   void apply(Entry entry) {
     if (!(entry.payload() instanceof Payload.Command bytes)) {
+      model.skip(entry.index());
+      revisions.put(entry.index(), model.revision());
       return;
     }
     StoreCommand command = decode(bytes.bytes());
@@ -61,6 +64,7 @@ final class Reference {
     }
     Outcome outcome = model.apply(entry.index(), command);
     outcomes.put(entry.index(), outcome);
+    revisions.put(entry.index(), model.revision());
     if (command instanceof StoreCommand.Compact compact && outcome instanceof Outcome.Compacted) {
       compacted = Math.max(compacted, compact.revision());
     }
@@ -163,6 +167,11 @@ final class Reference {
       }
     }
     return items;
+  }
+
+  /** The revision for clients of etcd when everything up to the index was applied. */
+  long revisionAt(long index) {
+    return revisions.getOrDefault(index, 0L);
   }
 
   /** The revision of the last COMPACT; 0: there was none. */

@@ -41,15 +41,15 @@ class WireVersionTest {
     return Stream.of(
         arguments(
             new Handshake.Hello(IDENTITY, PROCESS, 7, 9),
-            "8e52414c45 07 04 00000021 01 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 08 04 00000021 01 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 00000007 09 a9afb824"),
         arguments(
             new Handshake.Welcome(IDENTITY, PROCESS, 9),
-            "8e52414c45 07 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 08 04 0000001d 02 1122334455667788 00000003 0102030405060708 "
                 + "5152535455565758 09 b54f5f98"),
         arguments(
             new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "no"),
-            "8e52414c45 07 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
+            "8e52414c45 08 04 0000001b 03 1122334455667788 00000003 0102030405060708 "
                 + "04 00000002 6e6f c546c83a"));
   }
 
@@ -151,7 +151,7 @@ class WireVersionTest {
   @Test
   void aNewerNodeThatSpeaksOursIsLetIn() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 8;
+    bytes[VERSION_AT] = 9;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
         .isEqualTo(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
   }
@@ -186,18 +186,18 @@ class WireVersionTest {
     bytes[OLDEST_AT] = 1;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
-        .hasMessageContaining("in versions 1 to 3, the other in 4 to 7");
+        .hasMessageContaining("in versions 1 to 3, the other in 4 to 8");
   }
 
   @Test
   void aNodeOfOtherVersionsIsTold() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
-    bytes[VERSION_AT] = 9;
-    bytes[OLDEST_AT] = 8;
+    bytes[VERSION_AT] = 10;
+    bytes[OLDEST_AT] = 9;
     assertThatThrownBy(() -> HandshakeCodec.decode(bytes, 0, bytes.length))
         .isInstanceOf(VersionException.class)
         .hasMessage(
-            "one node speaks the protocol in versions 8 to 9, the other in 4 to 7: upgrade the"
+            "one node speaks the protocol in versions 9 to 10, the other in 4 to 8: upgrade the"
                 + " older node");
     // Whatever length its Hello may have.
     bytes[7] = 0x7f;
@@ -209,8 +209,8 @@ class WireVersionTest {
   void theRefusalOfAnotherVersionIsUnderstood() throws Exception {
     Handshake refused = new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "too old");
     byte[] bytes = handshake(refused);
-    bytes[VERSION_AT] = 9;
-    bytes[OLDEST_AT] = 8;
+    bytes[VERSION_AT] = 10;
+    bytes[OLDEST_AT] = 9;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length)).isEqualTo(refused);
   }
 

@@ -409,6 +409,9 @@ public final class Failures {
     if (command instanceof StoreCommand.Txn || command instanceof StoreCommand.NestedTxn) {
       return "the transaction";
     }
+    if (command instanceof StoreCommand.Advance) {
+      return "the change of format";
+    }
     if (command instanceof StoreCommand.Compact) {
       return "the compaction";
     }

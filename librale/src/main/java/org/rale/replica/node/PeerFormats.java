@@ -112,6 +112,9 @@ public final class PeerFormats {
 
   /** The protocol version from which a node knows the format; 0 if every release knows it. */
   private static int versionFor(int format) {
+    if (format >= StoreCodec.FORMAT_5) {
+      return HandshakeCodec.FORMAT_5_SINCE;
+    }
     if (format >= StoreCodec.LEASE_IDS_FORMAT) {
       return HandshakeCodec.FORMAT_4_SINCE;
     }

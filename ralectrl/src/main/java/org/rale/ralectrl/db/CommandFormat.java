@@ -38,6 +38,9 @@ record CommandFormat(boolean values) {
     if (command instanceof StoreCommand.Compact compact) {
       return name(command) + " " + compact.revision();
     }
+    if (command instanceof StoreCommand.Advance advance) {
+      return name(command) + " " + advance.revision();
+    }
     if (command instanceof StoreCommand.SkipLeaseIds) {
       return name(command);
     }
@@ -90,6 +93,8 @@ record CommandFormat(boolean values) {
       line.field("else", nested.txn().otherwise().size());
     } else if (command instanceof StoreCommand.Compact compact) {
       line.field("revision", compact.revision());
+    } else if (command instanceof StoreCommand.Advance advance) {
+      line.field("revision", advance.revision());
     } else if (command instanceof StoreCommand.LeaseGrant grant) {
       line.field("ttl_ms", grant.ttlMs());
     }
@@ -150,6 +155,9 @@ record CommandFormat(boolean values) {
     }
     if (command instanceof StoreCommand.LeaseGrant) {
       return "LEASE GRANT";
+    }
+    if (command instanceof StoreCommand.Advance) {
+      return "ADVANCE";
     }
     if (command instanceof StoreCommand.SkipLeaseIds) {
       return "SKIP LEASE IDS";
