@@ -215,14 +215,15 @@ public sealed interface Edit {
   }
 
   private static String sentence(String role, List<AccessRight> rights, boolean add) {
-    String prefix = rights.get(0).prefix().toText();
+
     return "role "
         + role
         + (add ? " may " : " has no longer the right to ")
         + String.join(
             " and ",
             rights.stream().map(right -> right.kind().name().toLowerCase(Locale.ROOT)).toList())
-        + (prefix.isEmpty() ? " all keys" : " keys that begin with " + prefix);
+        + " "
+        + Need.words(rights.get(0).range());
   }
 
   private static boolean exists(Users users, String role) {

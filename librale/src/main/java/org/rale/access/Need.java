@@ -59,7 +59,7 @@ public sealed interface Need {
     } else if (request instanceof Request.Keys keys) {
       return keys(Kind.READ, KeyRange.startingWith(keys.prefix()));
     } else if (request instanceof Request.Watch watch) {
-      return keys(Kind.READ, KeyRange.startingWith(watch.prefix()));
+      return keys(Kind.READ, watch.range());
     } else if (request instanceof Request.Read read) {
       return of(read.txn());
     } else if (request instanceof Request.Status || request instanceof Request.ListNodes) {
@@ -152,8 +152,10 @@ public sealed interface Need {
         && from.equals(Bytes.wrap(new byte[from.length()]))) {
       return "all keys";
     }
-    return range.equals(KeyRange.startingWith(from))
-        ? "keys that begin with " + from.toText()
-        : "keys from " + from.toText() + " on";
+    if (range.equals(KeyRange.startingWith(from))) {
+      return "keys that begin with " + from.toText();
+    }
+    Bytes end = range.end();
+    return "keys from " + from.toText() + (end == null ? " on" : " and below " + end.toText());
   }
 }

@@ -76,22 +76,36 @@ public record Users(
     return users.get(name);
   }
 
-  /** Returns whether a role of the user allows this for all keys of the range. */
+  /** Returns whether the roles of the user together allow this for all keys of the range. */
   public boolean allows(User user, Kind kind, KeyRange range) {
     if (user.isAdmin()) {
       return true;
     }
+    Bytes end = range.end();
+    KeyRange granted = rangeWith(user, kind, range.from());
+    while (granted != null) {
+      Bytes next = granted.end();
+      if (next == null || (end != null && end.compareTo(next) <= 0)) {
+        return true;
+      }
+      granted = rangeWith(user, kind, next);
+    }
+    return false;
+  }
+
+  /** Returns the range of a right of the user that has the key, or null. */
+  private @Nullable KeyRange rangeWith(User user, Kind kind, Bytes key) {
     for (String name : user.roles()) {
       Role role = roles.get(name);
       if (role != null) {
         for (AccessRight right : role.rights()) {
-          if (right.kind() == kind && includes(KeyRange.startingWith(right.prefix()), range)) {
-            return true;
+          if (right.kind() == kind && right.range().contains(key)) {
+            return right.range();
           }
         }
       }
     }
-    return false;
+    return null;
   }
 
   /** Returns whether a role of the user allows this for any key. */
@@ -102,13 +116,6 @@ public record Users(
             .anyMatch(
                 role ->
                     role != null && role.rights().stream().anyMatch(right -> right.kind() == kind));
-  }
-
-  private static boolean includes(KeyRange all, KeyRange part) {
-    Bytes end = all.end();
-    Bytes partEnd = part.end();
-    return all.from().compareTo(part.from()) <= 0
-        && (end == null || (partEnd != null && partEnd.compareTo(end) <= 0));
   }
 
   /** Returns the reply to {@code USER LIST}. */

@@ -12,6 +12,7 @@ import org.rale.bytes.MalformedException;
 import org.rale.protocol.JsonLine;
 import org.rale.protocol.JsonObject;
 import org.rale.protocol.Rights;
+import org.rale.request.AccessRight;
 import org.rale.request.Limits;
 
 /** Writes and reads the JSON document in which the cluster stores users and roles. */
@@ -19,12 +20,27 @@ public final class UsersFormat {
   /** The member that holds the format version, and distinguishes the document from other values. */
   private static final String VERSION_NAME = "rale_users";
 
-  private static final int VERSION = 1;
+  private static final int FIRST_VERSION = 1;
+
+  /**
+   * The version with rights on other ranges than prefixes. Programs before table format 5 lack it.
+   */
+  private static final int RANGES_VERSION = 2;
 
   private UsersFormat() {}
 
+  /**
+   * Returns whether every release can read the document, which has the lowest version that fits.
+   */
+  public static boolean isFirstVersion(Users users) {
+    return users.roles().values().stream()
+        .flatMap(role -> role.rights().stream())
+        .allMatch(AccessRight::isOnPrefix);
+  }
+
   public static Bytes write(Users users) {
-    JsonLine line = new JsonLine(4_096).open('{').field(VERSION_NAME, VERSION);
+    int version = isFirstVersion(users) ? FIRST_VERSION : RANGES_VERSION;
+    JsonLine line = new JsonLine(4_096).open('{').field(VERSION_NAME, version);
     line.base64("node_key", users.nodeKey()).name("users").open('[');
     for (User user : users.users().values()) {
       line.open('{').field("user", user.name()).name("roles").open('[');
@@ -71,7 +87,7 @@ public final class UsersFormat {
   public static Users read(Bytes value) throws MalformedException {
     JsonObject document = JsonObject.parse(value.toByteArray());
     long version = document.number(VERSION_NAME);
-    if (version != VERSION) {
+    if (version != FIRST_VERSION && version != RANGES_VERSION) {
       throw new MalformedException("users and roles in version " + version + " of the format");
     }
     NavigableMap<String, User> users = new TreeMap<>();

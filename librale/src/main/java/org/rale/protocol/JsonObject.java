@@ -92,6 +92,10 @@ public record JsonObject(Map<String, Object> members) {
     return Math.round(value * 1000);
   }
 
+  boolean hasBytes(String name) {
+    return has(name) || has(name + "_base64");
+  }
+
   public Bytes bytes(String name) throws MalformedException {
     String base64 = name + "_base64";
     if (!has(base64)) {

@@ -137,6 +137,9 @@ public final class RequestWriter {
   /** Both rights may come together, on the same prefix. */
   private static void rights(JsonLine line, List<AccessRight> rights) {
     AccessRight first = rights.get(0);
+    if (!first.isOnPrefix()) {
+      throw new IllegalArgumentException("no request of a client: a right on " + first.range());
+    }
     line.field("right", rights.size() > 1 ? "readwrite" : first.kind().name().toLowerCase(ROOT));
     line.shortField("prefix", first.prefix());
   }

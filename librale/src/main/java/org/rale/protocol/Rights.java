@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
+import org.rale.dstore.KeyRange;
 import org.rale.request.AccessRight;
 import org.rale.request.AccessRight.Kind;
 
@@ -17,11 +18,34 @@ public final class Rights {
     for (AccessRight right : rights) {
       line.open('{').field("right", right.kind().name().toLowerCase(Locale.ROOT));
       if (right.kind() != Kind.ADMIN) {
-        line.field("prefix", right.prefix());
+        writeRange(line, right);
       }
       line.close('}');
     }
     return line.close(']');
+  }
+
+  private static void writeRange(JsonLine line, AccessRight right) {
+    Bytes end = right.range().end();
+    if (right.isOnPrefix()) {
+      line.field("prefix", right.prefix());
+    } else if (right.isOnKey()) {
+      line.field("key", right.range().from());
+    } else {
+      line.field("from", right.range().from());
+      if (end != null) {
+        line.field("end", end);
+      }
+    }
+  }
+
+  private static KeyRange readRange(JsonObject right) throws MalformedException {
+    if (right.hasBytes("key")) {
+      return KeyRange.of(right.bytes("key"));
+    }
+    return right.hasBytes("from")
+        ? new KeyRange(right.bytes("from"), right.hasBytes("end") ? right.bytes("end") : null)
+        : KeyRange.startingWith(right.bytes("prefix"));
   }
 
   public static List<AccessRight> read(JsonObject role) throws MalformedException {
@@ -35,7 +59,7 @@ public final class Rights {
             case "admin" -> Kind.ADMIN;
             default -> throw new MalformedException("the unknown right " + right.text("right"));
           };
-      rights.add(new AccessRight(kind, kind == Kind.ADMIN ? Bytes.EMPTY : right.bytes("prefix")));
+      rights.add(new AccessRight(kind, kind == Kind.ADMIN ? KeyRange.ALL : readRange(right)));
     }
     return rights;
   }

@@ -89,13 +89,21 @@ final class RoleCommand implements Command {
         rows.add(List.of(role.name(), "none", "-"));
       }
       for (AccessRight right : role.rights()) {
-        rows.add(
-            List.of(
-                role.name(),
-                right.kind().name().toLowerCase(Locale.ROOT),
-                right.prefix().isEmpty() ? "all keys" : Quoted.of(right.prefix())));
+        rows.add(List.of(role.name(), right.kind().name().toLowerCase(Locale.ROOT), keys(right)));
       }
     }
     return rows;
+  }
+
+  private static String keys(AccessRight right) {
+    String from = Quoted.of(right.range().from());
+    if (right.isOnPrefix()) {
+      return right.prefix().isEmpty() ? "all keys" : from;
+    }
+    if (right.isOnKey()) {
+      return "only the key " + from;
+    }
+    Bytes end = right.range().end();
+    return "keys from " + from + (end == null ? " on" : " and below " + Quoted.of(end));
   }
 }

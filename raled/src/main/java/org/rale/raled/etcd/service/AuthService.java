@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.access.Edit;
 import org.rale.access.Users;
 import org.rale.access.Users.User;
-import org.rale.bytes.Bytes;
+import org.rale.dstore.KeyRange;
 import org.rale.protocol.AccessNames;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
@@ -166,7 +166,19 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthResponse> call) {
-    change(() -> new AccessRequest.AddRole(own(name(request.getName()))), call);
+    if (request.getName().equals(Edit.ETCD_ADMIN)) {
+      confirmRoot(call);
+    } else {
+      change(() -> new AccessRequest.AddRole(name(request.getName())), call);
+    }
+  }
+
+  /**
+   * Playbooks for etcd add the role root and grant it permissions. Here it always exists and allows
+   * everything, so only the caller's right to do so is checked.
+   */
+  private void confirmRoot(StreamObserver<AuthResponse> call) {
+    submit(new AccessRequest.ListRoles(), list -> done(), call);
   }
 
   @Override
@@ -182,19 +194,23 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         call,
         () -> {
           String role = own(request.getName());
-          Bytes prefix =
-              PermissionCodec.prefix(request.getPerm().getKey(), request.getPerm().getRangeEnd());
+          KeyRange range =
+              PermissionCodec.range(request.getPerm().getKey(), request.getPerm().getRangeEnd());
           List<AccessRight> granted =
-              PermissionCodec.rights(request.getPerm().getPermType(), prefix);
+              PermissionCodec.rights(request.getPerm().getPermType(), range);
+          if (request.getName().equals(Edit.ETCD_ADMIN)) {
+            confirmRoot(call);
+            return;
+          }
           // The list brings this node up to date with the role's rights.
-          submit(new AccessRequest.ListRoles(), call, list -> replace(role, prefix, granted, call));
+          submit(new AccessRequest.ListRoles(), call, list -> replace(role, range, granted, call));
         });
   }
 
   private void replace(
-      String role, Bytes prefix, List<AccessRight> granted, StreamObserver<AuthResponse> call) {
+      String role, KeyRange range, List<AccessRight> granted, StreamObserver<AuthResponse> call) {
     Users.Role now = access.users().roles().get(role);
-    List<AccessRight> others = new ArrayList<>(PermissionCodec.both(prefix));
+    List<AccessRight> others = new ArrayList<>(PermissionCodec.both(range));
     others.removeAll(granted);
     others.retainAll(now == null ? List.of() : now.rights());
     AccessRequest grant = new AccessRequest.GrantRights(role, granted);
@@ -216,7 +232,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             new AccessRequest.RevokeRights(
                 own(request.getRole()),
                 PermissionCodec.both(
-                    PermissionCodec.prefix(request.getKey(), request.getRangeEnd()))),
+                    PermissionCodec.range(request.getKey(), request.getRangeEnd()))),
         call);
   }
 
@@ -335,64 +351,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             EtcdNode.<AccessResponse>inContext(
                 response -> {
                   if (response instanceof AccessResponse.Refused refused) {
-                    call.onError(error(request, refused.failure()).asRuntimeException());
+                    call.onError(
+                        AuthErrors.of(request, refused.failure(), access.users())
+                            .asRuntimeException());
                   } else {
                     then.accept(response);
                   }
                 }));
-  }
-
-  /** Says in etcd's words why a change was refused. */
-  private Status error(AccessRequest request, Failed failed) {
-    if (failed.code() != ErrorCode.BAD_REQUEST) {
-      return EtcdError.of(failed);
-    }
-    Users users = access.users();
-    if (request instanceof AccessRequest.AddUser add && users.user(add.user()) != null) {
-      return EtcdError.USER_EXISTS.status();
-    }
-    if (request instanceof AccessRequest.AddRole) {
-      return EtcdError.ROLE_EXISTS.status();
-    }
-    String name = userOf(request);
-    User user = name == null ? null : users.user(name);
-    if (name != null && user == null) {
-      return EtcdError.USER_NOT_FOUND.status();
-    }
-    String role = roleOf(request);
-    if (role != null && !role.equals(AccessRequest.ADMIN) && !users.roles().containsKey(role)) {
-      return EtcdError.ROLE_NOT_FOUND.status();
-    }
-    if (request instanceof AccessRequest.RevokeRole revoke
-        && user != null
-        && !user.roles().contains(revoke.role())) {
-      return EtcdError.ROLE_NOT_GRANTED.status();
-    }
-    return request instanceof AccessRequest.RevokeRights && !AccessRequest.ADMIN.equals(role)
-        ? EtcdError.PERMISSION_NOT_GRANTED.status()
-        : EtcdError.of(failed);
-  }
-
-  private static @Nullable String userOf(AccessRequest request) {
-    if (request instanceof AccessRequest.RemoveUser remove) {
-      return remove.user();
-    } else if (request instanceof AccessRequest.SetPassword set) {
-      return set.user();
-    } else if (request instanceof AccessRequest.GrantRole grant) {
-      return grant.user();
-    }
-    return request instanceof AccessRequest.RevokeRole revoke ? revoke.user() : null;
-  }
-
-  private static @Nullable String roleOf(AccessRequest request) {
-    if (request instanceof AccessRequest.GrantRole grant) {
-      return grant.role();
-    } else if (request instanceof AccessRequest.RemoveRole remove) {
-      return remove.role();
-    } else if (request instanceof AccessRequest.GrantRights grant) {
-      return grant.role();
-    }
-    return request instanceof AccessRequest.RevokeRights revoke ? revoke.role() : null;
   }
 
   private static String own(String role) {

@@ -40,6 +40,7 @@ public enum EtcdError {
   AUTH_FAILED(
       Code.INVALID_ARGUMENT, "etcdserver: authentication failed, invalid user ID or password"),
   PERMISSION_DENIED(Code.PERMISSION_DENIED, "etcdserver: permission denied"),
+  INVALID_PERMISSION(Code.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
   USER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: user name already exists"),
   USER_NOT_FOUND(Code.FAILED_PRECONDITION, "etcdserver: user name not found"),
   ROLE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: role name already exists"),

@@ -10,39 +10,35 @@ import org.rale.raled.etcd.proto.Permission;
 import org.rale.request.AccessRight;
 import org.rale.request.AccessRight.Kind;
 
-/** Turns permissions of etcd, which are about ranges, into rights, which are about prefixes. */
+/** Turns permissions of etcd into rights, and back. */
 final class PermissionCodec {
   private PermissionCodec() {}
 
   /**
-   * Returns the prefix that all keys of the range, and no others, have.
+   * Returns the keys that a permission names.
    *
-   * @throws io.grpc.StatusRuntimeException if there is none
+   * @throws io.grpc.StatusRuntimeException if it names none
    */
-  static Bytes prefix(ByteString key, ByteString end) {
+  static KeyRange range(ByteString key, ByteString end) {
     if (end.equals(Ranges.ZERO) && (key.isEmpty() || key.equals(Ranges.ZERO))) {
-      return Bytes.EMPTY;
+      return KeyRange.ALL;
     }
     KeyRange range = Ranges.of(key, end);
-    if (!range.equals(KeyRange.startingWith(range.from()))) {
-      throw Status.INVALID_ARGUMENT
-          .withDescription(
-              "this cluster grants rights on all keys with a prefix, not on a single key or another"
-                  + " range: use \"etcdctl role grant-permission --prefix=true\"")
-          .asRuntimeException();
+    if (range.isEmpty()) {
+      throw EtcdError.INVALID_PERMISSION.exception();
     }
-    return range.from();
+    return range;
   }
 
-  static List<AccessRight> both(Bytes prefix) {
-    return List.of(new AccessRight(Kind.READ, prefix), new AccessRight(Kind.WRITE, prefix));
+  static List<AccessRight> both(KeyRange range) {
+    return List.of(new AccessRight(Kind.READ, range), new AccessRight(Kind.WRITE, range));
   }
 
-  static List<AccessRight> rights(Permission.Type type, Bytes prefix) {
+  static List<AccessRight> rights(Permission.Type type, KeyRange range) {
     return switch (type) {
-      case READ -> both(prefix).subList(0, 1);
-      case WRITE -> both(prefix).subList(1, 2);
-      case READWRITE -> both(prefix);
+      case READ -> both(range).subList(0, 1);
+      case WRITE -> both(range).subList(1, 2);
+      case READWRITE -> both(range);
       case UNRECOGNIZED ->
           throw Status.INVALID_ARGUMENT
               .withDescription("unknown type of permission")
@@ -54,7 +50,7 @@ final class PermissionCodec {
   static List<Permission> of(List<AccessRight> rights) {
     List<Permission> permissions = new ArrayList<>();
     for (AccessRight right : rights) {
-      boolean both = right.kind() == Kind.ADMIN || rights.containsAll(both(right.prefix()));
+      boolean both = right.kind() == Kind.ADMIN || rights.containsAll(both(right.range()));
       if (both && right.kind() == Kind.WRITE) {
         continue;
       }
@@ -62,11 +58,12 @@ final class PermissionCodec {
           both
               ? Permission.Type.READWRITE
               : right.kind() == Kind.READ ? Permission.Type.READ : Permission.Type.WRITE;
-      Bytes end = KeyRange.startingWith(right.prefix()).end();
+      Bytes from = right.range().from();
+      Bytes end = right.isOnKey() ? Bytes.EMPTY : right.range().end();
       permissions.add(
           Permission.newBuilder()
               .setPermType(type)
-              .setKey(right.prefix().isEmpty() ? Ranges.ZERO : KeyValues.string(right.prefix()))
+              .setKey(from.isEmpty() ? Ranges.ZERO : KeyValues.string(from))
               .setRangeEnd(end == null ? Ranges.ZERO : KeyValues.string(end))
               .build());
     }

@@ -121,7 +121,9 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     if (range.isEmpty()) {
       return "mvcc: watcher range is empty";
     }
-    Failed failed = node.refusal(new Request.Watch(Ranges.commonPrefix(range)));
+    Failed failed =
+        node.refusal(
+            new Request.Watch(Ranges.commonPrefix(range), -1, /* previous= */ false, range));
     // Other failures end the stream at the watch's first request, so that its client moves on.
     return failed == null || failed.code() != ErrorCode.FORBIDDEN
         ? null
