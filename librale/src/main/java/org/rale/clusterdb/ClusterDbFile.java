@@ -94,7 +94,7 @@ public final class ClusterDbFile implements Closeable {
     long cutBytes = 0;
     @Nullable ClusterDbException damage = null;
     try {
-      cutBytes = recovery.judge(size, /* inUse= */ true);
+      cutBytes = judge(recovery);
     } catch (ClusterDbException e) {
       damage = isBackup() ? e.ofBackup() : e;
     }
@@ -160,11 +160,28 @@ public final class ClusterDbFile implements Closeable {
         new Recovery(file, name, header, new RecordSink(target), Opening.WHOLE.progress());
     long cutBytes;
     try {
-      cutBytes = recovery.judge(size, /* inUse= */ true);
+      cutBytes = judge(recovery);
     } catch (ClusterDbException e) {
       throw isBackup() ? e.ofBackup() : e;
     }
     return new Survey.Reach(recovery.batch(), recovery.batchEnd(), cutBytes);
+  }
+
+  /** Returns the length of the torn tail. */
+  private long judge(Recovery recovery) throws IOException, ClusterDbException {
+    if (!BackupStream.wrote(header)) {
+      return recovery.judge(size, /* inUse= */ true);
+    }
+    long digestAt = size - BackupStream.DIGEST_BYTES;
+    long cutBytes = recovery.judge(digestAt, /* inUse= */ false);
+    if (!BackupStream.hasDigest(file, digestAt)) {
+      throw ClusterDbException.damaged(
+          name,
+          0,
+          digestAt,
+          "It does not end with the SHA-256 of its content: it was cut short or changed.");
+    }
+    return cutBytes;
   }
 
   @Override

@@ -55,7 +55,13 @@ final class HttpServices {
             config.nodeId(), config.ownHttpIp(), config.httpPort(), members::latest, security);
     etcd =
         new EtcdServer(
-            requests, access, node::view, node::appliedIndex, net.loops().clientLoop(), urls);
+            requests,
+            access,
+            node::view,
+            node::appliedIndex,
+            node::revision,
+            net.loops().clientLoop(),
+            urls);
     GrpcWarmup.run(access, net.loops().clientLoop(), urls);
     HttpGate checks = new HttpGate(access);
     gate = checks;

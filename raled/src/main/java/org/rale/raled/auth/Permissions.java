@@ -24,6 +24,8 @@ public final class Permissions {
           "/ready",
           "/leader",
           "/health",
+          "/livez",
+          "/readyz",
           "/version",
           "etcdserverpb.Auth/Authenticate",
           "etcdserverpb.Auth/AuthStatus",

@@ -6,7 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
-import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -20,6 +20,7 @@ import org.rale.raled.etcd.service.ClientUrls;
 import org.rale.raled.etcd.service.ClusterService;
 import org.rale.raled.etcd.service.ElectionService;
 import org.rale.raled.etcd.service.EtcdNode;
+import org.rale.raled.etcd.service.HealthService;
 import org.rale.raled.etcd.service.KvService;
 import org.rale.raled.etcd.service.LeaseService;
 import org.rale.raled.etcd.service.LockService;
@@ -27,13 +28,11 @@ import org.rale.raled.etcd.service.MaintenanceService;
 import org.rale.raled.etcd.service.OpenCalls;
 import org.rale.raled.etcd.service.UnsupportedCalls;
 import org.rale.raled.etcd.service.WatchService;
-import org.rale.raled.http.Answer;
 import org.rale.raled.http.HttpPort;
 import org.rale.raled.http.Route;
 import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.RequestHandler;
 import org.rale.replica.ClusterView;
-import org.rale.request.Response.Failed;
 
 /** Serves clients of etcd. */
 public final class EtcdServer {
@@ -45,19 +44,17 @@ public final class EtcdServer {
   public static final HttpPort.BodyLimit JSON_LIMIT =
       JsonRoutes.bodyLimit(MAX_REQUEST_BYTES / 3 * 4);
 
-  private static final String HEALTHY = "{\"health\":\"true\"}";
-  private static final String UNHEALTHY = "{\"health\":\"false\"}";
-
   private final OpenCalls calls;
 
   private final GrpcServer grpc;
   private final JsonRoutes json;
-  private final Route health;
+  private final HealthRoutes health;
 
   /**
    * @param access checks the rights of callers
    * @param view the node's view of its cluster
-   * @param appliedIndex the revision of the node's table
+   * @param appliedIndex the log index of the node's table
+   * @param revision see {@link org.rale.Rale#revision}
    * @param loops the threads that the connections have
    * @param urls where clients reach the members
    */
@@ -66,9 +63,10 @@ public final class EtcdServer {
       Access access,
       Supplier<ClusterView> view,
       LongSupplier appliedIndex,
+      LongSupplier revision,
       EventLoopGroup loops,
       ClientUrls urls) {
-    EtcdNode node = new EtcdNode(requests, access, view, appliedIndex);
+    EtcdNode node = new EtcdNode(requests, access, view, appliedIndex, revision);
     calls = new OpenCalls(node, new GuardedLoop(loops.next()));
 
     List<BindableService> services =
@@ -90,22 +88,12 @@ public final class EtcdServer {
                         service, authentication, new UnsupportedCalls(), calls))
             .toList();
     calls.viewChanged(view.get());
-    grpc = new GrpcServer(guarded, loops, MAX_REQUEST_BYTES);
+    List<ServerServiceDefinition> overGrpc = new ArrayList<>(guarded);
+    // Probes don't log in.
+    overGrpc.add(ServerInterceptors.intercept(new HealthService(), calls));
+    grpc = new GrpcServer(overGrpc, loops, MAX_REQUEST_BYTES);
     json = new JsonRoutes(guarded);
-    health = Route.get((request, answer) -> askHealth(node, answer));
-  }
-
-  /** The node is healthy if it can serve a linearizable read. */
-  private static void askHealth(EtcdNode node, Answer answer) {
-    node.probe(
-        response -> {
-          boolean healthy = !(response instanceof Failed);
-          HttpResponseStatus status =
-              healthy ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE;
-          answer
-              .session()
-              .execute(() -> answer.whole(status, Answer.JSON, healthy ? HEALTHY : UNHEALTHY));
-        });
+    health = new HealthRoutes(requests, node);
   }
 
   /** Serves gRPC on a connection. See {@link HttpPort.Protocol}. */
@@ -115,7 +103,8 @@ public final class EtcdServer {
 
   /** Returns the route of a path of HTTP/1.1, or null. */
   public @Nullable Route route(String path) {
-    return path.equals("/health") ? health : json.route(path);
+    Route found = json.route(path);
+    return found == null ? health.route(path) : found;
   }
 
   /** Called on the node's loop with each new view. */

@@ -54,7 +54,8 @@ public final class GrpcWarmup {
     ClusterView leading =
         new ClusterView(new Identity(1, 1, 1), new Membership(List.of(self)), List.of(), 1, 1);
     GrpcWarmup warmup = new GrpcWarmup();
-    EtcdServer server = new EtcdServer(warmup::answer, access, () -> leading, () -> 0, loop, urls);
+    EtcdServer server =
+        new EtcdServer(warmup::answer, access, () -> leading, () -> 0, () -> 0, loop, urls);
     try {
       loop.submit(() -> warmup.call(server, access)).syncUninterruptibly();
     } finally {

@@ -59,7 +59,10 @@ public record StartupRoutes(Supplier<Failed> refusal, BooleanSupplier started) {
                       HttpResponseStatus.SERVICE_UNAVAILABLE,
                       Answer.JSON,
                       "{\"health\":\"false\"}"));
-      case "/ready", "/leader" ->
+      // A liveness probe must not restart a node that reads a large file.
+      case "/livez", "/livez/serializable_read" ->
+          Route.get((request, answer) -> Probes.answer(answer, true, "ok"));
+      case "/ready", "/readyz", "/leader" ->
           Route.get((request, answer) -> Probes.answer(answer, false, refusal.get().text()));
       default -> CLOSED;
     };

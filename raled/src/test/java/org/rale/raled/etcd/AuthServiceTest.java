@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.auth.CheapHashes;
@@ -45,10 +46,12 @@ import org.rale.raled.etcd.proto.ClusterGrpc;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrantRequest;
 import org.rale.raled.etcd.proto.LeaseGrpc;
+import org.rale.raled.etcd.proto.MaintenanceGrpc;
 import org.rale.raled.etcd.proto.MemberListRequest;
 import org.rale.raled.etcd.proto.Permission;
 import org.rale.raled.etcd.proto.PutRequest;
 import org.rale.raled.etcd.proto.RangeRequest;
+import org.rale.raled.etcd.proto.SnapshotRequest;
 import org.rale.raled.etcd.proto.WatchCreateRequest;
 import org.rale.raled.etcd.proto.WatchGrpc;
 import org.rale.raled.etcd.proto.WatchRequest;
@@ -57,6 +60,9 @@ import org.rale.raled.io.RequestHandler;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response.Failed;
 
 /** Users, roles and tokens, as clients of etcd know them. */
 @ExtendWith(CheapHashes.class)
@@ -223,16 +229,84 @@ class AuthServiceTest {
     fails(() -> put(bob, "k1"), Status.Code.PERMISSION_DENIED, "etcdserver: permission denied");
   }
 
+  private Permission permit(String role, String key, String end) {
+    Permission permission =
+        Permission.newBuilder()
+            .setPermType(Permission.Type.READWRITE)
+            .setKey(text(key))
+            .setRangeEnd(text(end))
+            .build();
+    admin.roleGrantPermission(
+        AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build());
+    return permission;
+  }
+
+  private static void isDenied(ThrowingCallable call) {
+    fails(call, Status.Code.PERMISSION_DENIED, "etcdserver: permission denied");
+  }
+
   @Test
-  void rightsAreOnPrefixesAlone() {
-    assertThatThrownBy(
-            () ->
-                admin.roleGrantPermission(
-                    AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName("app")
-                        .setPerm(Permission.newBuilder().setKey(text("k")))
-                        .build()))
-        .hasMessageContaining("use \"etcdctl role grant-permission --prefix=true\"");
+  void aPermissionMayBeOnOneKeyOrAnyRange() throws Exception {
+    Channel bob = as("bob", "b1");
+    List<Permission> granted =
+        List.of(permit("app", "a", ""), permit("app", "l", "m5"), permit("app", "x", "\0"));
+
+    for (String key : List.of("a", "m4", "z")) {
+      put(bob, key);
+    }
+    range(bob, "k", "m5");
+    isDenied(() -> put(bob, "a1"));
+    isDenied(() -> put(bob, "m5"));
+    isDenied(() -> range(bob, "a", "b"));
+    isDenied(() -> range(bob, "k", "\0"));
+    assertThat(first(bob, watch("a", "")).getCanceled()).isFalse();
+    assertThat(first(bob, watch("a", "b")).getCanceled()).isTrue();
+    assertThat(admin.roleGet(AuthRoleRequest.newBuilder().setRole("app").build()).getPermList())
+        .containsAll(granted);
+
+    admin.roleRevokePermission(
+        AuthRoleRevokePermissionRequest.newBuilder().setRole("app").setKey(text("a")).build());
+    isDenied(() -> put(bob, "a"));
+    fails(
+        () -> permit("app", "b", "a"),
+        Status.Code.INVALID_ARGUMENT,
+        "etcdserver: invalid auth management");
+  }
+
+  private static WatchResponse first(Channel channel, WatchRequest request) throws Exception {
+    var call = WatchGrpc.newBlockingV2Stub(channel).watch();
+    call.write(request);
+    return call.read();
+  }
+
+  @Test
+  void aPermissionThatAnOlderMemberCannotReadIsRefused() {
+    node.divert(
+        request ->
+            request instanceof Request.Change change
+                && change.command() instanceof StoreCommand.Advance,
+        (request, ms, reply) -> reply.accept(Failed.of(ErrorCode.NOT_SUPPORTED, "too old")));
+
+    permit("app", "a", "b");
+    assertThatThrownBy(() -> permit("app", "x", "")).hasMessageContaining("not capable");
+    isDenied(() -> put(as("bob", "b1"), "x"));
+  }
+
+  @Test
+  void anAdministratorMayAddTheRoleRootAndTakeSnapshots() {
+    AuthRoleAddRequest root = AuthRoleAddRequest.newBuilder().setName("root").build();
+    SnapshotRequest snapshot = SnapshotRequest.getDefaultInstance();
+    permit("app", "\0", "\0");
+    Channel bob = as("bob", "b1");
+
+    admin.roleAdd(root);
+    permit("root", "/", "0");
+    assertThat(
+            MaintenanceGrpc.newBlockingStub(as("root", "r1")).snapshot(snapshot).next().getBlob())
+        .isNotEmpty();
+
+    isDenied(() -> AuthGrpc.newBlockingStub(bob).roleAdd(root));
+    isDenied(() -> MaintenanceGrpc.newBlockingStub(bob).snapshot(snapshot).next());
   }
 
   @Test

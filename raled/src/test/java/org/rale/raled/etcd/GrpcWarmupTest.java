@@ -34,7 +34,8 @@ final class GrpcWarmupTest {
             () -> 0,
             /* required= */ true,
             "")) {
-      assertThat(GrpcWarmup.run(access, loops.next(), urls)).isEqualTo(2);
+      // The change of format precedes the put.
+      assertThat(GrpcWarmup.run(access, loops.next(), urls)).isEqualTo(3);
     } finally {
       loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }

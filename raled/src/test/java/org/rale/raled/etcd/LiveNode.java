@@ -24,7 +24,7 @@ final class LiveNode {
   LiveNode(Path directory) throws Exception {
     rale = LoneNode.create(directory, () -> {});
     LoneNode.start(rale);
-    server = new ScriptedServer(this::submit, rale::view, rale::appliedIndex);
+    server = new ScriptedServer(this::submit, rale::view, rale::appliedIndex, rale::revision);
     channel = server.grpc();
   }
 

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.rale.dstore.StoreCommand;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raled.auth.Access;
@@ -31,6 +32,8 @@ import org.rale.raled.security.SecuritySettings;
 import org.rale.raled.session.SessionFactory;
 import org.rale.raled.session.TestSessions;
 import org.rale.replica.ClusterView;
+import org.rale.request.Request;
+import org.rale.request.Response;
 import org.rale.wire.Identity;
 
 /** The server on a free port, in front of a node that answers as the test says. */
@@ -52,15 +55,18 @@ final class ScriptedServer implements AutoCloseable {
    * @param requests what the node does with a request
    */
   ScriptedServer(RequestHandler requests) {
-    this(requests, null, () -> 17);
+    this(advancing(requests), null, () -> 17, () -> 17);
   }
 
   /**
    * @param live what the node knows of its cluster; null: what the test says
-   * @param appliedIndex the revision of the node's table
+   * @param appliedIndex the log index of the node's table
    */
   ScriptedServer(
-      RequestHandler requests, @Nullable Supplier<ClusterView> live, LongSupplier appliedIndex) {
+      RequestHandler requests,
+      @Nullable Supplier<ClusterView> live,
+      LongSupplier appliedIndex,
+      LongSupplier revision) {
     access = new Access(requests, appliedIndex, /* required= */ false, "");
     sessions = new SessionFactory(access, connection -> requests, MEMORY_BYTES, System::nanoTime);
     server =
@@ -69,6 +75,7 @@ final class ScriptedServer implements AutoCloseable {
             access,
             live == null ? () -> view : live,
             appliedIndex,
+            revision,
             loops,
             new ClientUrls(
                 1,
@@ -92,6 +99,18 @@ final class ScriptedServer implements AutoCloseable {
             .bind(InetAddress.getLoopbackAddress(), 0)
             .syncUninterruptibly()
             .channel();
+  }
+
+  /** Answers the change of format, so that a script sees the requests of its clients alone. */
+  private static RequestHandler advancing(RequestHandler requests) {
+    return (request, timeoutMs, reply) -> {
+      if (request instanceof Request.Change change
+          && change.command() instanceof StoreCommand.Advance) {
+        reply.accept(new Response.Txn(true, 17, List.of()));
+      } else {
+        requests.submit(request, timeoutMs, reply);
+      }
+    };
   }
 
   /** One member, whose dstore_port nobody listens on. */

@@ -1,9 +1,13 @@
 package org.rale.raled.etcd.grpc;
 
+import io.grpc.StatusRuntimeException;
+import io.netty.handler.codec.http2.Http2Exception;
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /** grpc uses the logs of the JDK, which would go past those of the daemon to standard error. */
@@ -42,7 +46,21 @@ final class GrpcLog {
       } else {
         nextNanos = now + TimeUnit.MINUTES.toNanos(1);
       }
+      if (isFromClient(warning.getThrown())) {
+        warning.setMessage(warning.getMessage() + ": " + warning.getThrown());
+        warning.setThrown(null);
+      }
       super.publish(warning);
+    }
+
+    /** Whether a client has hung up or broken the protocol. Only a bug needs a stack trace. */
+    private static boolean isFromClient(@Nullable Throwable thrown) {
+      if (thrown != null && thrown.getCause() != null) {
+        return isFromClient(thrown.getCause());
+      }
+      return thrown instanceof IOException
+          || thrown instanceof Http2Exception
+          || thrown instanceof StatusRuntimeException;
     }
   }
 }

@@ -32,6 +32,9 @@ public final class JsonRoutes {
   /** More than the longest transaction has. Each takes some hundred bytes once it is parsed. */
   private static final int MAX_VALUES = 50_000;
 
+  /** The prefix of etcd 3.3, which later releases serve too. */
+  private static final String FORMER_PREFIX = "/v3beta/";
+
   private final Map<String, ServerMethodDefinition<?, ?>> methods;
 
   public JsonRoutes(List<ServerServiceDefinition> services) {
@@ -57,7 +60,11 @@ public final class JsonRoutes {
           (request, answer) ->
               answer.whole(HttpResponseStatus.OK, Answer.JSON, version.toString()));
     }
-    ServerMethodDefinition<?, ?> method = methods.get(path);
+    ServerMethodDefinition<?, ?> method =
+        methods.get(
+            path.startsWith(FORMER_PREFIX)
+                ? "/v3/" + path.substring(FORMER_PREFIX.length())
+                : path);
     return method == null ? null : Route.post((request, answer) -> call(method, request, answer));
   }
 

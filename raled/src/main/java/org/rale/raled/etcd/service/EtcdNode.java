@@ -7,7 +7,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -21,6 +20,8 @@ import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.ResponseHeader;
 import org.rale.raled.io.RequestHandler;
+import org.rale.raled.limits.MemoryPool;
+import org.rale.raled.session.ReplySize;
 import org.rale.replica.ClusterView;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -32,33 +33,33 @@ public final class EtcdNode {
   /** How long a request may take, and so wait for a leader, in milliseconds. */
   public static final int TIMEOUT_MS = 5_000;
 
-  private static final Request READ_NOTHING =
+  static final Request READ_NOTHING =
       new Request.Read(new Step.Branch(List.of()), /* local= */ false);
 
   private final RequestHandler requests;
   private final Access access;
   private final Supplier<ClusterView> view;
-  private final LongSupplier appliedIndex;
+  final Revisions revisions;
 
   final WatchSlots watches = new WatchSlots(this);
   final Freshness freshness = new Freshness(System::nanoTime, () -> view().term());
 
-  private final LongAccumulator highestRevision = new LongAccumulator(Math::max, 0);
-
   /**
    * @param requests takes the requests that the node makes for itself
    * @param access checks the rights of callers
-   * @param appliedIndex the revision of this node's table
+   * @param appliedIndex the log index of this node's table
+   * @param revision see {@link org.rale.Rale#revision}
    */
   public EtcdNode(
       RequestHandler requests,
       Access access,
       Supplier<ClusterView> view,
-      LongSupplier appliedIndex) {
+      LongSupplier appliedIndex,
+      LongSupplier revision) {
     this.requests = requests;
     this.access = access;
     this.view = view;
-    this.appliedIndex = appliedIndex;
+    this.revisions = new Revisions(this, appliedIndex, revision);
   }
 
   /** The members, the leader and the term, as this node knows them now. */
@@ -66,9 +67,9 @@ public final class EtcdNode {
     return view.get();
   }
 
-  /** The revision of this node's table. */
-  public long appliedIndex() {
-    return appliedIndex.getAsLong();
+  boolean leads() {
+    ClusterView now = view();
+    return now.leaderId() == now.self().nodeId();
   }
 
   /**
@@ -127,6 +128,20 @@ public final class EtcdNode {
     return response -> context.run(() -> reply.accept(response));
   }
 
+  /**
+   * Returns a callback for a further request. Until it is called, an earlier response counts in the
+   * client's memory.
+   */
+  static Consumer<Response> keeping(Response earlier, Consumer<Response> reply) {
+    MemoryPool.Account memory = CurrentClient.get().session().replyMemory();
+    long bytes = ReplySize.of(earlier);
+    memory.add(bytes);
+    return response -> {
+      memory.add(-bytes);
+      reply.accept(response);
+    };
+  }
+
   /** Runs the work for the current call, on its event loop, after a delay. */
   static void later(int delayMs, Runnable work) {
     CurrentClient.get().session().loop().schedule(Context.current().wrap(work), delayMs);
@@ -140,29 +155,38 @@ public final class EtcdNode {
    */
   public <R extends Response, A> void answer(
       Request request, Class<R> kind, Function<R, A> answer, StreamObserver<A> call) {
-    submit(
-        request,
-        response -> {
-          if (response instanceof Failed failed) {
-            call.onError(EtcdError.of(failed).asRuntimeException());
-            return;
-          }
-          A built;
-          try {
-            built = answer.apply(kind.cast(response));
-          } catch (StatusRuntimeException e) {
-            call.onError(e);
-            return;
-          } catch (RuntimeException e) {
-            call.onError(Status.INTERNAL.withDescription(e.toString()).asRuntimeException());
-            throw e;
-          }
-          answer(built, call);
-        });
+    Consumer<Response> reply = answering(kind, answer, call);
+    if (request instanceof Request.Change change) {
+      revisions.change(change, reply);
+    } else {
+      submit(request, reply);
+    }
+  }
+
+  /** Returns the callback that ends a call with a response; see {@link #answer}. */
+  static <R extends Response, A> Consumer<Response> answering(
+      Class<R> kind, Function<R, A> answer, StreamObserver<A> call) {
+    return response -> {
+      if (response instanceof Failed failed) {
+        call.onError(EtcdError.of(failed).asRuntimeException());
+        return;
+      }
+      A built;
+      try {
+        built = answer.apply(kind.cast(response));
+      } catch (StatusRuntimeException e) {
+        call.onError(e);
+        return;
+      } catch (RuntimeException e) {
+        call.onError(Status.INTERNAL.withDescription(e.toString()).asRuntimeException());
+        throw e;
+      }
+      answer(built, call);
+    };
   }
 
   /** The request that carries out a transaction. */
-  static Request change(Step.Branch txn) {
+  static Request.Change change(Step.Branch txn) {
     return new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, txn));
   }
 
@@ -182,13 +206,9 @@ public final class EtcdNode {
     return (int) Math.max(1, Math.min(TIMEOUT_MS, left));
   }
 
-  /**
-   * The highest revision that this node has reported. Its own table may be behind that for a
-   * moment, because a follower answers a change as soon as the leader has applied it. Clients
-   * expect a node to know the revisions that it has reported.
-   */
+  /** See {@link Revisions#current}. */
   public long revision() {
-    return Math.max(appliedIndex(), highestRevision.get());
+    return revisions.current();
   }
 
   /** The header of an answer that is about no revision in particular. */
@@ -199,16 +219,15 @@ public final class EtcdNode {
   /**
    * The header of an answer.
    *
-   * @param revision of a change, the revision that it made; of a read, the one of the table that
-   *     was read
+   * @param index the log index of a change, or of the table that was read; see {@link
+   *     Revisions#report}
    */
-  public ResponseHeader header(long revision) {
-    highestRevision.accumulate(revision);
+  public ResponseHeader header(long index) {
     ClusterView now = view();
     return ResponseHeader.newBuilder()
         .setClusterId(now.self().clusterId())
         .setMemberId(now.self().nodeId())
-        .setRevision(revision)
+        .setRevision(revisions.report(index))
         .setRaftTerm(now.term())
         .build();
   }

@@ -1,14 +1,11 @@
 package org.rale.raled.etcd.service;
 
 import io.grpc.Status;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyChange;
 import org.rale.dstore.KeyRange;
-import org.rale.dstore.Step;
-import org.rale.raled.auth.Caller;
 import org.rale.raled.etcd.proto.Event;
 import org.rale.raled.etcd.proto.KeyValue;
 import org.rale.raled.etcd.proto.ResponseHeader;
@@ -126,14 +123,13 @@ final class KeyWatch {
       // The client waits for a revision that the cluster has not reached.
       position = failed.revision();
       proceed();
-    } else if (failed.revision() < node.appliedIndex()) {
+    } else if (failed.revision() < node.revision()) {
       compacted(failed.revision());
     } else {
       // Patroni watches from the revision that it has read. A node that has just got a snapshot
       // would refuse that one again and again, so it makes a newer one.
       asking = true;
-      Request nothing = EtcdNode.change(new Step.Branch(List.of()));
-      node.submit(Caller.NODE, nothing, Freshness.LIMIT_MS, done -> compacted(failed.revision()));
+      node.revisions.raiseAbove(failed.revision(), () -> compacted(failed.revision()));
     }
   }
 

@@ -110,7 +110,10 @@ public final class KvService extends KVGrpc.KVImplBase {
           Step.Branch txn = TxnReader.transaction(request);
           Function<Response.NestedTxn, TxnResponse> answer =
               done -> TxnWriter.transaction(request, done.result(), node.header(done.revision()));
-          if (txn.mayChange()) {
+          if (txn.mayChange() && txn.oldestRead() != 0) {
+            new PastReads(node, txn, EtcdNode.answering(Response.NestedTxn.class, answer, call))
+                .begin();
+          } else if (txn.mayChange()) {
             change(txn, call, answer);
           } else {
             read(txn, isSerializable(request), call, answer);
@@ -131,8 +134,24 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> call) {
+    long revision = Math.max(0, request.getRevision());
+    // The table would take any log index, and the read brings this node's revision up to date.
+    node.submit(
+        EtcdNode.READ_NOTHING,
+        response -> {
+          if (response instanceof Response.Failed failed) {
+            call.onError(EtcdError.of(failed).asRuntimeException());
+          } else if (revision > node.revision()) {
+            call.onError(EtcdError.FUTURE_REVISION.exception());
+          } else {
+            compact(revision, call);
+          }
+        });
+  }
+
+  private void compact(long revision, StreamObserver<CompactionResponse> call) {
     node.answer(
-        change(new StoreCommand.Compact(Origin.NONE, Math.max(0, request.getRevision()))),
+        change(new StoreCommand.Compact(Origin.NONE, revision)),
         Response.Compacted.class,
         done -> CompactionResponse.newBuilder().setHeader(node.header(done.revision())).build(),
         call);
@@ -162,11 +181,16 @@ public final class KvService extends KVGrpc.KVImplBase {
       boolean serializable,
       StreamObserver<A> call,
       Function<Response.NestedTxn, A> answer) {
-    if (serializable
-        && node.view().leaderId() == node.view().self().nodeId()
-        && node.freshness.isFresh()
-        && node.appliedIndex() == node.revision()) {
-      node.answer(new Request.Read(txn, /* local= */ true), Response.NestedTxn.class, answer, call);
+    Function<Response.NestedTxn, A> checked =
+        done -> {
+          if (PastReads.newest(txn, done.result()) > node.revisions.report(done.revision())) {
+            throw EtcdError.FUTURE_REVISION.exception();
+          }
+          return answer.apply(done);
+        };
+    if (serializable && node.leads() && node.freshness.isFresh() && node.revisions.areApplied()) {
+      node.answer(
+          new Request.Read(txn, /* local= */ true), Response.NestedTxn.class, checked, call);
       return;
     }
     Freshness.Moment began = node.freshness.now();
@@ -175,7 +199,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         Response.NestedTxn.class,
         done -> {
           node.freshness.confirm(began);
-          return answer.apply(done);
+          return checked.apply(done);
         },
         call);
   }

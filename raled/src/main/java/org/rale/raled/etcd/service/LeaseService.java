@@ -50,7 +50,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
           Response.LeaseGranted.class,
           granted ->
               LeaseGrantResponse.newBuilder()
-                  .setHeader(node.header(granted.lease()))
+                  .setHeader(node.header())
                   .setID(granted.lease())
                   .setTTL(granted.ttlMs() / 1_000)
                   .build(),

@@ -1,10 +1,12 @@
 package org.rale.raled.etcd.service;
 
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.HexFormat;
 import java.util.function.Function;
 import org.rale.raled.etcd.proto.AlarmRequest;
 import org.rale.raled.etcd.proto.AlarmResponse;
+import org.rale.raled.etcd.proto.AlarmType;
 import org.rale.raled.etcd.proto.DefragmentRequest;
 import org.rale.raled.etcd.proto.DefragmentResponse;
 import org.rale.raled.etcd.proto.HashKVRequest;
@@ -14,6 +16,9 @@ import org.rale.raled.etcd.proto.HashResponse;
 import org.rale.raled.etcd.proto.MaintenanceGrpc;
 import org.rale.raled.etcd.proto.MoveLeaderRequest;
 import org.rale.raled.etcd.proto.MoveLeaderResponse;
+import org.rale.raled.etcd.proto.ResponseHeader;
+import org.rale.raled.etcd.proto.SnapshotRequest;
+import org.rale.raled.etcd.proto.SnapshotResponse;
 import org.rale.raled.etcd.proto.StatusRequest;
 import org.rale.raled.etcd.proto.StatusResponse;
 import org.rale.raled.members.NodeReport;
@@ -67,10 +72,23 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     return answer.build();
   }
 
-  /** RALE has no alarms that would need to be disarmed. */
+  /** There are no alarms to list or disarm. A client that raises one expects writes to stop. */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> call) {
-    EtcdNode.answer(AlarmResponse.newBuilder().setHeader(node.header()).build(), call);
+    if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
+        && request.getAlarm() != AlarmType.NONE) {
+      call.onError(
+          EtcdError.unimplemented(
+              "this cluster has no alarms: it refuses new data while max_size is reached, and takes"
+                  + " it again once there is room"));
+    } else {
+      EtcdNode.answer(AlarmResponse.newBuilder().setHeader(node.header()).build(), call);
+    }
+  }
+
+  @Override
+  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> call) {
+    new SnapshotStream(node, (ServerCallStreamObserver<SnapshotResponse>) call).begin();
   }
 
   @Override
@@ -84,21 +102,22 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         call);
   }
 
-  /** Nodes with the same {@code hash_revision} have the same hash. */
+  /** Nodes with the same {@code hash_revision}, which is a log index, have the same hash. */
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> call) {
     ask(
         report -> {
-          long revision = report.number("last_applied");
-          if (request.getRevision() > revision) {
+          long index = report.number("last_applied");
+          ResponseHeader header = node.header(index);
+          if (request.getRevision() > index) {
             throw EtcdError.FUTURE_REVISION.exception();
-          } else if (request.getRevision() != 0 && request.getRevision() < revision) {
+          } else if (request.getRevision() != 0 && request.getRevision() < header.getRevision()) {
             throw EtcdError.COMPACTED.exception();
           }
           return HashKVResponse.newBuilder()
-              .setHeader(node.header(revision))
+              .setHeader(header)
               .setHash(hash(report))
-              .setHashRevision(revision)
+              .setHashRevision(index)
               .build();
         },
         call);

@@ -14,8 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.etcd.proto.ElectionGrpc;
+import org.rale.raled.etcd.proto.HealthGrpc;
 import org.rale.raled.etcd.proto.LeaseGrpc;
 import org.rale.raled.etcd.proto.LockGrpc;
+import org.rale.raled.etcd.proto.MaintenanceGrpc;
 import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.session.ClientSession;
 import org.rale.replica.ClusterView;
@@ -38,6 +40,13 @@ public final class OpenCalls implements ServerInterceptor {
 
   /** The pause between two probes of a node whose clients wait for changes, in milliseconds. */
   private static final int PROBE_PAUSE_MS = 1_000;
+
+  /** The streams that don't wait for changes of keys. */
+  private static final Set<MethodDescriptor<?, ?>> WITHOUT_NEWS =
+      Set.of(
+          LeaseGrpc.getLeaseKeepAliveMethod(),
+          MaintenanceGrpc.getSnapshotMethod(),
+          HealthGrpc.getWatchMethod());
 
   private final EtcdNode node;
   private final GuardedLoop timer;
@@ -141,7 +150,7 @@ public final class OpenCalls implements ServerInterceptor {
     LastingCall(ServerCall<Q, A> call, boolean needsLeader, ClientSession session) {
       super(call);
       this.session = session;
-      this.awaitsNews = !call.getMethodDescriptor().equals(LeaseGrpc.getLeaseKeepAliveMethod());
+      this.awaitsNews = !WITHOUT_NEWS.contains(call.getMethodDescriptor());
       this.whenLeaderless =
           needsLeader
               ? EtcdError.NO_LEADER.status()

@@ -23,8 +23,6 @@ public final class UnsupportedCalls implements ServerInterceptor {
           MEMBERS,
           "etcdserverpb.Cluster/MemberPromote",
           "a learner of this cluster is promoted automatically, once it has caught up",
-          "etcdserverpb.Maintenance/Snapshot",
-          "this node has no etcd database: \"ralectrl BACKUP\" makes a backup",
           "etcdserverpb.Maintenance/Downgrade",
           "the nodes of this cluster are upgraded or downgraded one by one");
 

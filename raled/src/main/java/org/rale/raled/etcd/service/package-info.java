@@ -7,7 +7,8 @@
  *       {@link org.rale.raled.etcd.service.EtcdNode} submits a request in the connection's session,
  *       and the reply returns on the same event loop. So the state of a call needs no locks.
  *   <li><b>Answers.</b> {@code node.answer} handles a call with one answer. {@code node.header}
- *       begins each answer: with the revision that a change made, or that a read saw.
+ *       begins each answer, given the log index of a change or a read. {@link Revisions} turns that
+ *       into a revision.
  *   <li><b>Errors.</b> {@link org.rale.raled.etcd.service.EtcdError} has the texts that clients
  *       compare. Code UNAVAILABLE means that another node may do better.
  *   <li><b>Streams.</b> {@link org.rale.raled.etcd.service.OpenCalls} ends a stream when the node

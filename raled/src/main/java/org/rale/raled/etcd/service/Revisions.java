@@ -1,0 +1,163 @@
+package org.rale.raled.etcd.service;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.rale.dstore.Origin;
+import org.rale.dstore.Step;
+import org.rale.dstore.StepResult;
+import org.rale.dstore.StoreCommand;
+import org.rale.raled.auth.Caller;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+
+/**
+ * Turns log indexes into the revisions of etcd's headers, which rise only when a key changes. Some
+ * clients rely on that: they watch from a header's revision, and wait for the event that made it.
+ */
+final class Revisions {
+  private static final Request ADVANCE = advance(0);
+
+  /** The pause between two attempts to change the format while a member is too old for it. */
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final Failed UNCONFIRMED =
+      Failed.of(ErrorCode.UNKNOWN_OUTCOME, "this node has not caught up with the change in time");
+
+  private final EtcdNode node;
+  private final LongSupplier appliedIndex;
+  private final LongSupplier stored;
+  private final LongAccumulator reported = new LongAccumulator(Math::max, 0);
+
+  /** Whether the table is known to be in a format that keeps its revision. */
+  private volatile boolean advanced;
+
+  private volatile long nextAttemptNanos = System.nanoTime();
+
+  /**
+   * @param stored see {@link org.rale.Rale#revision}
+   */
+  Revisions(EtcdNode node, LongSupplier appliedIndex, LongSupplier stored) {
+    this.node = node;
+    this.appliedIndex = appliedIndex;
+    this.stored = stored;
+  }
+
+  /**
+   * The highest revision that this node has, or has reported. Its own table may be behind for a
+   * moment, because a follower answers a change as soon as the leader has applied it. Clients
+   * expect a node to know the revisions that it has reported.
+   */
+  long current() {
+    return Math.max(stored.getAsLong(), reported.get());
+  }
+
+  /** Whether this node's table has all revisions that it has reported. */
+  boolean areApplied() {
+    return reported.get() <= appliedIndex.getAsLong();
+  }
+
+  /**
+   * Returns the revision to report for the table at a log index. If a key has changed since, that
+   * is the index itself: it stands for the same keys, and no later answer has a lower one.
+   *
+   * @param index one that this node has applied, or at which a key has changed
+   */
+  long report(long index) {
+    long revision = index > appliedIndex.getAsLong() ? index : Math.min(index, stored.getAsLong());
+    reported.accumulate(revision);
+    return revision;
+  }
+
+  /**
+   * Submits a change for the current call. The index in its response is fit for {@link #report}.
+   */
+  void change(Request.Change change, Consumer<Response> reply) {
+    long now = System.nanoTime();
+    long end = now + TimeUnit.MILLISECONDS.toNanos(EtcdNode.timeLeftMs());
+    Runnable submit =
+        () -> node.submit(change, leftMs(end), response -> changed(response, end, reply));
+    if (advanced || now - nextAttemptNanos < 0) {
+      submit.run();
+      return;
+    }
+    node.submit(
+        Caller.NODE,
+        ADVANCE,
+        leftMs(end),
+        response -> {
+          if (!(response instanceof Failed failed)) {
+            advanced = true;
+          } else if (failed.code() == ErrorCode.NOT_SUPPORTED) {
+            nextAttemptNanos = System.nanoTime() + RETRY_NANOS;
+          }
+          submit.run();
+        });
+  }
+
+  /** If no key has changed, only the table knows the revision, and a follower's may be behind. */
+  private void changed(Response response, long end, Consumer<Response> reply) {
+    if (isReportable(response)) {
+      reply.accept(response);
+      return;
+    }
+    node.submit(
+        Caller.NODE,
+        EtcdNode.READ_NOTHING,
+        leftMs(end),
+        EtcdNode.keeping(
+            response, read -> reply.accept(read instanceof Failed ? UNCONFIRMED : response)));
+  }
+
+  private boolean isReportable(Response response) {
+    long applied = appliedIndex.getAsLong();
+    if (response instanceof Response.NestedTxn txn) {
+      return txn.revision() <= applied || changesKeys(txn.result());
+    } else if (response instanceof Response.Deleted deleted) {
+      return deleted.revision() <= applied || deleted.count() > 0;
+    } else if (response instanceof Response.LeaseRevoked revoked) {
+      return revoked.revision() <= applied || revoked.deleted() > 0;
+    } else if (response instanceof Response.Compacted compacted) {
+      return compacted.revision() <= applied;
+    }
+    // A grant names no index, but a leader has applied what it answers.
+    return !(response instanceof Response.LeaseGranted) || node.leads();
+  }
+
+  private static boolean changesKeys(StepResult result) {
+    if (result instanceof StepResult.Branch branch) {
+      return branch.results().stream().anyMatch(Revisions::changesKeys);
+    }
+    return result instanceof StepResult.Stored
+        || (result instanceof StepResult.Deleted deleted && deleted.count() > 0);
+  }
+
+  /** Makes a revision above this one without changing a key, if the cluster can do so in time. */
+  void raiseAbove(long revision, Runnable then) {
+    node.submit(
+        Caller.NODE,
+        advance(revision + 1),
+        Freshness.LIMIT_MS,
+        response -> {
+          if (response instanceof Failed failed && failed.code() == ErrorCode.NOT_SUPPORTED) {
+            // In the older formats, every log entry is a revision.
+            Request nothing = EtcdNode.change(new Step.Branch(List.of()));
+            node.submit(Caller.NODE, nothing, Freshness.LIMIT_MS, done -> then.run());
+          } else {
+            then.run();
+          }
+        });
+  }
+
+  private static Request advance(long revision) {
+    return new Request.Change(new StoreCommand.Advance(Origin.NONE, revision));
+  }
+
+  private static int leftMs(long endNanos) {
+    return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime()));
+  }
+}
