@@ -16,7 +16,7 @@ import org.rale.clusterdb.RewriteLimits;
  *     more likely to become leader
  * @param dataDirectory the directory of cluster.db, created if it is missing
  * @param maxSizeBytes the limit on live data, in bytes; 0 means unlimited
- * @param maxValueBytes the limit on a value's length, 1 byte to 1 MiB
+ * @param maxValueBytes the limit on a value's length, 1 byte to 1.5 MiB
  * @param rewrite when to rewrite cluster.db
  * @param electionTimeoutMinMs the shortest election timeout, in milliseconds
  * @param electionTimeoutMaxMs the longest election timeout, in milliseconds

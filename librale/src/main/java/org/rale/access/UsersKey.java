@@ -140,7 +140,7 @@ public final class UsersKey {
       return range == null ? null : new Step.Delete(range, delete.previous());
     } else if (step instanceof Step.Read read) {
       KeyRange range = hide(read.range());
-      return range == null ? null : new Step.Read(range, read.limit(), read.at());
+      return range == null ? null : new Step.Read(range, read.limit(), read.at(), read.extent());
     }
     return hide((Step.Branch) step);
   }

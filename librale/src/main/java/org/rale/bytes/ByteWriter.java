@@ -114,7 +114,9 @@ public final class ByteWriter {
 
   private void reserve(int more) {
     if (array.length - size < more) {
-      array = Arrays.copyOf(array, Math.max(Math.addExact(size, more), size + (size >> 1)));
+      // A few more bytes usually follow a long value, and must not cost another copy of it.
+      int needed = Math.addExact(size, more + (more >> 6));
+      array = Arrays.copyOf(array, Math.max(needed, size + (size >> 1)));
     }
   }
 }

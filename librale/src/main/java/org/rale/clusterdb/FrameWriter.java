@@ -28,7 +28,7 @@ final class FrameWriter {
   /** The checksum of the header checksums of this batch's frames. */
   private final CRC32C chain = new CRC32C();
 
-  private final ByteWriter content = new ByteWriter();
+  private ByteWriter content = new ByteWriter();
 
   private long bufferStart;
   private long batch;
@@ -90,6 +90,10 @@ final class FrameWriter {
     content.clear();
     EntryCodec.writeEntry(content, entry);
     frame(FrameType.ENTRY);
+    if (content.size() > MAX_BUFFER_BYTES) {
+      // It would occupy megabytes of the heap until the next rewrite.
+      content = new ByteWriter();
+    }
   }
 
   /**

@@ -33,7 +33,7 @@ final class Layout {
 
   static final int FRAME_HEADER_BYTES = 20;
 
-  /** The maximum length of a frame's content (S-17), about twice the largest entry. */
+  /** The maximum length of a frame's content (S-17), with room to spare for the largest entry. */
   static final int MAX_CONTENT_BYTES = 2 << 20;
 
   /** The maximum length of a term and vote, and of an end mark. */

@@ -3,6 +3,7 @@ package org.rale.dstore;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -57,22 +58,27 @@ final class ChangedRows implements Rows {
     if (changed.isEmpty()) {
       return rows.list(range, limit);
     }
-    TreeMap<byte[], Row> merged = new TreeMap<>(Arrays::compareUnsigned);
     // As many more as may turn out to be deleted
     int more = (int) Math.min(Integer.MAX_VALUE, (long) limit + changed.size());
-    for (Row row : rows.list(range, more)) {
-      merged.put(row.key(), row);
+    List<Row> under = rows.list(range, more);
+    List<Row> merged = new ArrayList<>();
+    int next = 0;
+    for (Map.Entry<byte[], Change> change : changed.entrySet()) {
+      while (next < under.size()
+          && Arrays.compareUnsigned(under.get(next).key(), change.getKey()) < 0) {
+        merged.add(under.get(next++));
+      }
+      if (next < under.size() && Arrays.equals(under.get(next).key(), change.getKey())) {
+        next++;
+      }
+      Row row = change.getValue().row();
+      if (row != null) {
+        merged.add(row);
+      }
     }
-    changed.forEach(
-        (key, change) -> {
-          Row row = change.row();
-          if (row == null) {
-            merged.remove(key);
-          } else {
-            merged.put(key, row);
-          }
-        });
-    return new ArrayList<>(merged.values()).subList(0, Math.min(limit, merged.size()));
+    merged.addAll(under.subList(next, under.size()));
+    merged.subList(Math.min(limit, merged.size()), merged.size()).clear();
+    return merged;
   }
 
   @Override

@@ -9,9 +9,9 @@ import org.rale.bytes.MalformedException;
 /**
  * The replicated state machine: keys, leases, and what was applied for each client.
  *
- * <p>Only {@link #apply} and {@link #skip} change it, with rising log indexes, and the result
- * depends on their arguments alone (S-14, S-20). All of it is in the state hash and in snapshots,
- * except for the history of changes.
+ * <p>Only {@link #apply}, {@link #begin} and {@link #skip} change it, with rising log indexes, and
+ * the result depends on their arguments alone (S-14, S-20). All of it is in the state hash and in
+ * snapshots, except for the history of changes.
  *
  * <p>It belongs to one thread. {@link #freeze} returns an image that other threads may read.
  */
@@ -74,11 +74,25 @@ public final class DStore {
    * @throws IllegalStateException if the index is not higher than that of any command before
    */
   public Outcome apply(long index, Bytes command) throws MalformedException {
+    Outcome outcome = begin(index, command);
+    complete();
+    return outcome;
+  }
+
+  /**
+   * Does the same as {@link #apply}, but leaves the deletion of a range or of a lease's keys to
+   * {@link #resume}. Every method that shows keys or changes completes that first, so the delay is
+   * never seen. Only the sizes, and the numbers of keys on leases, lag behind.
+   */
+  public Outcome begin(long index, Bytes command) throws MalformedException {
     checkNext(index);
+    complete();
     StoreCommand decoded = StoreCodec.decode(command);
     // The first command of format 5 starts from the revision that clients have seen.
     table.raiseRevision(revision());
-    format = Math.max(format, StoreCodec.formatOf(decoded));
+    if (command.at(0) > format) {
+      setFormat(command.at(0));
+    }
     appliedIndex = index;
     if (!decoded.origin().isPresent()) {
       return change(index, decoded);
@@ -92,6 +106,20 @@ public final class DStore {
     Outcome outcome = change(index, decoded);
     sessions.remember(session, index, decoded.origin(), outcome);
     return outcome;
+  }
+
+  /** Whether the latest command has changes left for {@link #resume}. */
+  public boolean isUnfinished() {
+    return !table.pending.isEmpty();
+  }
+
+  /** Makes further changes of the latest command, at most {@code max}, and returns how many. */
+  public int resume(int max) {
+    return table.pending.make(max);
+  }
+
+  private void complete() {
+    resume(Integer.MAX_VALUE);
   }
 
   /**
@@ -112,11 +140,13 @@ public final class DStore {
    */
   public void skip(long index) {
     checkNext(index);
+    complete();
     appliedIndex = index;
   }
 
   /** Returns the key's value and revisions, or null if the key does not exist. */
   public @Nullable Item get(Bytes key) {
+    complete();
     Row row = table.get(key);
     return row == null ? null : row.item();
   }
@@ -127,6 +157,7 @@ public final class DStore {
    * @throws IllegalArgumentException if the transaction may change something
    */
   public Outcome.Txn read(StoreCommand.Txn txn) {
+    complete();
     if (txn.mayChange()) {
       throw new IllegalArgumentException("no read: " + txn);
     }
@@ -141,10 +172,16 @@ public final class DStore {
    * @throws IllegalArgumentException if the transaction may change something
    */
   public Outcome read(Step.Branch txn) {
+    return read(txn, ReadLimits.DEFAULT);
+  }
+
+  /** Does the same as {@link #read(Step.Branch)}, with these limits for whole ranges. */
+  public Outcome read(Step.Branch txn, ReadLimits limits) {
+    complete();
     if (txn.mayChange()) {
       throw new IllegalArgumentException("no read: " + txn);
     }
-    return nestedTransactions.read(txn, appliedIndex, oldestRevision());
+    return nestedTransactions.read(txn, appliedIndex, oldestRevision(), limits);
   }
 
   /**
@@ -154,6 +191,7 @@ public final class DStore {
    * @return {@code applied} if the states around that revision are forgotten
    */
   public Outcome recall(StoreCommand.NestedTxn nested, Outcome.Applied applied) {
+    complete();
     return nestedTransactions.recall(nested.txn(), applied);
   }
 
@@ -164,6 +202,7 @@ public final class DStore {
 
   /** Returns how many changes a read at this revision has to undo. */
   public long changesAfter(long revision) {
+    complete();
     return table.changesAfter(revision);
   }
 
@@ -172,6 +211,7 @@ public final class DStore {
    * dropped, and with {@link StoreCommand.Compact}.
    */
   public long oldestRevision() {
+    complete();
     return Math.max(table.history.floor(), compactedRevision);
   }
 
@@ -183,6 +223,7 @@ public final class DStore {
 
   /** Returns the keys that are attached to the lease, in order; none if there is no such lease. */
   public List<Bytes> leaseKeys(long id) {
+    complete();
     Lease lease = table.leases.get(id);
     return lease == null ? List.of() : List.copyOf(lease.keys());
   }
@@ -198,6 +239,7 @@ public final class DStore {
 
   /** Returns the id of the lease that the key is attached to, or 0. */
   public long leaseOf(Bytes key) {
+    complete();
     Row row = table.get(key);
     return row == null ? 0 : row.lease();
   }
@@ -212,6 +254,7 @@ public final class DStore {
    * @param limit the maximum number of keys, 0 or more
    */
   public List<Bytes> keys(Bytes prefix, int limit) {
+    complete();
     if (limit < 0) {
       throw new IllegalArgumentException("a limit of " + limit);
     }
@@ -224,6 +267,7 @@ public final class DStore {
    * node, and with {@link StoreCommand.Compact}.
    */
   public long historyFloor() {
+    complete();
     return Math.max(table.history.floor(), compactedRevision - 1);
   }
 
@@ -257,6 +301,7 @@ public final class DStore {
    */
   public @Nullable Changes changes(
       KeyRange range, long revision, long mostBytes, int maxScanned, boolean previous) {
+    complete();
     if (revision < compactedRevision - 1) {
       return null;
     }
@@ -304,6 +349,7 @@ public final class DStore {
    * each change, so this call is cheap.
    */
   public long stateHash() {
+    complete();
     SipHash hash =
         new SipHash()
             .add(appliedIndex)
@@ -342,6 +388,7 @@ public final class DStore {
    *     revision. Only programs that know format 4 can read it then, whatever the store's format
    */
   public FrozenStore freeze(boolean withHistory) {
+    complete();
     return new FrozenStore(
         appliedIndex,
         revision(),
@@ -430,9 +477,10 @@ public final class DStore {
     compactedRevision = revision;
   }
 
-  /** For loading: sets the format, as the first step. */
-  void restoreFormat(int restored) {
-    format = restored;
+  /** Sets the format; for loading, as the first step. */
+  void setFormat(int newFormat) {
+    format = newFormat;
+    table.useLimitsOf(newFormat);
   }
 
   private Outcome withReadValues(Outcome first, StoreCommand command) {

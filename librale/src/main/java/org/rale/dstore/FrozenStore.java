@@ -79,9 +79,9 @@ public final class FrozenStore {
    * Returns the image in pieces of about {@code pieceBytes}, for {@link DStore.Loader#add}. The
    * same state gives the same pieces on every node, apart from those of history.
    *
-   * <p>A piece is longer than {@code pieceBytes} only if a single item, session or lease is, and
-   * never longer than {@code pieceBytes} + {@link StoreLimits#MAX_VALUE_BYTES} + 2,048. Pieces are
-   * created on demand. Each call returns a new iterator, which only one thread may use.
+   * <p>A piece is longer than {@code pieceBytes} only if a single item, session or part of a lease
+   * is, and never longer than {@code pieceBytes} + {@link StoreLimits#MAX_VALUE_BYTES} + 2,048.
+   * Pieces are created on demand. Each call returns a new iterator, which only one thread may use.
    *
    * @param pieceBytes at least 1
    */

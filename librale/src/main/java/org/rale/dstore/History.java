@@ -27,6 +27,12 @@ final class History {
   static final int CHANGE_BYTES = 128;
 
   /**
+   * A revision with more changes is forgotten at once, with all before it. A watcher would have to
+   * be told of them in one reply (S-16).
+   */
+  private static final int MAX_CHANGES_OF_REVISION = 100_000;
+
+  /**
    * The maximum size of the history: for each change, its key, the value that it replaced, and
    * {@link #CHANGE_BYTES}. The table has the others.
    */
@@ -49,6 +55,9 @@ final class History {
   private long end;
   private long bytes;
   private long floor;
+
+  /** The number of the first change of the latest revision. */
+  private long firstOfLatest;
 
   History(long maxBytes) {
     this.maxBytes = maxBytes;
@@ -84,6 +93,14 @@ final class History {
   }
 
   private void add(Row row, @Nullable Row old, long revision) {
+    if (first == end || revisions[position(end - 1)] != revision) {
+      firstOfLatest = end;
+    } else if (end - firstOfLatest == MAX_CHANGES_OF_REVISION) {
+      beginAt(revision);
+    }
+    if (revision <= floor) {
+      return;
+    }
     if (end - first == rows.length) {
       grow();
     }
@@ -96,8 +113,8 @@ final class History {
     costs[at] = cost;
     end++;
     bytes += cost;
-    // The changes of one command are kept or dropped together, and those of the latest are always
-    // kept.
+    // The changes of one command are kept or dropped together, and those of the latest are kept
+    // whatever their size.
     while (bytes > maxBytes && revisions[position(first)] != revision) {
       floor = revisions[position(first)];
       while (revisions[position(first)] == floor) {

@@ -24,6 +24,9 @@ package org.rale.dstore;
  * and duplicates are noticed. A piece of rows, sessions or leases has at least one element and as
  * many as fit into the requested size.
  *
+ * <p>From format 5 on, a lease may have more keys than fit into a piece. It is then written in
+ * parts that repeat its id and ttl, each but the last with {@value #LEASE_PART_KEYS} keys.
+ *
  * <p>The format version is that of the store ({@link DStore#format}). A store without commands of
  * format 2 therefore has the same image as in programs that know only format 1, and so on.
  *
@@ -47,6 +50,9 @@ final class ImageFormat {
 
   /** The format version of the pieces of history. */
   static final int HISTORY_VERSION = 4;
+
+  /** The most keys in one part of a lease. */
+  static final int LEASE_PART_KEYS = 1_000;
 
   static final int HEAD = 1;
   static final int ROWS = 2;

@@ -1,5 +1,7 @@
 package org.rale.dstore;
 
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,12 @@ public final class ImagePieces {
   private final ByteWriter piece;
   private int session;
   private int lease;
+
+  /** How many keys of that lease were written, and the others. */
+  private int leaseKeysWritten;
+
+  private Iterator<Bytes> leaseKeys = Collections.emptyIterator();
+
   private int number;
   private boolean ended;
 
@@ -131,14 +139,24 @@ public final class ImagePieces {
     Lease[] leases = store.leases();
     begin(ImageFormat.LEASES);
     do {
-      write(leases[lease++]);
+      writePart(leases[lease]);
     } while (lease < leases.length && fits(leases[lease].liveBytes()));
   }
 
-  private void write(Lease written) {
-    piece.i64(written.id()).i64(written.ttlMs()).i32(written.keys().size());
-    for (Bytes key : written.keys()) {
+  private void writePart(Lease written) {
+    if (leaseKeysWritten == 0) {
+      leaseKeys = written.keys().iterator();
+    }
+    int count = Math.min(ImageFormat.LEASE_PART_KEYS, written.keys().size() - leaseKeysWritten);
+    piece.i64(written.id()).i64(written.ttlMs()).i32(count);
+    for (int i = 0; i < count; i++) {
+      Bytes key = leaseKeys.next();
       piece.u16(key.length()).raw(key);
+    }
+    leaseKeysWritten += count;
+    if (!leaseKeys.hasNext()) {
+      leaseKeysWritten = 0;
+      lease++;
     }
   }
 

@@ -1,6 +1,7 @@
 package org.rale.dstore;
 
 import java.util.Arrays;
+import java.util.List;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
@@ -33,6 +34,7 @@ final class ImageReader {
   private byte[] lastKey = {};
   private long lastUse;
   private long lastLease;
+  private boolean mayContinueLease;
 
   /**
    * @param atOnce whether the hash index is filled in one go at the end, which is faster
@@ -148,7 +150,7 @@ final class ImageReader {
     stateHash = reader.i64();
     check(forgottenThrough <= appliedIndex, "a client forgotten after the applied index");
     lastUse = forgottenThrough;
-    store.restoreFormat(version);
+    store.setFormat(version);
     store.sessions().restoreForgotten(forgottenThrough);
   }
 
@@ -162,7 +164,7 @@ final class ImageReader {
     byte[] key = reader.raw(keyBytes).shared();
     check(Arrays.compareUnsigned(lastKey, key) < 0, "keys of an image that are not in order");
     lastKey = key;
-    byte[] value = reader.bytes(StoreLimits.MAX_VALUE_BYTES).shared();
+    byte[] value = reader.bytes(store.table().limits().valueBytes()).shared();
     long hash = SipHash.of(key);
     Row row = new Row(key, hash, value, reader.position(), reader.position(), reader.position(), 0);
     checkNumbers(row);
@@ -218,19 +220,19 @@ final class ImageReader {
   }
 
   private void readLease(ByteReader reader) throws MalformedException {
-    check(leasesLeft > 0, "an image with more leases than its head says");
-    leasesLeft--;
     long id = reader.position();
     long ttlMs = reader.position();
-    long highest = Math.max(appliedIndex, store.table().leases.lastId());
-    check(lastLease < id && id <= highest, "leases that are not in order");
-    lastLease = id;
-    if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > StoreLimits.MAX_LEASE_TTL_MS) {
-      throw new MalformedException("a lease of " + ttlMs + " ms");
+    Lease continued = mayContinueLease && id == lastLease ? store.table().leases.get(id) : null;
+    if (continued == null) {
+      beginLease(id, ttlMs);
     }
-    store.table().leases.grant(id, ttlMs);
-    int keys = reader.count(StoreLimits.MAX_LEASE_KEYS);
+    int keys = reader.count(ImageFormat.LEASE_PART_KEYS);
     Bytes last = Bytes.EMPTY;
+    if (continued != null) {
+      check(keys > 0 && ttlMs == continued.ttlMs(), "a part that does not continue its lease");
+      last = continued.keys().last();
+    }
+    mayContinueLease = keys == ImageFormat.LEASE_PART_KEYS;
     for (int i = 0; i < keys; i++) {
       Bytes key = reader.raw(reader.u16());
       check(last.compareTo(key) < 0, "keys of a lease that are not in order");
@@ -238,6 +240,19 @@ final class ImageReader {
       check(store.table().isRestored(key), "a key of a lease that is not in the table");
       check(store.table().restoreLease(key, id), "a key that hangs on two leases");
     }
+    check(store.table().refusal(id, List.of()) == null, "a lease with too many keys");
+  }
+
+  private void beginLease(long id, long ttlMs) throws MalformedException {
+    check(leasesLeft > 0, "an image with more leases than its head says");
+    leasesLeft--;
+    long highest = Math.max(appliedIndex, store.table().leases.lastId());
+    check(lastLease < id && id <= highest, "leases that are not in order");
+    lastLease = id;
+    if (ttlMs < StoreLimits.MIN_LEASE_TTL_MS || ttlMs > store.table().limits().leaseTtlMs()) {
+      throw new MalformedException("a lease of " + ttlMs + " ms");
+    }
+    store.table().leases.grant(id, ttlMs);
   }
 
   private void readHistory(ByteReader reader) throws MalformedException {

@@ -75,7 +75,12 @@ final class Lease {
     keysBytes -= KEY_BYTES + key.length();
   }
 
-  /** Returns the size of the lease in an image, in bytes. */
+  /** Returns the size of the keys in an image, in bytes. */
+  int keysBytes() {
+    return keysBytes;
+  }
+
+  /** Returns the size of the lease in an image, in bytes, as if it had only one part there. */
   int liveBytes() {
     return HEADER_BYTES + keysBytes;
   }

@@ -82,11 +82,8 @@ final class Leases {
     addToTotals(lease);
   }
 
-  /** Removes a lease that has no keys any more. */
+  /** Removes a lease. The caller deletes its keys. */
   void end(Lease lease) {
-    if (!lease.keys().isEmpty()) {
-      throw new IllegalStateException("lease " + lease.id() + " ends before its keys");
-    }
     byId.remove(lease.id());
     subtractFromTotals(lease);
   }

@@ -18,12 +18,14 @@ import org.rale.bytes.Bytes;
  */
 final class NestedRun {
   /**
-   * A change of a key.
+   * What a step changes.
    *
-   * @param row null deletes the key
+   * @param rows those that it deletes, or else the one that it puts
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared, and nobody writes to the array
-  record Change(byte[] key, @Nullable Row row) {}
+  record Change(boolean deletes, List<Row> rows) {}
+
+  /** The rows that a step deletes, and its range. */
+  private record Deletion(KeyRange range, List<Row> rows) {}
 
   /** The size of a row in an answer to another node without key and value. */
   private static final int ITEM_BYTES = 2 * 4 + 4 * 8;
@@ -44,13 +46,26 @@ final class NestedRun {
   private final Rows before;
   private final Past past;
   private final SortedMap<byte[], ChangedRows.Change> changed = ChangedRows.noChanges();
+
+  /** The deletions that are not in {@link #changed}, because no later step has looked there yet. */
+  private final List<Deletion> unseen = new ArrayList<>();
+
   private final Rows now;
   private final List<Change> changes = new ArrayList<>();
   private final Map<Long, List<Bytes>> attached = new TreeMap<>();
   private final boolean mayChange;
+
+  /** Whether deleted rows count against {@link #rowsLeft} only if a later step looks at them. */
+  private final boolean deletesFreely;
+
+  private final long wholeBytes;
+
+  /** How many rows the reads of whole ranges may return beyond {@link #rowsLeft}. */
+  private int spareRows;
+
   private long rowsLeft = StoreLimits.MAX_READ_ROWS;
   private long undoneLeft = MAX_UNDONE;
-  private int deletesLeft = StoreLimits.MAX_TXN_DELETES;
+  private int deletesLeft;
   private long resultBytes;
   private @Nullable Outcome refusal;
 
@@ -59,19 +74,42 @@ final class NestedRun {
    * @param oldest the lowest revision that can be read
    * @param before the rows before the transaction
    */
-  NestedRun(long index, long oldest, Rows before, Past past, Step.Branch txn) {
+  NestedRun(
+      long index,
+      long oldest,
+      Rows before,
+      Past past,
+      Step.Branch txn,
+      FormatLimits limits,
+      ReadLimits whole) {
     this.oldest = oldest;
     this.index = index;
     this.before = before;
     this.past = past;
     this.mayChange = txn.mayChange();
+    this.deletesLeft = limits.txnDeletes();
+    this.deletesFreely = limits.txnDeletes() > StoreLimits.MAX_READ_ROWS;
+    this.wholeBytes = whole.bytes();
+    this.spareRows = whole.rows() - StoreLimits.MAX_READ_ROWS;
     this.now = new ChangedRows(before, this::changedIn);
   }
 
   private SortedMap<byte[], ChangedRows.Change> changedIn(KeyRange range) {
+    if (!unseen.isEmpty() && !range.isEmpty()) {
+      unseen.removeIf(deletion -> deletion.range().overlaps(range) && see(deletion.rows()));
+    }
     SortedMap<byte[], ChangedRows.Change> within = ChangedRows.within(range, changed);
     spend(within.size());
     return within;
+  }
+
+  /** Enters deleted rows into {@link #changed}. Returns false if they are too many for that. */
+  private boolean see(List<Row> deleted) {
+    spend(deletesFreely ? deleted.size() : 0);
+    if (refusal == null) {
+      deleted.forEach(row -> changed.put(row.key(), new ChangedRows.Change(row, null)));
+    }
+    return refusal == null;
   }
 
   /** Counts rows that are looked at. */
@@ -134,7 +172,8 @@ final class NestedRun {
 
   private StepResult put(Step.Put put) {
     byte[] key = put.key().shared();
-    Row old = now.get(key);
+    // No other step changes this key.
+    Row old = before.get(key);
     StepResult.Stored result =
         new StepResult.Stored(put.previous() && old != null ? item(old) : null);
     Bytes value = put.value();
@@ -147,14 +186,16 @@ final class NestedRun {
       attached.computeIfAbsent(lease, id -> new ArrayList<>()).add(put.key());
     }
     byte[] stored = value == null ? present(old).value() : value.shared();
-    change(key, old, Row.after(old, key, SipHash.of(key), stored, index, lease));
+    Row row = Row.after(old, key, SipHash.of(key), stored, index, lease);
+    changed.put(key, new ChangedRows.Change(old, row));
+    changes.add(new Change(/* deletes= */ false, List.of(row)));
     return result;
   }
 
   private StepResult delete(Step.Delete delete) {
     int count = now.count(delete.range());
     deletesLeft -= count;
-    spend(count);
+    spend(deletesFreely ? 0 : count);
     if (deletesLeft < 0) {
       refuse(Outcome.Refused.TOO_LARGE);
     }
@@ -162,11 +203,13 @@ final class NestedRun {
       return new StepResult.Deleted(0, List.of());
     }
     List<StepResult.KeyItem> previous = new ArrayList<>();
-    for (Row row : now.list(delete.range(), count)) {
-      if (delete.previous()) {
-        previous.add(item(row));
-      }
-      change(row.key(), row, null);
+    List<Row> rows = now.list(delete.range(), count);
+    for (int i = 0; delete.previous() && refusal == null && i < rows.size(); i++) {
+      previous.add(item(rows.get(i)));
+    }
+    if (!rows.isEmpty()) {
+      unseen.add(new Deletion(delete.range(), rows));
+      changes.add(new Change(/* deletes= */ true, rows));
     }
     return new StepResult.Deleted(count, previous);
   }
@@ -186,15 +229,14 @@ final class NestedRun {
       rows = past.at(read.at());
     }
     int count = rows.count(read.range());
-    int wanted = Math.min(read.limit(), count);
-    List<StepResult.KeyItem> items = new ArrayList<>();
-    for (Row row : rows.list(read.range(), Math.min(wanted, left()))) {
-      if (!mayChange && resultBytes + ITEM_BYTES + row.liveBytes() > StoreLimits.MAX_READ_BYTES) {
-        break;
-      }
-      items.add(item(row));
-    }
-    rowsLeft -= items.size();
+    Step.Extent extent = mayChange ? Step.Extent.PAGE : read.extent();
+    boolean whole = extent != Step.Extent.PAGE;
+    int wanted = whole && isCut(read, count) ? count : Math.min(read.limit(), count);
+    int spare = whole ? spareRows : 0;
+    List<StepResult.KeyItem> items =
+        items(rows.list(read.range(), Math.min(wanted, left() + spare)), extent);
+    spareRows -= Math.min(spare, items.size());
+    rowsLeft -= Math.max(0, items.size() - spare);
     // Who changes something must not learn afterwards that the answer has only a part.
     if (mayChange && (items.size() < wanted || isCut(read, count))) {
       refuse(Outcome.Refused.TOO_LARGE);
@@ -207,22 +249,37 @@ final class NestedRun {
     return read.limit() == StoreLimits.MAX_READ_ROWS && count > read.limit();
   }
 
-  /**
-   * @param old the present row, which may be one of this transaction
-   */
-  private void change(byte[] key, @Nullable Row old, @Nullable Row row) {
-    ChangedRows.Change former = changed.get(key);
-    changed.put(key, new ChangedRows.Change(former == null ? old : former.under(), row));
-    changes.add(new Change(key, row));
+  /** Returns as many of the rows as fit into the result. */
+  private List<StepResult.KeyItem> items(List<Row> rows, Step.Extent extent) {
+    long maxBytes = extent == Step.Extent.PAGE ? StoreLimits.MAX_READ_BYTES : wholeBytes;
+    boolean withValues = extent != Step.Extent.KEYS;
+    long bytes = 0;
+    int count = 0;
+    for (Row row : rows) {
+      int more = row.key().length + (withValues ? row.value().length : 0);
+      if (!mayChange && resultBytes + ITEM_BYTES + Row.HEADER_BYTES + more > maxBytes) {
+        break;
+      }
+      addToResult(more);
+      bytes += more;
+      count++;
+    }
+    // A part of the list would keep the other rows in memory.
+    List<Row> fitting = count == rows.size() ? rows : List.copyOf(rows.subList(0, count));
+    return new RowItems(fitting, withValues, bytes);
   }
 
-  /** Returns the row for the result, whose size is limited if it may have to travel. */
   private StepResult.KeyItem item(Row row) {
-    resultBytes += ITEM_BYTES + row.key().length + row.value().length;
+    addToResult(row.key().length + row.value().length);
+    return StepResult.KeyItem.of(row);
+  }
+
+  /** Counts a row of the result, whose size is limited if it may have to travel. */
+  private void addToResult(int bytes) {
+    resultBytes += ITEM_BYTES + bytes;
     if (mayChange && resultBytes > StoreLimits.MAX_TXN_RESULT_BYTES) {
       refuse(Outcome.Refused.TOO_LARGE);
     }
-    return StepResult.KeyItem.of(row);
   }
 
   private void refuse(Outcome reason) {

@@ -14,23 +14,25 @@ final class NestedTransactions {
   }
 
   /**
-   * Applies a transaction.
+   * Applies a transaction. Its changes from the first deletion on are left {@link Table#pending}.
    *
    * @param index the revision of everything that it changes
    */
   Outcome apply(long index, Step.Branch txn) {
-    NestedRun run = new NestedRun(index, index, table, table, txn);
+    NestedRun run =
+        new NestedRun(index, index, table, table, txn, table.limits(), ReadLimits.DEFAULT);
     StepResult.Branch result = run.run(txn);
     Outcome refusal = run.refusal() == null ? leaseRefusal(run.attached()) : run.refusal();
     if (refusal != null) {
       return refusal;
     }
     for (NestedRun.Change change : run.changes()) {
-      Row row = change.row();
-      if (row == null) {
-        table.delete(index, change.key());
+      if (change.deletes()) {
+        table.pending.add(change.rows(), row -> table.delete(index, row.key()));
+      } else if (table.pending.isEmpty()) {
+        table.put(change.rows().get(0));
       } else {
-        table.put(row);
+        table.pending.add(change.rows(), table::put);
       }
     }
     return new Outcome.NestedTxn(index, result);
@@ -55,7 +57,15 @@ final class NestedTransactions {
     if (before < table.history.floor() || table.changesAfter(before) > StoreLimits.MAX_UNDONE) {
       return first;
     }
-    NestedRun run = new NestedRun(first.revision(), before, table.allAt(before), table, txn);
+    NestedRun run =
+        new NestedRun(
+            first.revision(),
+            before,
+            table.allAt(before),
+            table,
+            txn,
+            table.limits(),
+            ReadLimits.DEFAULT);
     return new Outcome.NestedTxn(first.revision(), run.run(txn));
   }
 
@@ -65,8 +75,8 @@ final class NestedTransactions {
    * @param newest the applied index
    * @param oldest the lowest revision that can be read
    */
-  Outcome read(Step.Branch txn, long newest, long oldest) {
-    NestedRun run = new NestedRun(newest, oldest, table, table, txn);
+  Outcome read(Step.Branch txn, long newest, long oldest, ReadLimits limits) {
+    NestedRun run = new NestedRun(newest, oldest, table, table, txn, table.limits(), limits);
     StepResult.Branch result = run.run(txn);
     return run.refusal() == null ? new Outcome.NestedTxn(newest, result) : run.refusal();
   }

@@ -30,15 +30,33 @@ public sealed interface Step {
   record Delete(KeyRange range, boolean previous) implements Step {}
 
   /**
-   * Reads a range. If the rows are larger than {@link StoreLimits#MAX_READ_BYTES}, only the first
-   * ones are returned.
+   * Reads a range. If the rows exceed the limits of the extent, only the first ones are returned.
    *
    * @param limit the maximum number of rows to return, 0 to {@link StoreLimits#MAX_READ_ROWS}; all
    *     keys of the range are counted
    * @param at the revision whose state is read; 0 for the present. Only {@link DStore#read} takes
    *     another one
+   * @param extent is not in the log: a transaction that may change something reads pages
    */
-  record Read(KeyRange range, int limit, long at) implements Step {}
+  record Read(KeyRange range, int limit, long at, Extent extent) implements Step {
+    /** Creates the read of a page. */
+    public Read(KeyRange range, int limit, long at) {
+      this(range, limit, at, Extent.PAGE);
+    }
+  }
+
+  /** How much a read returns. */
+  enum Extent {
+    /** At most {@link StoreLimits#MAX_READ_BYTES}, for a client that asks again for the rest. */
+    PAGE,
+    /**
+     * As much as the node's {@link ReadLimits} allow. A limit of {@link StoreLimits#MAX_READ_ROWS}
+     * stands for all rows.
+     */
+    WHOLE,
+    /** The same with empty values. */
+    KEYS
+  }
 
   /**
    * A transaction: carries out the steps in {@code then} if all conditions hold, and those in

@@ -15,6 +15,11 @@ public sealed interface StepResult {
     static KeyItem of(Row row) {
       return new KeyItem(Bytes.wrap(row.key()), row.item());
     }
+
+    /** Returns the size of key and value in bytes. */
+    public long bytes() {
+      return (long) key.length() + item.value().length();
+    }
   }
 
   /**
@@ -43,7 +48,14 @@ public sealed interface StepResult {
    */
   record Found(List<KeyItem> items, int count) implements StepResult {
     public Found {
-      items = List.copyOf(items);
+      items = items instanceof RowItems ? items : List.copyOf(items);
+    }
+
+    /** Returns the size of the keys and values in bytes. */
+    public long bytes() {
+      return items instanceof RowItems rows
+          ? rows.bytes()
+          : items.stream().mapToLong(KeyItem::bytes).sum();
     }
   }
 

@@ -60,7 +60,12 @@ final class StepRules {
     for (RangeCompare compare : branch.compares()) {
       bytes += StoreLimits.TXN_PART_BYTES + compare.range().length() + compare.value().length();
     }
-    for (Step step : all(branch)) {
+    return bytes + payloadBytes(branch.then()) + payloadBytes(branch.otherwise());
+  }
+
+  private static long payloadBytes(List<Step> steps) {
+    long bytes = 0;
+    for (Step step : steps) {
       bytes += StoreLimits.TXN_PART_BYTES + payloadBytes(step);
     }
     return bytes;

@@ -30,6 +30,8 @@ import org.rale.bytes.MalformedException;
  *            10 skip     u64 random number; it has no origin
  *           format 5:
  *            11 advance  u64 revision
+ *             1, 2, 4, 5, 8 as above, if they exceed {@link FormatLimits#FORMER}; a put or cas always
+ *               has the lease, 0 for none
  * origin    u8 0, or u8 1, u64 client high, u64 client low, u64 sequence, u64 acknowledged,
  *             u8 retry, u64 since
  * </pre>
@@ -46,7 +48,7 @@ public final class StoreCodec {
   /** The newest format that this program knows. */
   public static final int FORMAT = 5;
 
-  /** The format that added {@link DStore#revision}. */
+  /** The format that added {@link DStore#revision}, and raised the {@link FormatLimits}. */
   public static final int FORMAT_5 = 5;
 
   /** The format that added lease ids that no other cluster has. */
@@ -86,7 +88,7 @@ public final class StoreCodec {
 
   /** Returns the format in which the command is encoded. */
   public static int formatOf(StoreCommand command) {
-    if (command instanceof StoreCommand.Advance) {
+    if (command instanceof StoreCommand.Advance || !FormatLimits.FORMER.admit(command)) {
       return FORMAT_5;
     }
     if (command instanceof StoreCommand.NestedTxn || command instanceof StoreCommand.Compact) {
@@ -111,11 +113,11 @@ public final class StoreCodec {
   public static Bytes encode(StoreCommand command) {
     if (command instanceof StoreCommand.Put put) {
       ByteWriter out = begin(PUT, command).bytes(checkedKey(put.key()));
-      return lease(out, put.lease()).bytes(checked(put.value())).toBytes();
+      return lease(out, put, put.lease()).bytes(checked(put.value())).toBytes();
     } else if (command instanceof StoreCommand.CompareAndSet cas) {
       ByteWriter out = begin(COMPARE_AND_SET, command).bytes(checkedKey(cas.key()));
       out.i64(checked(cas.expected(), "expected revision"));
-      return lease(out, cas.lease()).bytes(checked(cas.value())).toBytes();
+      return lease(out, cas, cas.lease()).bytes(checked(cas.value())).toBytes();
     } else if (command instanceof StoreCommand.Delete delete) {
       return begin(DELETE, command).bytes(checkedKey(delete.key())).toBytes();
     } else if (command instanceof StoreCommand.Txn txn) {
@@ -154,9 +156,9 @@ public final class StoreCodec {
     }
   }
 
-  /** Writes the lease, or nothing if there is none: the command is then in format 1. */
-  private static ByteWriter lease(ByteWriter out, long lease) {
-    return lease == 0 ? out : out.i64(checked(lease, "lease"));
+  /** Writes the lease, unless the command is in format 1. */
+  private static ByteWriter lease(ByteWriter out, StoreCommand command, long lease) {
+    return formatOf(command) == FIRST_FORMAT ? out : out.i64(checked(lease, "lease"));
   }
 
   /**
@@ -179,6 +181,10 @@ public final class StoreCodec {
           default -> readFifth(kind, origin, reader);
         };
     reader.finish();
+    if (formatOf(command) != format) {
+      throw new MalformedException(
+          "a command in format " + format + " that belongs in format " + formatOf(command));
+    }
     return command;
   }
 
@@ -245,10 +251,11 @@ public final class StoreCodec {
 
   private static StoreCommand readFifth(int kind, Origin origin, ByteReader reader)
       throws MalformedException {
-    if (kind != ADVANCE) {
-      throw new MalformedException("a command of unknown kind " + kind);
-    }
-    return new StoreCommand.Advance(origin, reader.position());
+    return switch (kind) {
+      case ADVANCE -> new StoreCommand.Advance(origin, reader.position());
+      case NESTED_TXN -> readThird(kind, origin, reader);
+      default -> readSecond(kind, origin, reader);
+    };
   }
 
   private static StoreCommand readSecond(int kind, Origin origin, ByteReader reader)
@@ -256,13 +263,13 @@ public final class StoreCodec {
     switch (kind) {
       case PUT -> {
         Bytes key = readKey(reader);
-        long lease = readLease(reader);
+        long lease = reader.position();
         return new StoreCommand.Put(origin, key, readValue(reader), lease);
       }
       case COMPARE_AND_SET -> {
         Bytes key = readKey(reader);
         long expected = reader.position();
-        long lease = readLease(reader);
+        long lease = reader.position();
         return new StoreCommand.CompareAndSet(origin, key, expected, readValue(reader), lease);
       }
       case TXN -> {
@@ -286,14 +293,6 @@ public final class StoreCodec {
       }
       default -> throw new MalformedException("a command of unknown kind " + kind);
     }
-  }
-
-  private static long readLease(ByteReader reader) throws MalformedException {
-    long lease = reader.position();
-    if (lease == 0) {
-      throw new MalformedException("a command of format 2 that says no more than one of format 1");
-    }
-    return lease;
   }
 
   private static ByteWriter begin(int kind, StoreCommand command) {

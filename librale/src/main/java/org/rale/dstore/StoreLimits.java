@@ -4,14 +4,15 @@ package org.rale.dstore;
  * The limits of the state machine (S-16).
  *
  * <p>What is forgotten at a limit is part of the replicated state, so every node must have the same
- * limits (S-20). To change one is to change the format of the commands.
+ * limits (S-20). To change one is to change the format of the commands; {@link FormatLimits} has
+ * those of earlier formats.
  */
 public final class StoreLimits {
   /** The maximum length of a key in bytes; the minimum is 1. */
   public static final int MAX_KEY_BYTES = 1024;
 
-  /** The maximum length of a value in bytes. */
-  public static final int MAX_VALUE_BYTES = 1 << 20;
+  /** The maximum length of a value in bytes: that of a whole request to etcd. */
+  public static final int MAX_VALUE_BYTES = 3 << 19;
 
   /**
    * The maximum number of clients that are remembered. Beyond it, the client that has been inactive
@@ -37,9 +38,6 @@ public final class StoreLimits {
    */
   static final int OUTCOME_UNIT_BYTES = 64;
 
-  /** The maximum size of an encoded command: the longest key and value, and 1 KiB for the rest. */
-  public static final int MAX_COMMAND_BYTES = MAX_KEY_BYTES + MAX_VALUE_BYTES + 1024;
-
   /** The maximum number of conditions of a transaction, and of steps in each of its lists. */
   public static final int MAX_TXN_PARTS = 128;
 
@@ -50,10 +48,13 @@ public final class StoreLimits {
   public static final int TXN_PART_BYTES = 24;
 
   /**
-   * The maximum size of all conditions and steps of a transaction together. With everything around
-   * them, they fit into {@link #MAX_COMMAND_BYTES}.
+   * The maximum size of all conditions and steps of a transaction together. It is above the longest
+   * value, because a step counts more here than in a request to etcd.
    */
-  public static final int MAX_TXN_BYTES = MAX_KEY_BYTES + MAX_VALUE_BYTES;
+  public static final int MAX_TXN_BYTES = MAX_VALUE_BYTES + (128 << 10);
+
+  /** The maximum size of an encoded command: the longest transaction, and 1 KiB for the rest. */
+  public static final int MAX_COMMAND_BYTES = MAX_TXN_BYTES + 1024;
 
   /** The maximum size of the values that a transaction returns. Further values are left out. */
   public static final int MAX_TXN_READ_BYTES = MAX_VALUE_BYTES;
@@ -65,14 +66,14 @@ public final class StoreLimits {
   public static final int MAX_NESTED_DEPTH = 8;
 
   /** The maximum number of keys that a nested transaction deletes. */
-  public static final int MAX_TXN_DELETES = 10_000;
+  public static final int MAX_TXN_DELETES = 1_000_000;
 
   /** The maximum number of rows that a nested transaction looks at, in conditions and steps. */
   public static final int MAX_READ_ROWS = 100_000;
 
   /**
-   * The maximum size of the rows that a read returns. It returns fewer than it was asked for if
-   * they are larger.
+   * The maximum size of the rows that a read of a {@link Step.Extent#PAGE} returns. It returns
+   * fewer than it was asked for if they are larger.
    */
   public static final int MAX_READ_BYTES = 16 << 20;
 
@@ -91,15 +92,19 @@ public final class StoreLimits {
   /** The maximum number of leases. */
   public static final int MAX_LEASES = 10_000;
 
+  /** The maximum number of keys on one lease. */
+  public static final int MAX_LEASE_KEYS = 100_000;
+
   /**
-   * The maximum number of keys on one lease. When it ends they are all deleted in one step, which
-   * must not take long.
+   * The maximum size of the keys on one lease, with 2 more bytes for each, because the leader may
+   * have to send them to another node.
    */
-  public static final int MAX_LEASE_KEYS = 1_000;
+  public static final int MAX_LEASE_KEY_BYTES = 8 << 20;
 
   public static final long MIN_LEASE_TTL_MS = 1_000;
 
-  public static final long MAX_LEASE_TTL_MS = 86_400_000;
+  /** About 285 years, as in etcd. */
+  public static final long MAX_LEASE_TTL_MS = 9_000_000_000_000L;
 
   private StoreLimits() {}
 }

@@ -13,6 +13,8 @@ final class Table implements Rows, NestedRun.Past {
   final Leases leases = new Leases();
   final History history = new History(HistoryLimits.DEFAULT.recentBytes());
   final SparseHistory sparseHistory = new SparseHistory(HistoryLimits.DEFAULT.sparseBytes());
+  final PendingChanges pending = new PendingChanges();
+
   private final RowHeap rows = new RowHeap();
   private final HashIndex hashes = new HashIndex(rows);
   private final KeyIndex keys = new KeyIndex();
@@ -24,6 +26,7 @@ final class Table implements Rows, NestedRun.Past {
   private long rowsBytes;
   private long rowsHeapBytes;
   private HistoryLimits historyLimits = HistoryLimits.DEFAULT;
+  private FormatLimits limits = FormatLimits.FORMER;
 
   /** See {@link DStore#revision}. */
   private long revision;
@@ -124,9 +127,17 @@ final class Table implements Rows, NestedRun.Past {
     return retiredHeapBytes;
   }
 
-  void limitHistory(HistoryLimits limits) {
-    historyLimits = limits;
-    sparseHistory.limitTo(limits.sparseBytes());
+  FormatLimits limits() {
+    return limits;
+  }
+
+  void useLimitsOf(int format) {
+    limits = FormatLimits.of(format);
+  }
+
+  void limitHistory(HistoryLimits newLimits) {
+    historyLimits = newLimits;
+    sparseHistory.limitTo(newLimits.sparseBytes());
   }
 
   /** Accounts for a change that is about to enter the history. */
@@ -180,33 +191,37 @@ final class Table implements Rows, NestedRun.Past {
 
   /** Deletes a key. Returns how many were deleted, 0 or 1. */
   int delete(long index, byte[] name) {
+    Row old = remove(index, name);
+    if (old == null) {
+      return 0;
+    }
+    leases.move(old.key(), old.lease(), 0);
+    return 1;
+  }
+
+  /** Deletes a key, but leaves it on its lease. Returns its row, or null if there was none. */
+  private @Nullable Row remove(long index, byte[] name) {
     long hash = SipHash.of(name);
     int number = hashes.find(hash, name);
     if (number == RowHeap.NONE) {
-      return 0;
+      return null;
     }
     Row old = rows.get(number);
     hashes.remove(hash, name);
     keys.remove(name);
     rows.remove(number);
     subtractFromTotals(old);
-    leases.move(old.key(), old.lease(), 0);
     changed(index, old);
     history.deleted(index, old);
     sparseHistory.replaced(old, index, /* deleted= */ true);
-    return 1;
+    return old;
   }
 
-  /** Ends a lease and deletes its keys. Returns how many were deleted. */
+  /** Ends a lease, and leaves the deletion of its keys {@link #pending}. Returns their number. */
   int end(long index, Lease lease) {
-    List<Bytes> attached = List.copyOf(lease.keys());
-    attached.forEach(key -> delete(index, key.shared()));
-    Lease emptied = leases.get(lease.id());
-    if (emptied == null) {
-      throw new IllegalStateException("there is no lease " + lease.id());
-    }
-    leases.end(emptied);
-    return attached.size();
+    leases.end(lease);
+    pending.add(lease.keys(), key -> remove(index, key.shared()));
+    return lease.keys().size();
   }
 
   /**
@@ -223,8 +238,15 @@ final class Table implements Rows, NestedRun.Past {
     if (lease == null) {
       return new Outcome.LeaseMissing(id);
     }
-    long added = more.stream().filter(key -> !lease.keys().contains(key)).count();
-    return lease.keys().size() + added > StoreLimits.MAX_LEASE_KEYS
+    int count = lease.keys().size();
+    long bytes = lease.keysBytes();
+    for (Bytes key : more) {
+      if (!lease.keys().contains(key)) {
+        count++;
+        bytes += Lease.KEY_BYTES + key.length();
+      }
+    }
+    return count > limits.leaseKeys() || bytes > StoreLimits.MAX_LEASE_KEY_BYTES
         ? new Outcome.LeaseLimit(id)
         : null;
   }

@@ -114,7 +114,7 @@ record Arguments(int maxValueBytes) {
     int point = seconds.indexOf('.');
     String whole = point < 0 ? seconds : seconds.substring(0, point);
     String part = point < 0 ? "" : seconds.substring(point + 1);
-    boolean valid = isDigits(whole, 5) && (point < 0 || isDigits(part, 3));
+    boolean valid = isDigits(whole, 10) && (point < 0 || isDigits(part, 3));
     if (!valid) {
       throw RefusedException.badRequest(
           "the ttl is not a number of seconds: '" + shown(seconds) + "'", "write 10 or 2.5");

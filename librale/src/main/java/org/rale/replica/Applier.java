@@ -21,6 +21,9 @@ final class Applier {
   /** A backlog of unapplied entries is worked off in about this many turns. */
   private static final int BACKLOG_TURNS = 8;
 
+  /** What it costs to delete a key of a range or a lease, in bytes that a turn may apply. */
+  private static final int DELETION_BYTES = 256;
+
   private final NodeContext context;
   private final Proposals proposals;
   private final Lessor leases;
@@ -28,6 +31,13 @@ final class Applier {
   private final StateHashes stateHashes;
 
   private long bytesLeft;
+  private int deletionsLeft;
+
+  /** Whether the latest entry deletes more keys than its turn had time for. */
+  private boolean interrupted;
+
+  /** The entries that Raft has handed out together with that one, and that follow it. */
+  private List<Entry> held = List.of();
 
   Applier(
       NodeContext context,
@@ -50,14 +60,32 @@ final class Applier {
   void beginTurn() {
     bytesLeft =
         Math.max(context.config.applyBytesATurn(), context.raft().unappliedBytes() / BACKLOG_TURNS);
+    deletionsLeft = (int) Math.min(Integer.MAX_VALUE, bytesLeft / DELETION_BYTES);
+    if (interrupted) {
+      resume();
+      // Watchers come first: the next change may push all of these out of the history.
+      bytesLeft = 0;
+    } else if (!held.isEmpty()) {
+      // A snapshot may have replaced the table meanwhile.
+      long applied = context.store().appliedIndex();
+      List<Entry> rest = held.stream().filter(entry -> entry.index() > applied).toList();
+      held = List.of();
+      apply(rest);
+    }
+  }
+
+  /** Whether the table lacks changes of entries that Raft counts as applied. */
+  boolean isBehind() {
+    return interrupted || !held.isEmpty();
   }
 
   /** How many bytes of entries this turn may still apply. */
   long bytesLeft() {
-    return bytesLeft;
+    return isBehind() ? 0 : bytesLeft;
   }
 
   void apply(List<Entry> entries) {
+    stateHashes.beforeBatch(context.store());
     for (int i = 0; i < entries.size(); i++) {
       if (i % DStore.PREFETCHED == 0) {
         List<Entry> rest = entries.subList(i, entries.size());
@@ -65,6 +93,10 @@ final class Applier {
         context.store().prefetch(Payload.Command.of(rest, due));
       }
       apply(entries.get(i));
+      if (interrupted) {
+        held = entries.subList(i + 1, entries.size());
+        return;
+      }
     }
   }
 
@@ -73,7 +105,8 @@ final class Applier {
     if (entry.payload() instanceof Payload.Command command) {
       try {
         Operation operation = proposals.applying(entry);
-        Outcome outcome = context.store().apply(entry.index(), command.bytes());
+        Outcome outcome = context.store().begin(entry.index(), command.bytes());
+        resume();
         leases.applied(entry, outcome);
         proposals.applied(operation, entry, outcome);
       } catch (MalformedException e) {
@@ -83,13 +116,21 @@ final class Applier {
       }
     } else {
       context.store().skip(entry.index());
+      resume();
       leases.applied(entry, null);
       if (entry.payload() instanceof Payload.Members) {
         gossip.tellAll();
       }
     }
-    if (StateHashes.isDue(entry.index())) {
-      digest(entry.index());
+  }
+
+  /** Goes on with the latest entry, as far as this turn has time. */
+  private void resume() {
+    DStore store = context.store();
+    deletionsLeft -= store.resume(Math.max(1, deletionsLeft));
+    interrupted = store.isUnfinished();
+    if (!interrupted && StateHashes.isDue(store.appliedIndex())) {
+      digest(store.appliedIndex());
     }
   }
 

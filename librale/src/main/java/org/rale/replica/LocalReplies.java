@@ -79,7 +79,10 @@ final class LocalReplies {
     if (request instanceof Request.WatchLeader watch) {
       return watches.news(watch);
     }
-    return request instanceof Request.Get get && get.local() && get.at() == 0
+    return request instanceof Request.Get get
+            && get.local()
+            && get.at() == 0
+            && !context.isApplying()
         ? reads.value(get)
         : null;
   }
@@ -89,8 +92,7 @@ final class LocalReplies {
    * ADD may bootstrap a cluster, and clients wait for one that is about to be bootstrapped.
    */
   private @Nullable Response replyOutsideCluster(Requester requester, Request request) {
-    boolean local =
-        (request instanceof Request.Get get && get.local()) || PendingReads.isLocal(request);
+    boolean local = PendingReads.isLocal(request);
     boolean waits = bootstrap.isAwaited() && !local && requester instanceof Requester.Client;
     if (waits && request instanceof Request.WatchLeader watch) {
       return watches.news(watch);

@@ -147,12 +147,19 @@ public final class Replica {
       }
       moved = noticeLeaderChange() || !effects.isEmpty();
     }
-    requests.serveReads();
+    if (!applier.isBehind()) {
+      requests.reads.serve();
+    }
+    if (!context.store().isUnfinished()) {
+      requests.serveWatches();
+    }
     leases.advance();
     context.heap.limitImages();
     context.capacities.logWarning();
-    snapshots.sendWanted();
-    snapshots.compactIfDue();
+    if (!applier.isBehind()) {
+      snapshots.sendWanted();
+      snapshots.compactIfDue();
+    }
     if (context.isViewOld()) {
       context.out.publish(context.freshView(gossip.newest(), departing()));
     }
@@ -160,7 +167,7 @@ public final class Replica {
 
   /** Whether the last turn left work for the next one, which should then follow at once. */
   public boolean isBehind() {
-    return requests.isBehind() || context.raft().hasReady();
+    return requests.isBehind() || applier.isBehind() || context.raft().hasReady();
   }
 
   /**
@@ -223,6 +230,13 @@ public final class Replica {
    */
   public long stateHash() {
     return context.store().stateHash();
+  }
+
+  /**
+   * Whether the table is in the middle of a long deletion, which {@link #stateHash} would complete.
+   */
+  public boolean isApplying() {
+    return applier.isBehind();
   }
 
   /** Whether a node that is shutting down has handed over everything and may end. */

@@ -35,6 +35,7 @@ final class Reports {
 
   Response.StatusReport status() {
     RaftStatus raft = context.raft().status();
+    StateHashes.Point table = stateHashes.latest(context.store());
     List<Field> fields = new ArrayList<>();
     fields.add(Field.of("node_id", context.nodeId()));
     fields.add(Field.of("role", ownRole(raft)));
@@ -45,7 +46,7 @@ final class Reports {
     fields.add(Field.of("last_log_index", raft.lastIndex()));
     fields.add(Field.of("last_log_term", raft.lastTerm()));
     fields.add(Field.of("commit_index", raft.commitIndex()));
-    fields.add(Field.of("last_applied", raft.appliedIndex()));
+    fields.add(Field.of("last_applied", table.index()));
     fields.add(Field.of("node_name", context.config.self().name()));
     String state = state(raft);
     fields.add(Field.of("state", state));
@@ -58,8 +59,7 @@ final class Reports {
     fields.add(Field.of("snapshot_index", snapshots.snapshotIndex()));
     fields.add(Field.of("keys", context.store().size()));
     fields.add(Field.of("live_bytes", context.store().liveBytes()));
-    fields.add(
-        Field.of("state_hash", String.format(Locale.ROOT, "%016x", context.store().stateHash())));
+    fields.add(Field.of("state_hash", String.format(Locale.ROOT, "%016x", table.hash())));
     fields.add(Field.of("silence_ms", (long) raft.silentTicks() * context.config.tickMs()));
     fields.add(
         Field.of("election_timeout_ms", (long) raft.timeoutTicks() * context.config.tickMs()));

@@ -300,9 +300,8 @@ public final class RequestRouter {
     }
   }
 
-  /** Answers as many reads and watches as one turn has time for. */
-  void serveReads() {
-    reads.serve();
+  /** Answers as many watches as one turn has time for. */
+  void serveWatches() {
     keyWatches.serve();
   }
 

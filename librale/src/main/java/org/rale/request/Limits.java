@@ -6,7 +6,7 @@ public final class Limits {
   public static final int MAX_KEY_BYTES = 1024;
 
   /** The highest value of the setting {@code max_value_size}, and its default. */
-  public static final int MAX_VALUE_BYTES = 1 << 20;
+  public static final int MAX_VALUE_BYTES = 3 << 19;
 
   /** The maximum length of a request line. */
   public static final int MAX_LINE_BYTES = 2 << 20;

@@ -247,6 +247,9 @@ public sealed interface Response {
       long revision,
       List<String> servers)
       implements Response {
+    private static final String FORMER_LIMITS =
+        "the request exceeds the limits that apply until every member is updated";
+
     public Failed {
       servers = List.copyOf(servers);
     }
@@ -264,6 +267,19 @@ public sealed interface Response {
     /** Returns the same failure, which names these servers. */
     public Failed withServers(List<String> others) {
       return new Failed(code, message, detail, hint, revision, others);
+    }
+
+    /**
+     * Returns the refusal of a request that only the limits of an earlier release forbid. It keeps
+     * this failure's detail and hint, which name the member that holds the cluster back.
+     */
+    public Failed forFormerLimits(ErrorCode other) {
+      return new Failed(other, FORMER_LIMITS, detail, hint, 0);
+    }
+
+    /** Whether {@link #forFormerLimits} has made this failure, on any node. */
+    public boolean isForFormerLimits() {
+      return message.equals(FORMER_LIMITS);
     }
 
     /** Creates a failure without detail and hint. */

@@ -24,10 +24,7 @@ import org.rale.request.Limits;
  * because a node must never store or send what nobody can read.
  */
 public final class EntryCodec {
-  /**
-   * The maximum length of an encoded command: the longest key and value, and 1 KiB for everything
-   * else.
-   */
+  /** The maximum length of an encoded command. */
   public static final int MAX_COMMAND_BYTES = StoreLimits.MAX_COMMAND_BYTES;
 
   private static final int VERSION = 1;

@@ -58,8 +58,23 @@ final class LeaseCodec {
   private static void write(ByteWriter out, List<Renewal> renewals) {
     out.i32(renewals.size());
     for (Renewal renewal : renewals) {
-      out.i64(renewal.lease()).i64(renewal.term()).i64(renewal.number()).i32(renewal.ageMs());
+      out.i64(renewal.lease()).i64(renewal.term()).i64(renewal.number()).i32(age(renewal.ageMs()));
     }
+  }
+
+  /** An age that does not fit is written as a negative number of seconds, rounded down. */
+  private static int age(long ms) {
+    return (int)
+        (ms / 1_000 * 1_000 > Integer.MAX_VALUE ? -ms / 1_000 : Math.min(ms, Integer.MAX_VALUE));
+  }
+
+  private static long readAgeMs(ByteReader in) throws MalformedException {
+    int written = in.i32();
+    long ms = written < 0 ? -1_000L * written : written;
+    if (ms > Renewal.MAX_AGE_MS || age(ms) != written) {
+      throw new MalformedException("a renewal with an age of " + written);
+    }
+    return ms;
   }
 
   static LeaseMessage read(ByteReader in) throws MalformedException {
@@ -89,8 +104,7 @@ final class LeaseCodec {
     int count = in.count(in.remaining() / RENEWAL_BYTES);
     List<Renewal> renewals = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      Renewal renewal =
-          new Renewal(in.position(), in.position(), in.position(), in.count(Integer.MAX_VALUE));
+      Renewal renewal = new Renewal(in.position(), in.position(), in.position(), readAgeMs(in));
       if (renewal.term() > term) {
         // It would outrank every real renewal of its lease (S-17).
         throw new MalformedException(

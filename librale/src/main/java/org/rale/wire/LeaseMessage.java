@@ -17,7 +17,10 @@ public sealed interface LeaseMessage {
    * @param number orders the renewals of that term
    * @param ageMs at least this many milliseconds have passed since the renewal
    */
-  record Renewal(long lease, long term, long number, int ageMs) {}
+  record Renewal(long lease, long term, long number, long ageMs) {
+    /** The highest age, about 68 years. Above 24 days, ages travel in whole seconds. */
+    public static final long MAX_AGE_MS = Integer.MAX_VALUE * 1_000L;
+  }
 
   /**
    * The leader has just renewed these leases, and waits for {@link Noted}.

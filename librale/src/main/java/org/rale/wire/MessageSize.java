@@ -2,6 +2,7 @@ package org.rale.wire;
 
 import java.util.List;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.StepResult;
 import org.rale.dstore.TxnResult;
 import org.rale.raft.Entry;
 import org.rale.raft.Message;
@@ -18,6 +19,7 @@ import org.rale.request.Response;
 public final class MessageSize {
   private static final int FIXED = 128;
   private static final int PER_ENTRY = 32;
+  private static final int PER_ROW = 40;
   private static final int PER_CAPACITY = 48;
 
   /** The size of a member or node: some numbers, a name and a host. */
@@ -80,6 +82,12 @@ public final class MessageSize {
     if (response instanceof Response.Txn txn) {
       return of(txn);
     }
+    if (response instanceof Response.NestedTxn txn) {
+      return of(txn.result());
+    }
+    if (response instanceof Response.LeaseTime time) {
+      return lengths(time.keys());
+    }
     if (response instanceof Response.Nodes nodes) {
       return (long) PER_NODE * nodes.nodes().size();
     }
@@ -96,6 +104,20 @@ public final class MessageSize {
       size += PER_ENTRY + (value == null ? 0 : value.length());
     }
     return size;
+  }
+
+  private static long of(StepResult result) {
+    if (result instanceof StepResult.Branch branch) {
+      return PER_ENTRY + branch.results().stream().mapToLong(MessageSize::of).sum();
+    }
+    if (result instanceof StepResult.Stored stored) {
+      return PER_ENTRY + (stored.previous() == null ? 0 : PER_ROW + stored.previous().bytes());
+    }
+    List<StepResult.KeyItem> rows =
+        result instanceof StepResult.Found found
+            ? found.items()
+            : ((StepResult.Deleted) result).previous();
+    return PER_ENTRY + rows.stream().mapToLong(row -> PER_ROW + row.bytes()).sum();
   }
 
   private static long lengths(List<Bytes> keys) {

@@ -52,7 +52,9 @@ final class DStoreModelTest {
         continue;
       }
       StoreCommand command = commands.next(index, model);
-      Outcome outcome = store.apply(index, StoreCodec.encode(command));
+      // What is left of a deletion is completed by whatever looks at the store next.
+      Outcome outcome = store.begin(index, StoreCodec.encode(command));
+      store.resume(step % 3);
       if (outcome instanceof Outcome.Applied applied
           && command instanceof StoreCommand.NestedTxn nested) {
         outcome = store.recall(nested, applied);
@@ -115,6 +117,7 @@ final class DStoreModelTest {
   private static void compare(
       DStore store, NaiveStore model, RandomCommands commands, Random random) {
     assertThat(store.appliedIndex()).isEqualTo(model.appliedIndex);
+    store.resume(Integer.MAX_VALUE);
     assertThat(store.size()).isEqualTo(model.items.size());
     model.items.forEach((key, item) -> assertThat(store.get(key)).isEqualTo(item));
     assertThat(store.keys(Bytes.EMPTY, Integer.MAX_VALUE))

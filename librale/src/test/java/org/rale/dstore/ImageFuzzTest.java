@@ -24,13 +24,28 @@ import org.rale.fuzz.Cost;
 final class ImageFuzzTest {
   private static final SessionBounds BOUNDS = new SessionBounds(5, 6, 20);
   private static final int PIECE_BYTES = 300;
-  private static final int HASH_AT = ImageFormat.PIECE_HEADER_BYTES + 8 + 8 + 4 + 4;
+
   private static final int FIXED_BYTES = 1 << 20;
   private static final Pattern RIGHT_HASH = Pattern.compile("has state hash ([0-9a-f]+),");
 
   static Stream<byte[]> seeds() throws Exception {
     return Stream.of(
-        seed(0, PIECE_BYTES), seed(3, PIECE_BYTES), seed(40, PIECE_BYTES), seed(40, 1));
+        seed(0, PIECE_BYTES),
+        seed(3, PIECE_BYTES),
+        seed(40, PIECE_BYTES),
+        seed(40, 1),
+        largeLease());
+  }
+
+  /** A table of format 5, with a lease in two parts. */
+  private static byte[] largeLease() throws Exception {
+    DStore store = new DStore(BOUNDS);
+    store.apply(1, StoreCodec.encode(new StoreCommand.LeaseGrant(Origin.NONE, 86_400_001)));
+    for (int i = 0; i <= ImageFormat.LEASE_PART_KEYS; i++) {
+      Bytes key = new ByteWriter().u16(i).toBytes();
+      store.apply(2 + i, StoreCodec.encode(new StoreCommand.Put(Origin.NONE, key, Bytes.EMPTY, 1)));
+    }
+    return written(store, 60_000);
   }
 
   private static byte[] seed(int commands, int pieceBytes) throws Exception {
@@ -42,6 +57,10 @@ final class ImageFuzzTest {
       model.apply(index, command);
       store.apply(index, StoreCodec.encode(command));
     }
+    return written(store, pieceBytes);
+  }
+
+  private static byte[] written(DStore store, int pieceBytes) {
     ByteWriter out = new ByteWriter();
     for (Bytes piece : Images.pieces(store.freeze(), pieceBytes)) {
       out.u16(piece.length()).raw(piece);
@@ -89,7 +108,7 @@ final class ImageFuzzTest {
       }
       byte[] head = pieces.get(0).toByteArray();
       Bytes hash = new ByteWriter().i64(Long.parseUnsignedLong(right.group(1), 16)).toBytes();
-      System.arraycopy(hash.toByteArray(), 0, head, HASH_AT, 8);
+      System.arraycopy(hash.toByteArray(), 0, head, head.length - 8, 8);
       pieces.set(0, Bytes.wrap(head));
       return Images.load(pieces, BOUNDS);
     }

@@ -112,7 +112,7 @@ final class LeasesTest {
   @Test
   void S_16_theKeysOfALeaseAreBoundedInOneTransactionOrInMany() throws Exception {
     grant(1);
-    for (int i = 0; i < StoreLimits.MAX_LEASE_KEYS - 1; i++) {
+    for (int i = 0; i < FormatLimits.FORMER.leaseKeys() - 1; i++) {
       put(2 + i, Bytes.utf8("k" + i), 1);
     }
     long index = 5_000;
@@ -124,7 +124,7 @@ final class LeasesTest {
     assertThat(put(index++, A, 1)).as("it hangs there already").isInstanceOf(Outcome.Stored.class);
     assertThat(put(index++, B, 1)).isEqualTo(new Outcome.LeaseLimit(1));
     assertThat(revoke(index, 1))
-        .isEqualTo(new Outcome.LeaseEnded(1, StoreLimits.MAX_LEASE_KEYS, index));
+        .isEqualTo(new Outcome.LeaseEnded(1, FormatLimits.FORMER.leaseKeys(), index));
   }
 
   @Test

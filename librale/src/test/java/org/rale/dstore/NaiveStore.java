@@ -28,6 +28,7 @@ public final class NaiveStore {
   final TreeMap<Long, Long> leases = new TreeMap<>();
   final Map<Bytes, Long> leaseOf = new HashMap<>();
   private long lastLeaseId;
+  private boolean largeLimits;
   private final List<Bytes> changed = new ArrayList<>();
   private final SessionBounds bounds;
   long appliedIndex;
@@ -48,6 +49,11 @@ public final class NaiveStore {
   /** The keys that the last command put or took out. */
   public List<Bytes> changed() {
     return List.copyOf(changed);
+  }
+
+  /** Whether a command of format 5 was applied. */
+  public boolean hasLargeLimits() {
+    return largeLimits;
   }
 
   /** The ids of all leases. */
@@ -80,6 +86,7 @@ public final class NaiveStore {
   private Outcome applyOnce(long index, StoreCommand command) {
     appliedIndex = index;
     changed.clear();
+    largeLimits |= StoreCodec.formatOf(command) >= StoreCodec.FORMAT_5;
     Origin origin = command.origin();
     if (!origin.isPresent()) {
       return change(index, command);
@@ -223,7 +230,7 @@ public final class NaiveStore {
       return new Outcome.LeaseMissing(lease);
     }
     long more = keys.stream().filter(key -> leaseOf.getOrDefault(key, 0L) != lease).count();
-    return keysOf(lease).size() + more > StoreLimits.MAX_LEASE_KEYS
+    return keysOf(lease).size() + more > (largeLimits ? 100_000 : 1_000)
         ? new Outcome.LeaseLimit(lease)
         : null;
   }
@@ -350,6 +357,9 @@ public final class NaiveStore {
         put(index, put.key(), put.value() == null ? old.value() : put.value(), lease);
       } else if (step instanceof Step.Delete delete) {
         List<StepResult.KeyItem> gone = in(delete.range(), items);
+        if (!largeLimits && gone.size() > 10_000) {
+          refusals.add(Outcome.Refused.TOO_LARGE);
+        }
         gone.forEach(each -> remove(each.key()));
         results.add(new StepResult.Deleted(gone.size(), delete.previous() ? gone : List.of()));
       } else if (step instanceof Step.Read read) {

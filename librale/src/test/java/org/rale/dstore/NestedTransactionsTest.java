@@ -60,11 +60,11 @@ final class NestedTransactionsTest {
 
   @Test
   void S_16_aTransactionDeletesABoundedNumberOfKeys() throws Exception {
-    fill(StoreLimits.MAX_TXN_DELETES + 1);
+    fill(FormatLimits.FORMER.txnDeletes() + 1);
     Step half = new Step.Delete(KeyRange.startingWith(Bytes.utf8("k1")), /* previous= */ false);
     Step all = new Step.Delete(ALL, /* previous= */ false);
     assertThat(apply(List.of(half, all))).isEqualTo(Outcome.Refused.TOO_LARGE);
-    assertThat(store.size()).isEqualTo(StoreLimits.MAX_TXN_DELETES + 1);
+    assertThat(store.size()).isEqualTo(FormatLimits.FORMER.txnDeletes() + 1);
     assertThat(apply(List.of(half))).isInstanceOf(Outcome.NestedTxn.class);
     assertThat(apply(List.of(all))).isInstanceOf(Outcome.NestedTxn.class);
     assertThat(store.size()).isZero();
@@ -73,7 +73,7 @@ final class NestedTransactionsTest {
   @Test
   void S_16_theLongestResultFitsIntoAMessageBetweenNodes() throws Exception {
     fill(StoreLimits.MAX_READ_ROWS);
-    Bytes value = Bytes.wrap(new byte[StoreLimits.MAX_VALUE_BYTES]);
+    Bytes value = Bytes.wrap(new byte[1 << 20]);
     for (int i = 0; i < 3; i++) {
       apply(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k-" + i), value));
     }

@@ -84,7 +84,7 @@ final class RandomCommands {
       case 0 ->
           random.nextInt(20) == 0
               ? new StoreCommand.SkipLeaseIds(random.nextLong() >>> 1)
-              : new StoreCommand.LeaseGrant(origin, 1_000 + random.nextInt(9_000));
+              : new StoreCommand.LeaseGrant(origin, ttlMs());
       case 1 ->
           random.nextInt(3) == 0
               ? new StoreCommand.LeaseRevoke(origin, lease(model))
@@ -97,6 +97,12 @@ final class RandomCommands {
       }
       default -> txn(origin, model);
     };
+  }
+
+  /** Seldom one that only format 5 takes. */
+  private long ttlMs() {
+    int ms = 1_000 + random.nextInt(9_000);
+    return ms % 100 == 0 ? StoreLimits.MAX_LEASE_TTL_MS - ms : ms;
   }
 
   /** Mostly one that there is; 0 seldom. */

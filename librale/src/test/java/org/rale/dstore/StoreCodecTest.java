@@ -236,17 +236,17 @@ final class StoreCodecTest {
   @Test
   void aNewerFormatIsRefusedWithWordsThatSaySo() {
     byte[] command = StoreCodec.encode(COMMANDS.get(0)).toByteArray();
-    command[0] = 5;
+    command[0] = 6;
     assertThatThrownBy(() -> StoreCodec.decode(Bytes.wrap(command)))
         .isInstanceOf(MalformedException.class)
         .hasMessage(
-            "a command in format 5, newer than format 4 of this program:"
+            "a command in format 6, newer than format 5 of this program:"
                 + " update the program on this node");
     byte[] outcome = OutcomeCodec.encode(OUTCOMES.get(0)).toByteArray();
     outcome[0] = (byte) 200;
     assertThatThrownBy(() -> OutcomeCodec.decode(Bytes.wrap(outcome)))
         .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("an outcome in format 200, newer than format 4");
+        .hasMessageContaining("an outcome in format 200, newer than format 5");
   }
 
   @Test
@@ -258,7 +258,7 @@ final class StoreCodecTest {
     refuses(
         new StoreCommand.Put(
             Origin.NONE, KEY, Bytes.wrap(new byte[StoreLimits.MAX_VALUE_BYTES + 1])),
-        "a value of 1048577 bytes");
+        "a value of 1572865 bytes");
     refuses(new StoreCommand.CompareAndSet(Origin.NONE, KEY, -1, VALUE), "expected revision");
     refuses(new StoreCommand.Delete(new Origin(1, 1, 0, 0, false, 0), KEY), "sequence of 0");
     refuses(new StoreCommand.Delete(new Origin(1, 1, -1, 0, false, 0), KEY), "negative sequence");

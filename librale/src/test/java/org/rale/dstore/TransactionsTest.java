@@ -183,7 +183,7 @@ final class TransactionsTest {
     Bytes half = Bytes.wrap(new byte[StoreLimits.MAX_TXN_BYTES / 2]);
     List<TxnOp> wide = List.of(new TxnOp.Put(A, half, 0), new TxnOp.Put(B, half, 0));
     assertThat(txn(List.of(), wide, List.of()).fault())
-        .isEqualTo("1049650 bytes, more than 1049600");
+        .isEqualTo("1703986 bytes, more than 1703936");
   }
 
   @Test
@@ -196,6 +196,7 @@ final class TransactionsTest {
       then.add(new TxnOp.Put(Bytes.utf8("k" + i), ONE, Long.MAX_VALUE));
       otherwise.add(new TxnOp.Put(Bytes.utf8("k" + i), ONE, Long.MAX_VALUE));
     }
+    then.set(1, new TxnOp.Put(Bytes.utf8("k1"), Bytes.wrap(new byte[1 << 20]), 7));
     Origin origin = new Origin(1, 2, 3, 2, true, Long.MAX_VALUE);
     long used = new StoreCommand.Txn(origin, compares, then, otherwise).payloadBytes();
     Bytes rest = Bytes.wrap(new byte[(int) (StoreLimits.MAX_TXN_BYTES - used) + 1]);

@@ -139,7 +139,7 @@ final class TransactionProtocolTest {
         arguments("LEASE GRANT ten", "the ttl is not a number of seconds: 'ten'"),
         arguments("LEASE GRANT 1.", "the ttl is not a number of seconds: '1.'"),
         arguments("LEASE GRANT 0.999", "the ttl is out of range: 0.999 s"),
-        arguments("LEASE GRANT 86400.001", "the ttl is out of range: 86400.001 s"),
+        arguments("LEASE GRANT 9000000000.001", "the ttl is out of range: 9000000000.001 s"),
         arguments("LEASE GRANT 10 s", "LEASE GRANT does not take 's'"),
         arguments("LEASE KEEPALIVE", "LEASE KEEPALIVE requires a lease"),
         arguments("LEASE REVOKE x", "the lease is not a number: 'x'"),

@@ -2,9 +2,11 @@ package org.rale.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
+import org.rale.dstore.KeyRange;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Step;
 import org.rale.dstore.StoreCommand;
@@ -116,6 +118,82 @@ final class PeerFormatsTest {
     assertThat(node.aboutLeases(3, LeaseMessage.Summary.class))
         .singleElement()
         .satisfies(summary -> assertThat(summary.renewals()).hasSize(1));
+  }
+
+  private static Request longValue() {
+    Bytes value = Bytes.wrap(new byte[(1 << 20) + 1]);
+    return new Request.Change(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), value));
+  }
+
+  @Test
+  void aLongValueOrLeaseWaitsForTheLastUpdateAndItsRefusalNamesThatMember() {
+    HandDriven node = HandDriven.inCluster().leading();
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
+    Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 86_400_001));
+    for (Request request : List.of(longValue(), grant)) {
+      refused(
+          node.answer(node.submit(request)),
+          ErrorCode.NOT_SUPPORTED,
+          "until every member is updated (node 3 runs an older program)");
+    }
+    assertThat(node.replica().raftStatus().lastIndex()).isEqualTo(last);
+
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE));
+    assertThat(commit(node, node.submit(longValue()))).isInstanceOf(Response.Stored.class);
+    last++;
+    Response.LeaseGranted granted = (Response.LeaseGranted) commitAndNote(node, node.submit(grant));
+    assertThat(granted.lease()).as("ids are skipped in format 5 too").isGreaterThan(1L << 44);
+  }
+
+  @Test
+  void anOlderLeaderIsNotSentALongValue() {
+    HandDriven node =
+        HandDriven.inCluster().speaking(HandshakeCodec.FORMAT_5_SINCE - 1).following();
+    refused(node.answer(node.submit(longValue())), ErrorCode.NOT_SUPPORTED, "member is updated");
+    assertThat(node.forwards(2)).isEmpty();
+  }
+
+  private void fill(HandDriven node, int transactions) {
+    for (int i = 0; i < transactions; i++) {
+      List<Step> puts = new ArrayList<>();
+      while (puts.size() < 128) {
+        puts.add(new Step.Put(Bytes.utf8("k" + i + "/" + puts.size()), 0, Bytes.EMPTY, false));
+      }
+      commit(node, node.submit(nested(puts)));
+    }
+  }
+
+  private static Request nested(List<Step> steps) {
+    return new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(steps)));
+  }
+
+  @Test
+  void S_16_aLongDeletionWaitsForTheLastUpdateAndThenTakesSeveralTurns() {
+    HandDriven node = HandDriven.inCluster().leading();
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
+    fill(node, 100);
+    Request delete = nested(List.of(new Step.Delete(KeyRange.ALL, false)));
+    refused(
+        commit(node, node.submit(delete)),
+        ErrorCode.VALUE_TOO_LARGE,
+        "node 3 runs an older program");
+
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE));
+    long deleted = node.submit(delete);
+    long stored = node.put("later", "", Origin.NONE);
+    last += 2;
+    assertThat(commit(node, deleted)).isInstanceOf(Response.NestedTxn.class);
+    long read = node.submit(new Request.Get(Bytes.utf8("k99/99"), /* local= */ true));
+    node.submit(new Request.Status());
+    assertThat(node.replica().metrics().keys()).isPositive();
+    assertThat(node.answer(read)).isNull();
+    assertThat(node.answer(stored)).isNull();
+
+    while (node.replica().isBehind()) {
+      node.turn();
+    }
+    refused(node.answer(read), ErrorCode.KEY_NOT_FOUND, "k99/99");
+    assertThat(node.answer(stored)).isInstanceOf(Response.Stored.class);
   }
 
   @Test

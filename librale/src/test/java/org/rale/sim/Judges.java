@@ -52,7 +52,8 @@ final class Judges {
 
   void afterTurn(Life life, RaftStatus before) {
     RaftStatus status = life.status();
-    long hash = life.replica().stateHash();
+    boolean applying = life.replica().isApplying();
+    long hash = applying ? 0 : life.replica().stateHash();
     world.trace.mix(life.id());
     world.trace.mix(status.term());
     world.trace.mix(status.commitIndex());
@@ -65,7 +66,11 @@ final class Judges {
     appends.look(life, before, status);
     indexes.look(life, before, status);
     applied.look(life, status);
-    states.look(life, status, hash, reference.revisionAt(status.appliedIndex()));
+    if (applying) {
+      world.saw(Seen.DELETING_LEFT);
+    } else {
+      states.look(life, status, hash, reference.revisionAt(status.appliedIndex()));
+    }
     completeness.look(life, status, applied);
     majorities.look(life, before, status);
     matches.look(life, status);

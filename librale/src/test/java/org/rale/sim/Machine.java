@@ -129,6 +129,26 @@ final class Machine {
     config = config.withHeap(limits);
   }
 
+  /** From its next start on, it has room for requests with the longest values. */
+  void admitLongRequests() {
+    config =
+        new ReplicaConfig(
+            config.self(),
+            config.raft(),
+            config.tickMs(),
+            config.maxSizeBytes(),
+            config.maxOperations(),
+            4 << 20,
+            config.rewrite(),
+            config.history(),
+            config.applyBytesATurn(),
+            config.readBytesATurn(),
+            config.fairness(),
+            128 << 10,
+            config.founders(),
+            config.heap());
+  }
+
   boolean isFounder() {
     return !config.founders().isEmpty();
   }

@@ -64,8 +64,17 @@ final class Network {
 
   /** All nodes are updated to this release, and link again. */
   private void update() {
-    world.trace.add("all nodes speak the newest version");
-    version = HandshakeCodec.VERSION;
+    relink(HandshakeCodec.VERSION);
+  }
+
+  int version() {
+    return version;
+  }
+
+  /** All nodes link again, with this version of the protocol. */
+  void relink(int ofLinks) {
+    world.trace.add("all nodes speak version", ofLinks);
+    version = ofLinks;
     List.copyOf(links.values()).forEach(Link::close);
   }
 

@@ -174,6 +174,11 @@ final class Reference {
     return revisions.getOrDefault(index, 0L);
   }
 
+  /** Whether a command of format 5 was applied. */
+  boolean hasLargeLimits() {
+    return model.hasLargeLimits();
+  }
+
   /** The revision of the last COMPACT; 0: there was none. */
   long compacted() {
     return compacted;

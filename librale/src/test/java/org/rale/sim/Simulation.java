@@ -137,7 +137,9 @@ final class Simulation {
     successor.judge();
     if (!new SlowMachines(seed, world).judge() && !new AbandonedLease(seed, world).judge()) {
       farNodes.judge();
-      new SmallHeaps(seed, world).judge();
+      if (!new SmallHeaps(seed, world).judge()) {
+        new LargeLimits(seed, world).judge();
+      }
     }
     return new Result(
         world.trace.hash(),

@@ -39,9 +39,10 @@ final class SmallHeaps {
     this.dice = new Dice(seed ^ SALT);
   }
 
-  void judge() {
+  /** Returns whether this run has small heaps. */
+  boolean judge() {
     if (!dice.chance(0.15) || world.plan.maxSizeBytes() != 0 || !world.isComplete(3)) {
-      return;
+      return false;
     }
     world.saw(Seen.SMALL_HEAPS);
     world.network.mend();
@@ -74,6 +75,7 @@ final class SmallHeaps {
                         .distinct()
                         .count()
                     == 1);
+    return true;
   }
 
   /** Keeps the writers busy. Returns whether a write was refused that really does not fit. */

@@ -85,13 +85,19 @@ final class WireSamples {
         () -> new PeerMessage.Parting(any(Handshake.Refusal.values()), text()));
   }
 
+  /** Half of them are too high for milliseconds. */
+  private long ageMs() {
+    long count = count();
+    return count % 2 == 0 ? count : 1_000 * Math.max(count, 2_147_484);
+  }
+
   private LeaseMessage leaseMessage() {
     long term = position();
     List<LeaseMessage.Renewal> renewals =
         Stream.generate(
                 () ->
                     new LeaseMessage.Renewal(
-                        position(), Math.min(term, position()), position(), count()))
+                        position(), Math.min(term, position()), position(), ageMs()))
             .limit(random.nextInt(4))
             .toList();
     List<Long> leases = renewals.stream().map(LeaseMessage.Renewal::lease).toList();

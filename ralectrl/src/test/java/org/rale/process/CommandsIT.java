@@ -289,7 +289,7 @@ class CommandsIT {
     String longKey = "k".repeat(1025);
     assertThat(json("{\"command\":\"GET\",\"key\":\"" + longKey + "\"}").get("code").textValue())
         .isEqualTo("KEY_TOO_LONG");
-    String longValue = "v".repeat((1 << 20) + 1);
+    String longValue = "v".repeat((3 << 19) + 1);
     assertThat(
             json("{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"" + longValue + "\"}")
                 .get("code")

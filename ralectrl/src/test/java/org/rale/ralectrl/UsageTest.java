@@ -111,9 +111,9 @@ class UsageTest {
             + " or list|Try \"ralectrl HELP LEASE\".",
         "LEASE grant|LEASE: expected 1 TTL after grant, got 0|Try \"ralectrl HELP LEASE\".",
         "LEASE grant 0.9|invalid value for TTL: \"0.9\"|Use a number of seconds from 1 to"
-            + " 86400, for example 2 or 1.5.",
-        "LEASE grant 86401|invalid value for TTL: \"86401\"|Use a number of seconds from 1 to"
-            + " 86400, for example 2 or 1.5.",
+            + " 9000000000, for example 2 or 1.5.",
+        "LOCK k --ttl 86401 -- true|invalid value for --ttl: \"86401\"|Use a number of seconds from"
+            + " 1 to 86400, for example 2 or 1.5.",
         "LEASE revoke x|invalid value for LEASE: \"x\"|Use an integer of at least 1.",
         "LEASE keepalive 1 2|LEASE: expected 1 LEASE after keepalive, got 2|Try \"ralectrl"
             + " HELP LEASE\".",
@@ -134,8 +134,8 @@ class UsageTest {
         "BENCH mix --reads 101|invalid value for --reads: \"101\"|Use an integer from 0 to 100.",
         "BENCH put --connections 65|BENCH: 65 connections need at least as many outstanding"
             + " requests|Try \"ralectrl HELP BENCH\".",
-        "BENCH put --value-size 1048577|invalid value for --value-size: \"1048577\"|Use an"
-            + " integer from 1 to 1048576.",
+        "BENCH put --value-size 1572865|invalid value for --value-size: \"1572865\"|Use an"
+            + " integer from 1 to 1572864.",
         "BENCH put --keys 0|invalid value for --keys: \"0\"|Use an integer from 1 to 100000000.",
         "BENCH put --warm-up x|invalid value for --warm-up: \"x\"|Use a number of seconds"
             + " from 0.001 to 3600, for example 2 or 0.5.",

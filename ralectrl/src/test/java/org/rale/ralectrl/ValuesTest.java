@@ -39,18 +39,19 @@ class ValuesTest {
 
   @Test
   void aValueOfTheGreatestSizeIsSent() throws IOException {
-    assertThat(put(new byte[1 << 20])).hasSize(1 << 20);
+    byte[] text = "v".repeat(3 << 19).getBytes(StandardCharsets.US_ASCII);
+    assertThat(put(text)).hasSize(3 << 19);
   }
 
   @Test
   void aLargerValueIsRefusedBeforeItIsSent() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(STORED))) {
       new Program()
-          .reading(new byte[(1 << 20) + 1])
+          .reading(new byte[(3 << 19) + 1])
           .run("-s", server.address(), "PUT", "k", "-")
           .failed(
               1,
-              "ralectrl: error: the value has more than 1048576 bytes\nralectrl: hint: This"
+              "ralectrl: error: the value has more than 1572864 bytes\nralectrl: hint: This"
                   + " is the highest limit that max_value_size can set.\n");
       assertThat(server.requests()).isEmpty();
     }

@@ -8,6 +8,7 @@ import org.rale.RaleConfig;
 import org.rale.Transport;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.replica.ClusterView;
+import org.rale.request.Limits;
 import org.rale.wire.PeerMessage;
 
 /** A cluster of one node without a network, for tests of what stands in front of a node. */
@@ -30,7 +31,7 @@ public final class LoneNode {
             1,
             directory,
             0,
-            1 << 20,
+            Limits.MAX_VALUE_BYTES,
             RewriteLimits.DEFAULT,
             150,
             300,

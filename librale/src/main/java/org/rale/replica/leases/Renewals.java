@@ -38,6 +38,7 @@ public final class Renewals {
   private final int tickMs;
   private final Map<Long, Known> byLease = new HashMap<>();
   private long now;
+  private long maxAgeMs = Integer.MAX_VALUE;
 
   /** These three are explained in {@link LeaseMessage.Report}. */
   private long completeBefore;
@@ -61,6 +62,11 @@ public final class Renewals {
   /** A reading of the clock that is not before anything that has happened so far. */
   public long nextTick() {
     return now + 1;
+  }
+
+  /** Lets messages tell of ages above 24 days, which only nodes that know format 5 can read. */
+  public void allowLongAges() {
+    maxAgeMs = Renewal.MAX_AGE_MS;
   }
 
   /** Moves the clock by ticks that have really passed. */
@@ -142,8 +148,8 @@ public final class Renewals {
     List<Renewal> all = new ArrayList<>(byLease.size());
     byLease.forEach(
         (lease, known) -> {
-          long ageMs = Math.min(Integer.MAX_VALUE, Math.max(0, now - known.tick()) * tickMs);
-          all.add(new Renewal(lease, known.term(), known.number(), (int) ageMs));
+          long ageMs = Math.min(maxAgeMs, Math.max(0, now - known.tick()) * tickMs);
+          all.add(new Renewal(lease, known.term(), known.number(), ageMs));
         });
     return all;
   }

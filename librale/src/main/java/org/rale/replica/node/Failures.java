@@ -234,8 +234,12 @@ public final class Failures {
             "LEASE REVOKE unused leases, or attach several keys to one lease")
         : Failed.of(
             ErrorCode.LEASE_LIMIT,
-            "lease " + lease + " has the maximum number of keys, " + StoreLimits.MAX_LEASE_KEYS,
-            "use another lease for further keys");
+            "lease " + lease + " has no room for more keys",
+            "use another lease: each takes "
+                + StoreLimits.MAX_LEASE_KEYS
+                + " keys, of "
+                + (StoreLimits.MAX_LEASE_KEY_BYTES >> 20)
+                + " MiB in all");
   }
 
   /**

@@ -113,6 +113,14 @@ public final class NodeContext {
     return store;
   }
 
+  /**
+   * Whether the table lacks changes that Raft counts as applied, because an entry deletes more keys
+   * than a turn has time for.
+   */
+  public boolean isApplying() {
+    return store.isUnfinished() || store.appliedIndex() < raft.appliedIndex();
+  }
+
   public void replaceStore(DStore other) {
     heap.storeReplaced();
     store = other;

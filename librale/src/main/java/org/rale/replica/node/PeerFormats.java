@@ -1,8 +1,13 @@
 package org.rale.replica.node;
 
 import org.jspecify.annotations.Nullable;
+import org.rale.dstore.DStore;
+import org.rale.dstore.FormatLimits;
+import org.rale.dstore.Origin;
+import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
+import org.rale.raft.Input;
 import org.rale.raft.Member;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -20,6 +25,12 @@ import org.rale.wire.HandshakeCodec;
  * whichever nodes are linked.
  */
 public final class PeerFormats {
+  /** The token of the leader's own proposals. No request waits for their result. */
+  private static final long OWN_TOKEN = Long.MAX_VALUE;
+
+  /** Each key that a command puts takes at least this many bytes of it. */
+  private static final int SHORTEST_PUT_BYTES = 16;
+
   private final NodeContext context;
 
   /** The term in which this leader proposed a command of {@link #proposedFormat}. */
@@ -38,8 +49,49 @@ public final class PeerFormats {
     proposedInTerm = context.raft().term();
   }
 
+  /** Proposes a command that no client has sent. */
+  public void proposeOwn(StoreCommand command) {
+    proposes(command);
+    context.ask(new Input.Propose(OWN_TOKEN, StoreCodec.encode(command)));
+  }
+
+  /**
+   * Moves the table to format 5 ahead of a change that may put more keys on a lease, or delete more
+   * keys, than the former limits allow. It does nothing while a member lacks that format.
+   */
+  public void raiseLimitsFor(Request.Change change) {
+    DStore store = context.store();
+    if (Math.max(store.format(), proposedFormat()) >= StoreCodec.FORMAT_5) {
+      return;
+    }
+    long keys =
+        store.size() + (context.raft().unappliedBytes() + change.bytes()) / SHORTEST_PUT_BYTES;
+    boolean needed =
+        (keys > FormatLimits.FORMER.leaseKeys() && store.leaseCount() > 0)
+            || (keys > FormatLimits.FORMER.txnDeletes() && change.coversRange());
+    if (needed && context.raft().refusal() == null && allows(StoreCodec.FORMAT_5)) {
+      proposeOwn(new StoreCommand.Advance(Origin.NONE, 0));
+    }
+  }
+
+  /**
+   * Names the member that keeps the former limits in force, if the table has refused a request for
+   * one of them; else returns null.
+   */
+  public @Nullable Failed explain(Request request, Outcome outcome) {
+    boolean ofLease = outcome instanceof Outcome.LeaseLimit limit && limit.lease() != 0;
+    boolean ofRange =
+        outcome == Outcome.Refused.TOO_LARGE
+            && request.coversRange()
+            && context.store().size() > FormatLimits.FORMER.txnDeletes();
+    Failed older = ofLease || ofRange ? refusal(StoreCodec.FORMAT_5) : null;
+    return older == null
+        ? null
+        : older.forFormerLimits(ofLease ? ErrorCode.LEASE_LIMIT : ErrorCode.VALUE_TOO_LARGE);
+  }
+
   /** The highest format of the commands that this leader proposed in its term; 0: none. */
-  public int proposedFormat() {
+  private int proposedFormat() {
     return proposedInTerm == context.raft().term() ? proposedFormat : 0;
   }
 
@@ -75,7 +127,15 @@ public final class PeerFormats {
 
   /** Why this leader can't take the request; null if it can. */
   public @Nullable Failed refusal(Request request) {
-    return refusal(formatOf(request));
+    return worded(request, refusal(formatOf(request)));
+  }
+
+  private static @Nullable Failed worded(Request request, @Nullable Failed refusal) {
+    return refusal != null
+            && request instanceof Request.Change change
+            && !FormatLimits.FORMER.admit(change.command())
+        ? refusal.forFormerLimits(refusal.code())
+        : refusal;
   }
 
   private @Nullable Failed refusal(int format) {
@@ -98,7 +158,9 @@ public final class PeerFormats {
    */
   public @Nullable Failed refusalToForward(Request request, int leader) {
     int version = context.links.lastVersion(leader);
-    return version < versionFor(formatOf(request)) ? refusal(leader, version) : null;
+    return version < versionFor(formatOf(request))
+        ? worded(request, refusal(leader, version))
+        : null;
   }
 
   private static int formatOf(Request request) {

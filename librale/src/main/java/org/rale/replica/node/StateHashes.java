@@ -3,6 +3,7 @@ package org.rale.replica.node;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.TreeMap;
+import org.rale.dstore.DStore;
 
 /**
  * Compares this node's table with the leader's at equal indexes (S-19). Applying is deterministic,
@@ -17,6 +18,20 @@ public final class StateHashes {
   private final TreeMap<Long, Long> own = new TreeMap<>();
   private final TreeMap<Long, Long> leadersHashes = new TreeMap<>();
   private boolean differs;
+  private Point beforeBatch = new Point(0, 0);
+
+  /** The hash of the table at an index. */
+  public record Point(long index, long hash) {}
+
+  /** Takes note of the table before entries are applied, which may take several turns. */
+  public void beforeBatch(DStore store) {
+    beforeBatch = latest(store);
+  }
+
+  /** Returns the latest hash that is known without waiting for the end of a long deletion. */
+  public Point latest(DStore store) {
+    return store.isUnfinished() ? beforeBatch : new Point(store.appliedIndex(), store.stateHash());
+  }
 
   public boolean differs() {
     return differs;

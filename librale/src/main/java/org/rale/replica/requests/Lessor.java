@@ -8,7 +8,6 @@ import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
 import org.rale.raft.Entry;
-import org.rale.raft.Input;
 import org.rale.replica.leases.Announcements;
 import org.rale.replica.leases.Deadlines;
 import org.rale.replica.leases.Recollection;
@@ -64,12 +63,6 @@ import org.rale.wire.PeerMessage;
  * but the table.
  */
 public final class Lessor {
-  /**
-   * The token of this class's proposals. Nobody waits for their result: either the lease is gone,
-   * or its end is proposed again.
-   */
-  private static final long TOKEN = Long.MAX_VALUE;
-
   /** A GRANT or KEEPALIVE that waits for a majority to note its renewal. */
   private record Waiting(Operation operation, long lease) {}
 
@@ -92,6 +85,7 @@ public final class Lessor {
   private final List<Waiting> next = new ArrayList<>();
 
   private @Nullable Tenure tenure;
+  private long skippedInTerm;
 
   /** Not null while a new leader collects the renewals of former ones. */
   private @Nullable Recollection recollection;
@@ -105,10 +99,11 @@ public final class Lessor {
 
   /** Proposes {@link StoreCommand.SkipLeaseIds}, once in a term, if all members know it. */
   void skipIds() {
-    if (formats.proposedFormat() < StoreCodec.LEASE_IDS_FORMAT
+    if (skippedInTerm != context.raft().term()
         && context.raft().refusal() == null
         && formats.allows(StoreCodec.LEASE_IDS_FORMAT)) {
-      propose(new StoreCommand.SkipLeaseIds(context.random.nextLong() >>> 1));
+      skippedInTerm = context.raft().term();
+      formats.proposeOwn(new StoreCommand.SkipLeaseIds(context.random.nextLong() >>> 1));
     }
   }
 
@@ -266,6 +261,9 @@ public final class Lessor {
 
   /** Ends a turn: handles its messages, announces its renewals, and answers what was noted. */
   public void advance() {
+    if (context.store().format() >= StoreCodec.FORMAT_5) {
+      renewals.allowLongAges();
+    }
     Tenure open = open();
     received.forEach(each -> handle(open, each.from(), each.message()));
     received.clear();
@@ -328,7 +326,7 @@ public final class Lessor {
     if (!sharesRenewals() && context.store().leaseCount() > 0) {
       skipIds();
     }
-    open.deadlines().expire(lease -> propose(new StoreCommand.LeaseExpire(lease)));
+    open.deadlines().expire(lease -> formats.proposeOwn(new StoreCommand.LeaseExpire(lease)));
   }
 
   /**
@@ -383,10 +381,5 @@ public final class Lessor {
     next.clear();
     tenure = null;
     recollection = null;
-  }
-
-  private void propose(StoreCommand command) {
-    formats.proposes(command);
-    context.ask(new Input.Propose(TOKEN, StoreCodec.encode(command)));
   }
 }

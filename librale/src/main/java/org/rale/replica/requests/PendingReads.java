@@ -8,6 +8,7 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.Item;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Outcome;
+import org.rale.dstore.ReadLimits;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
 import org.rale.dstore.StoreCommand;
@@ -42,6 +43,7 @@ public final class PendingReads {
   private final Lessor leases;
   private final KeyWatches watches;
   private final Backups backups;
+  private final ReadLimits readLimits;
 
   private final PriorityQueue<Operation> readable =
       new PriorityQueue<>(
@@ -55,6 +57,7 @@ public final class PendingReads {
     this.leases = leases;
     this.watches = watches;
     this.backups = new Backups(context);
+    this.readLimits = ReadLimits.beside(context.config.heap().tableBytes());
   }
 
   /** Asks Raft for the read index of the read. */
@@ -148,7 +151,7 @@ public final class PendingReads {
   public static boolean isLocal(Request request) {
     return Backups.isLocal(request)
         || (request instanceof Request.Read read && read.local())
-        || (request instanceof Request.Get get && get.local() && get.at() != 0);
+        || (request instanceof Request.Get get && get.local());
   }
 
   /** How many changes had to be undone for the read. */
@@ -232,7 +235,7 @@ public final class PendingReads {
 
   /** The answer to a READ from what this node has applied. */
   public Response read(Request.Read read) {
-    return Responses.of(read, context.store().read(read.txn()));
+    return Responses.of(read, context.store().read(read.txn(), readLimits));
   }
 
   private Response keys(Request.Keys request) {

@@ -57,7 +57,7 @@ public final class Proposals {
 
   /** Asks Raft to append the change to the log, unless it has to be refused or has to wait. */
   public void propose(Operation operation, Request.Change change) {
-    if (sizeLimit.mustWait()) {
+    if (sizeLimit.mustWait(change.command())) {
       operations.park(operation, false);
       return;
     }
@@ -72,6 +72,7 @@ public final class Proposals {
     if (change.command() instanceof StoreCommand.LeaseGrant) {
       lessor.skipIds();
     }
+    formats.raiseLimitsFor(change);
     Refusal busy = context.raft().refusal();
     if (busy == null && sizeLimit.isLogFull(change.bytes())) {
       busy = Refusal.OVERLOADED;
@@ -152,7 +153,8 @@ public final class Proposals {
                 && change.command() instanceof StoreCommand.NestedTxn nested
             ? context.store().recall(nested, applied)
             : outcome;
-    return Responses.of(operation.request(), whole);
+    Response former = formats.explain(operation.request(), whole);
+    return former == null ? Responses.of(operation.request(), whole) : former;
   }
 
   /**

@@ -88,9 +88,7 @@ public final class Responses {
     long bytes = 0;
     for (StepResult result : branch.results()) {
       if (result instanceof StepResult.Found found) {
-        for (StepResult.KeyItem each : found.items()) {
-          bytes += PART_BYTES + each.key().length() + bytes(each.item());
-        }
+        bytes += (long) PART_BYTES * found.items().size() + found.bytes();
       } else if (result instanceof StepResult.Branch inner) {
         bytes += bytes(inner);
       }
@@ -99,12 +97,15 @@ public final class Responses {
   }
 
   /**
-   * About the size of what a transaction read or of a list of leases, in bytes; 0 for other
-   * responses.
+   * About the size of what a transaction read or of a list of leases or of their keys, in bytes; 0
+   * for other responses.
    */
   static long bytes(Response response) {
     if (response instanceof Response.LeaseList list) {
       return (long) PART_BYTES * list.leases().size();
+    }
+    if (response instanceof Response.LeaseTime time) {
+      return (long) PART_BYTES * time.keys().size();
     }
     if (response instanceof Response.NestedTxn txn) {
       return bytes(txn.result());

@@ -84,17 +84,16 @@ public final class SizeLimit {
    * add data are refused, so deletes always work.
    */
   public @Nullable Response refusal(StoreCommand command) {
+    // Looking up the old rows is slow, and is needed only near a limit.
+    long fullCost = growth(command, false).heap();
+    if (!isNearLimit(fullCost)) {
+      return null;
+    }
     long maxSize = context.config.maxSizeBytes();
     Capacity node = context.capacities.smallest();
     long unapplied = context.raft().unappliedBytes();
-    forgetApplied();
     long underWay = pendingHeapBytes;
     long used = node == null ? 0 : context.capacities.usedBytes(node);
-    // Looking up the old rows is slow, and is needed only near a limit.
-    long fullCost = growth(command, false).heap();
-    if (maxSize == 0 && (node == null || used + underWay + fullCost <= node.tableBytes())) {
-      return null;
-    }
     Growth growth = growth(command, true);
     long live = context.store().liveBytes();
     if (maxSize > 0 && growth.live() > 0 && live + unapplied + growth.live() > maxSize) {
@@ -105,6 +104,15 @@ public final class SizeLimit {
       return Failures.heapFull(what(command), added, used, underWay, node);
     }
     return null;
+  }
+
+  private boolean isNearLimit(long heapBytes) {
+    forgetApplied();
+    Capacity node = context.capacities.smallest();
+    return context.config.maxSizeBytes() != 0
+        || (node != null
+            && context.capacities.usedBytes(node) + pendingHeapBytes + heapBytes
+                > node.tableBytes());
   }
 
   /**
@@ -137,10 +145,14 @@ public final class SizeLimit {
   }
 
   /**
-   * Whether changes must wait until the entries of an earlier leader are applied, because those may
-   * fill the table.
+   * Whether the change must wait until earlier entries are applied: a long deletion, which may make
+   * room for it, or those of an earlier leader, which may fill the table.
    */
-  boolean mustWait() {
+  boolean mustWait(StoreCommand command) {
+    if (context.isApplying()) {
+      return isNearLimit(growth(command, false).heap())
+          || context.store().appliedIndex() < inheritedThrough;
+    }
     forgetApplied();
     Capacity node = context.capacities.smallest();
     return node != null

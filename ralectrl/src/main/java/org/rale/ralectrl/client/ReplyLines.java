@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class ReplyLines {
   /**
-   * Enough for 10,000 keys of 1,024 bytes, or a value of 1 MiB, even with each byte written as
+   * Enough for 10,000 keys of 1,024 bytes, or a value of 1.5 MiB, even with each byte written as
    * \\u00XX.
    */
   static final int MAX_LINE_BYTES = 64 << 20;

@@ -29,7 +29,7 @@ final class LeaseCommand implements Command {
         List.of(
             "A lease expires unless it is renewed. The keys that PUT --lease, CAS --lease or"
                 + " TXN attached to it are then deleted.",
-            "grant:     creates a lease of TTL seconds, 1 to 86400, and prints its ID.",
+            "grant:     creates a lease of TTL seconds, at least 1, and prints its ID.",
             "keepalive: renews the lease for its full TTL, from when the request is sent.",
             "revoke:    ends the lease now, deletes its keys, and prints their number.",
             "list:      lists all leases."),

@@ -102,7 +102,7 @@ final class LockCommand implements Command {
     String wait = arguments.text(WAIT);
     return new Lock.Plan(
         name,
-        ttl == null ? DEFAULT_TTL : Duration.ofMillis(ValueParser.ttlMs("--ttl", ttl)),
+        ttl == null ? DEFAULT_TTL : ValueParser.lockTtl("--ttl", ttl),
         wait == null ? Duration.ZERO : ValueParser.wait("--wait", wait),
         arguments.positions().subList(1, arguments.positions().size()));
   }

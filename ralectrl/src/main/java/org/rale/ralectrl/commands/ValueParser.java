@@ -2,6 +2,7 @@ package org.rale.ralectrl.commands;
 
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.StoreLimits;
@@ -21,6 +22,9 @@ final class ValueParser {
       BigDecimal.valueOf(StoreLimits.MIN_LEASE_TTL_MS / 1000);
   private static final BigDecimal LONGEST_TTL =
       BigDecimal.valueOf(StoreLimits.MAX_LEASE_TTL_MS / 1000);
+
+  /** A lock must end soon after its holder. */
+  private static final BigDecimal LONGEST_LOCK = BigDecimal.valueOf(86_400);
 
   private ValueParser() {}
 
@@ -101,17 +105,19 @@ final class ValueParser {
     return seconds(name, text, SHORTEST_SECONDS, LONGEST_SECONDS);
   }
 
-  /**
-   * Parses the ttl of a lease in seconds, with decimals, from a second to a day. Returns
-   * milliseconds.
-   */
+  /** Parses the ttl of a lock in seconds, with decimals, from a second to a day. */
+  static Duration lockTtl(String name, String text) throws Failure {
+    return seconds(name, text, SHORTEST_TTL, LONGEST_LOCK).truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  /** Parses the ttl of a lease in seconds, with decimals. Returns milliseconds. */
   static long ttlMs(String name, String text) throws Failure {
     return seconds(name, text, SHORTEST_TTL, LONGEST_TTL).toMillis();
   }
 
   /** Parses seconds, with decimals, from 0 to a day. */
   static Duration wait(String name, String text) throws Failure {
-    return seconds(name, text, BigDecimal.ZERO, LONGEST_TTL);
+    return seconds(name, text, BigDecimal.ZERO, LONGEST_LOCK);
   }
 
   private static Duration seconds(String name, String text, BigDecimal min, BigDecimal max)

@@ -163,7 +163,7 @@ final class ConfigKeys {
       DATA.define(
           "max_value_size",
           Kinds.size(1, Limits.MAX_VALUE_BYTES),
-          "1MB",
+          "1536kB",
           "The maximum size of a value.");
   static final ConfigKey<Long> REWRITE_MIN_SIZE =
       DATA.define(

@@ -22,7 +22,7 @@ import org.rale.raled.security.SecuritySettings;
  * @param founders empty if the cluster is founded by ADD
  * @param dataDirectory like all paths, relative to the working directory
  * @param maxSizeBytes 0 means that only the heap limits the data
- * @param maxValueBytes 1 to 1 MiB
+ * @param maxValueBytes 1 to 1.5 MiB
  * @param rewrite when {@code cluster.db} is rewritten
  * @param maxConnections how many clients may be connected at a time, at least 1
  * @param keepAlive reloadable

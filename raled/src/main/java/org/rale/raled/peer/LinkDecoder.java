@@ -26,6 +26,10 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
   private byte[] buffer = new byte[INITIAL_BYTES];
   private int start;
   private int end;
+
+  /** The length of the message at {@link #start}, as far as it is known. */
+  private int needed;
+
   private boolean handshakeDone;
   private boolean malformed;
 
@@ -55,7 +59,7 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
   private boolean decodeNext(ChannelHandlerContext ctx)
       throws MalformedException, VersionException {
     int available = end - start;
-    int needed =
+    needed =
         handshakeDone
             ? LinkCodec.wanted(buffer, start, available)
             : HandshakeCodec.wanted(buffer, start, available);
@@ -81,7 +85,7 @@ final class LinkDecoder extends ChannelInboundHandlerAdapter {
       int capacity =
           unread + added <= buffer.length
               ? buffer.length
-              : Math.max(unread + added, buffer.length * 2);
+              : Math.max(unread + added, Math.min(buffer.length * 2, needed + MAX_IDLE_BYTES));
       byte[] next = capacity == buffer.length ? buffer : new byte[capacity];
       System.arraycopy(buffer, start, next, 0, unread);
       buffer = next;

@@ -12,7 +12,10 @@ import org.rale.request.Response.Failed;
 
 /** A request for the node, from its arrival to its reply. */
 final class NodeRequest implements RequestQueue.Job {
-  /** The pause before a read is repeated whose reply found no memory. */
+  /**
+   * The pause before a read is repeated whose reply found no memory. A millisecond is added for
+   * each MiB of the reply, so that long reads leave the node time for other work.
+   */
   private static final int RETRY_MS = 50;
 
   static final Failed QUEUE_FULL =
@@ -155,7 +158,7 @@ final class NodeRequest implements RequestQueue.Job {
       session.replyMemory.add(bytes);
       session.execute(() -> deliver(response, bytes));
     } else if (request.isRead()) {
-      session.loop().schedule(() -> sendUnlessLate(NO_MEMORY), RETRY_MS);
+      session.loop().schedule(() -> sendUnlessLate(NO_MEMORY), RETRY_MS + (int) (bytes >> 20));
     } else {
       answered(RESULT_DROPPED);
     }

@@ -51,7 +51,7 @@ public final class ReplySize {
         bytes += of(step);
       }
     } else if (result instanceof StepResult.Found found) {
-      bytes = ofRows(found.items());
+      bytes = (long) ROW_BYTES * found.items().size() + found.bytes();
     } else if (result instanceof StepResult.Deleted deleted) {
       bytes = ofRows(deleted.previous());
     } else if (result instanceof StepResult.Stored stored && stored.previous() != null) {

@@ -107,7 +107,7 @@ class ConfigKeysTest {
     "election_timeout_min, 10, 60000",
     "election_timeout_max, 20, 120000",
     "heartbeat_interval, 1, 30000",
-    "max_value_size, 1, 1048576",
+    "max_value_size, 1, 1572864",
     "max_size, 0, 1099511627776",
     "max_log_entries_per_request, 1, 1000000",
     "leadership_priority, 1, 10",

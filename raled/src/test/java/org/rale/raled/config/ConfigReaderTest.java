@@ -68,7 +68,7 @@ class ConfigReaderTest {
                 1,
                 Path.of("./db1"),
                 0,
-                1 << 20,
+                3 << 19,
                 RewriteLimits.DEFAULT,
                 150,
                 300,

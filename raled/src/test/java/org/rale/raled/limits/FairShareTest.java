@@ -140,7 +140,7 @@ final class FairShareTest {
     Request txn =
         new Request.Change(
             new StoreCommand.Txn(Origin.NONE, List.of(), List.of(new TxnOp.Get(key)), List.of()));
-    assertThat(window.weight(txn)).as("its reply may have 1 MiB").isEqualTo(33);
+    assertThat(window.weight(txn)).as("its reply may have 1.5 MiB").isEqualTo(49);
     assertThat(window.weight(new Request.WatchLeader(1, 1))).isZero();
   }
 

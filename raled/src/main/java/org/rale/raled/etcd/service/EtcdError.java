@@ -87,6 +87,9 @@ public enum EtcdError {
    * <p>Code UNAVAILABLE means that another node may do better.
    */
   public static Status of(Failed failed) {
+    if (failed.isForFormerLimits()) {
+      return NOT_CAPABLE.status().withDescription(NOT_CAPABLE.text + ": " + failed.text());
+    }
     return switch (failed.code()) {
       case KEY_TOO_LONG, VALUE_TOO_LARGE, LINE_TOO_LONG -> TOO_LARGE.status();
       case KEY_NOT_FOUND -> KEY_NOT_FOUND.status();
@@ -94,12 +97,12 @@ public enum EtcdError {
       case REVISION_TOO_OLD -> COMPACTED.status();
       case REVISION_IN_FUTURE -> FUTURE_REVISION.status();
       case STORE_FULL -> STORE_FULL.status();
-      case OVERLOADED, LEASE_LIMIT -> TOO_MANY_REQUESTS.status();
+      case OVERLOADED -> TOO_MANY_REQUESTS.status();
       case NO_LEADER, TIMEOUT, UNKNOWN_OUTCOME -> TIMED_OUT.status();
       case SHUTTING_DOWN, NOT_MEMBER -> STOPPED.status();
       case NOT_SUPPORTED -> NOT_CAPABLE.status();
       case BAD_REQUEST, UNKNOWN_COMMAND -> described(Code.INVALID_ARGUMENT, failed);
-      case REVISION_MISMATCH, MEMBERSHIP_REFUSED, NODE_UNREACHABLE ->
+      case LEASE_LIMIT, REVISION_MISMATCH, MEMBERSHIP_REFUSED, NODE_UNREACHABLE ->
           described(Code.FAILED_PRECONDITION, failed);
       case FORBIDDEN ->
           (failed.equals(Access.NOT_LOGGED_IN) ? USER_EMPTY : PERMISSION_DENIED).status();

@@ -16,17 +16,20 @@ final class KeyValues {
   }
 
   static KeyValue of(Bytes key, Item item) {
-    return withoutValue(key, item).toBuilder().setValue(string(item.value())).build();
+    return builder(key, item).setValue(string(item.value())).build();
   }
 
   static KeyValue withoutValue(Bytes key, Item item) {
+    return builder(key, item).build();
+  }
+
+  private static KeyValue.Builder builder(Bytes key, Item item) {
     return KeyValue.newBuilder()
         .setKey(string(key))
         .setCreateRevision(item.createdRevision())
         .setModRevision(item.revision())
         .setVersion(item.version())
-        .setLease(item.lease())
-        .build();
+        .setLease(item.lease());
   }
 
   /** Shares the bytes, which are immutable. */

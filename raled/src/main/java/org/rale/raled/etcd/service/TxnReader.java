@@ -92,7 +92,13 @@ final class TxnReader {
     } else if (request.getLimit() > 0 && !TxnWriter.needsAll(request)) {
       rows = Math.min(rows, request.getLimit());
     }
-    return new Step.Read(range, (int) rows, Math.max(0, request.getRevision()));
+    boolean needsValues =
+        !request.getKeysOnly() || request.getSortTarget() == RangeRequest.SortTarget.VALUE;
+    return new Step.Read(
+        range,
+        (int) rows,
+        Math.max(0, request.getRevision()),
+        needsValues ? Step.Extent.WHOLE : Step.Extent.KEYS);
   }
 
   static Step.Put put(PutRequest request) {

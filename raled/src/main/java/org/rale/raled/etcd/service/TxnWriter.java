@@ -1,6 +1,5 @@
 package org.rale.raled.etcd.service;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.rale.dstore.Item;
@@ -97,10 +96,13 @@ final class TxnWriter {
     if (!complete && (!limited || needsAll(request))) {
       throw EtcdError.TOO_LARGE.exception();
     }
-    List<KeyItem> items = new ArrayList<>(found.items());
-    items.removeIf(each -> !isWanted(request, each.item()));
+    List<KeyItem> items = found.items();
     if (needsAll(request)) {
-      items.sort(order(request));
+      items =
+          items.stream()
+              .filter(each -> isWanted(request, each.item()))
+              .sorted(order(request))
+              .toList();
     }
     int most = (int) Math.min(items.size(), limited ? request.getLimit() : items.size());
     for (KeyItem each : items.subList(0, most)) {

@@ -17,7 +17,6 @@ class EtcdErrorTest {
     "REVISION_TOO_OLD, 11, etcdserver: mvcc: required revision has been compacted",
     "STORE_FULL, 8, etcdserver: mvcc: database space exceeded",
     "OVERLOADED, 8, etcdserver: too many requests",
-    "LEASE_LIMIT, 8, etcdserver: too many requests",
     "NO_LEADER, 14, etcdserver: request timed out",
     "TIMEOUT, 14, etcdserver: request timed out",
     "UNKNOWN_OUTCOME, 14, etcdserver: request timed out",

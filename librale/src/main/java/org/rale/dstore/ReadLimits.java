@@ -1,0 +1,33 @@
+package org.rale.dstore;
+
+/**
+ * How much a read of whole ranges returns, over all its steps (S-16). The limits are not part of
+ * the replicated state.
+ *
+ * @param bytes the size of keys and values, with 40 bytes for each row
+ */
+public record ReadLimits(int rows, long bytes) {
+  /** The limits of a {@link Step.Extent#PAGE}, and the least that any node allows. */
+  public static final ReadLimits DEFAULT =
+      new ReadLimits(StoreLimits.MAX_READ_ROWS, StoreLimits.MAX_READ_BYTES);
+
+  /** A turn collects this many rows in some ten milliseconds. */
+  private static final int MOST_ROWS = 1_000_000;
+
+  /** Well below the 2 GiB that a message of gRPC can have. */
+  private static final long MOST_BYTES = 1L << 30;
+
+  /** The objects that a row needs on its way to a client, which share its key and value. */
+  private static final int ROW_BYTES = 256;
+
+  /**
+   * Returns limits with which a reply takes no more memory than a copy of the table.
+   *
+   * @param tableBytes the most memory that this node's table may take
+   */
+  public static ReadLimits beside(long tableBytes) {
+    return new ReadLimits(
+        (int) Math.max(DEFAULT.rows, Math.min(MOST_ROWS, tableBytes / ROW_BYTES)),
+        Math.max(DEFAULT.bytes, Math.min(MOST_BYTES, tableBytes)));
+  }
+}
