@@ -7,6 +7,7 @@
 lab_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 lab_bin=${RALE_PG_BIN:-/usr/lib/postgresql/15/bin}
 lab_ttl=10
+lab_heap=96m
 # The nodes with PostgreSQL; one that has none is a witness.
 lab_servers='1 2 3'
 lab_work=
@@ -137,7 +138,7 @@ lab_full() {
 lab_room() { mount -o remount,size=4g "$lab_work/n$1/pg"; }
 
 lab_raled() {
-  (RALE_JAVA_OPTS=-Xmx96m lab_as "$1" setsid "$lab_root/scripts/raled" --config "$lab_work/n$1/raled.conf" \
+  (RALE_JAVA_OPTS=-Xmx$lab_heap lab_as "$1" setsid "$lab_root/scripts/raled" --config "$lab_work/n$1/raled.conf" \
     --pid-file "$lab_work/n$1/raled.pid") >>"$lab_work/n$1/raled.log" 2>&1 3>&- </dev/null &
   raled_pid[$1]=$!
   disown
