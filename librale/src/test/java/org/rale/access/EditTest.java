@@ -173,7 +173,7 @@ final class EditTest {
             "",
             "x",
             "{}",
-            "{\"rale_users\":2}",
+            "{\"rale_users\":3}",
             "{\"rale_users\":1,\"users\":7}",
             new String(UsersFormat.write(Users.NONE).toByteArray(), UTF_8)
                 .replace(

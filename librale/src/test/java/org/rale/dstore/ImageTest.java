@@ -234,11 +234,11 @@ final class ImageTest {
   @Test
   void aNewerFormatIsRefusedWithWordsThatSaySo() {
     byte[] newer = pieces.get(0).toByteArray();
-    newer[0] = 5;
+    newer[0] = 6;
     assertThatThrownBy(() -> DStore.loader().add(Bytes.wrap(newer)))
         .isInstanceOf(MalformedException.class)
         .hasMessage(
-            "an image in format 5, newer than format 4 of this program:"
+            "an image in format 6, newer than format 5 of this program:"
                 + " update the program on this node");
   }
 

@@ -102,7 +102,7 @@ class JsonTest {
   void aRequestMayHaveNumbersAsTextAndUnknownFieldsAndNoBody(String body, String ttl)
       throws IOException {
     assertThat(server.post("/v3/lease/grant", body))
-        .isEqualTo("200 {" + header(21) + ",\"ID\":\"21\",\"TTL\":\"" + ttl + "\"}");
+        .isEqualTo("200 {" + header(17) + ",\"ID\":\"21\",\"TTL\":\"" + ttl + "\"}");
   }
 
   @Test
