@@ -129,6 +129,8 @@ public final class RequestRouter {
     if (request instanceof Request.Remove remove) {
       operation.setMeantIncarnation(
           context.membership().member(remove.id()).map(Member::incarnation).orElse(0L));
+    } else if (request instanceof Request.Add add) {
+      operation.setWasVoter(context.membership().isVoter(add.id()));
     }
     ConnectionQueue queue = operation.queue();
     if (!context.identity().inCluster()) {

@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.rale.dstore.Origin;
+import org.rale.raft.Denial;
+import org.rale.raft.Entry;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
+import org.rale.raft.Message;
+import org.rale.raft.Payload;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -16,6 +21,9 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 final class AddVoterTest {
+  /** The token of an ADD with a timeout of its own. */
+  private static final long ADD = 1_000_000;
+
   @Test
   void S_15_anAddThatGivesUpLeavesALearnerThatWasThereBeforeItAndSaysSo() {
     Member third = HandDriven.member(3);
@@ -117,6 +125,146 @@ final class AddVoterTest {
     node.sync();
     node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
     node.sync();
+  }
+
+  private static Request.Add add(int id) {
+    Member node = HandDriven.member(id);
+    return new Request.Add(id, node.name(), node.host(), node.ralePort(), node.dstorePort());
+  }
+
+  private static Membership voters(int count) {
+    return new Membership(
+        java.util.stream.IntStream.rangeClosed(1, count).mapToObj(HandDriven::member).toList());
+  }
+
+  /** Node 2 leads term 2, gets an ADD of this node from node 1, and is replaced by node 3. */
+  private static Response addAcrossAChangeOfLeader(int id) {
+    HandDriven node = HandDriven.inCluster().following();
+    node.link(3);
+    long add = node.submit(add(id));
+    assertThat(node.forwards(2)).hasSize(1);
+    node.hear(3, new Message.Heartbeat(3, 10, 0, 1));
+    node.sync();
+    long retry = node.forwards(3).get(0).id();
+    node.turn(
+        new ReplicaInput.FromPeer(
+            new Identity(HandDriven.CLUSTER, 3, 103),
+            new PeerMessage.ForwardReply(retry, new Response.Added(id, true, false))));
+    return node.answer(add);
+  }
+
+  @Test
+  void anAddThatTheNextLeaderFindsDoneHasAddedTheNode() {
+    assertThat(addAcrossAChangeOfLeader(4)).isEqualTo(new Response.Added(4, false, false));
+  }
+
+  @Test
+  void aFormerVoterIsAlreadyAMemberAcrossAChangeOfLeader() {
+    assertThat(addAcrossAChangeOfLeader(3)).isEqualTo(new Response.Added(3, true, false));
+  }
+
+  @Test
+  void S_15_aNewLeaderConfirmsAPromotionOnlyWhenItIsCommitted() {
+    HandDriven node = HandDriven.inCluster(voters(2));
+    node.link(2);
+    Entry promotion = new Entry(11, 1, new Payload.Members(voters(3)));
+    node.hear(2, new Message.AppendRequest(1, 1, 10, 1, 10, List.of(promotion)));
+    node.sync();
+    while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
+      node.ticks(1);
+    }
+    node.hear(2, new Message.PreVoteResponse(1, 2, Denial.NONE));
+    node.sync();
+    node.hear(2, new Message.VoteResponse(2, Denial.NONE, 101));
+    node.sync();
+
+    long add = node.submit(add(3));
+    assertThat(node.answer(add)).isNull();
+    commit(node);
+    node.ticks(1);
+    assertThat(node.answer(add)).isInstanceOf(Response.Added.class);
+  }
+
+  /** Returns a leader of three voters whose ADD of node 4 has made it a learner. */
+  private static HandDriven addingFour(int timeoutMs) {
+    HandDriven node = HandDriven.inCluster().leading();
+    node.turn(new ReplicaInput.Submit(ADD, add(4), timeoutMs));
+    node.link(4);
+    commit(node);
+    return node;
+  }
+
+  private static void acknowledge(HandDriven node, int id, long index) {
+    node.hear(id, new Message.AppendResponse(2, node.sequence(id), true, index, 0, 0, index));
+  }
+
+  private static long last(HandDriven node) {
+    return node.replica().raftStatus().lastIndex();
+  }
+
+  /** Lets time pass in which the voters keep up, and node 4 answers only heartbeats. */
+  private static void pass(HandDriven node, int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      node.ticks(1);
+      commit(node);
+      acknowledge(node, 3, last(node));
+      node.hear(4, new Message.HeartbeatResponse(2, 0, 0));
+    }
+  }
+
+  /** Node 4 takes 400 ms, two election timeouts, while so many entries are written. */
+  private static void slowRound(HandDriven node, int writes) {
+    long target = last(node);
+    for (int i = 0; i < writes; i++) {
+      node.put("k", "v", Origin.NONE);
+    }
+    pass(node, 40);
+    acknowledge(node, 4, target);
+  }
+
+  @Test
+  void aSlowLearnerThatAlwaysLacksOneEntryIsAdded() {
+    HandDriven node = addingFour(5_000);
+    for (int round = 0; round < 12; round++) {
+      slowRound(node, 1);
+    }
+    assertThat(node.answer(ADD)).isEqualTo(new Response.Added(4, false, false));
+  }
+
+  @Test
+  void aSlowLearnerThatStaysFarBehindIsTakenOutIfCommitsWouldWaitForIt() {
+    HandDriven node = addingFour(5_000);
+    for (int round = 0; round < 12; round++) {
+      slowRound(node, 40);
+    }
+    assertThat(failure(node, ADD).message()).isEqualTo("node 4 did not catch up in time");
+    assertThat(node.replica().raftStatus().membership()).isEqualTo(HandDriven.THREE);
+  }
+
+  @Test
+  void aLearnerThatLacksOneEntryWhenTimeRunsOutStaysAndBecomesAVoter() {
+    HandDriven node = addingFour(1_000);
+    acknowledge(node, 4, last(node) - 1);
+    pass(node, 100);
+    assertThat(failure(node, ADD).code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+    assertThat(node.replica().raftStatus().membership().voters()).hasSize(3);
+
+    acknowledge(node, 4, last(node));
+    assertThat(node.replica().raftStatus().membership().voters()).hasSize(4);
+  }
+
+  @Test
+  void theLearnerThatFillsTheClusterCanBeAddedAgain() {
+    int id = Membership.MAX_MEMBERS;
+    Member learner = new Member(id, "node" + id, "10.0.0." + id, 7400, 7401, 100 + id, false);
+    Membership members = voters(2).with(learner);
+    for (int other = 3; other < id; other++) {
+      members =
+          members.with(
+              new Member(other, "n" + other, "10.0.0." + other, 7400, 7401, 100 + other, false));
+    }
+    HandDriven node = HandDriven.inCluster(members).leading();
+    assertThat(node.answer(node.submit(add(id)))).as("it waits for the learner").isNull();
   }
 
   private static Failed failure(HandDriven node, long token) {

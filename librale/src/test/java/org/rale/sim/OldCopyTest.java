@@ -20,7 +20,7 @@ final class OldCopyTest {
   private final World world = new World(new Dice(1), calm(new Dice(2)), false);
   private final Operator operator = new Operator(world);
 
-  private static Plan calm(Dice dice) {
+  static Plan calm(Dice dice) {
     Swarm<Fault> faults = Swarm.draw(dice, Fault.values());
     faults.exclude(List.of(Fault.values()));
     Swarm<Order> orders = Swarm.draw(dice, Order.values());

@@ -4,8 +4,6 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Event;
 import org.rale.raft.Member;
-import org.rale.raft.Membership;
-import org.rale.raft.PeerStatus;
 import org.rale.raft.Refusal;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
@@ -29,9 +27,9 @@ import org.rale.wire.Identity;
  *   <li>Make it a voter.
  * </ol>
  *
- * <p>If the node does not catch up in time, it is taken out again. A learner does not count for the
- * quorum, and only a node that keeps up becomes a voter. So an ADD never stops the cluster
- * (dissertation 4.2.1).
+ * <p>If the node is still far behind when time runs out, it is taken out again. A learner does not
+ * count for the quorum, and only a node that keeps up becomes a voter. So an ADD never stops the
+ * cluster (dissertation 4.2.1).
  */
 final class AddVoter implements MembershipTask {
   private enum Step {
@@ -60,8 +58,7 @@ final class AddVoter implements MembershipTask {
 
   private Step step;
   private MembershipChange change;
-  private long roundTarget = -1;
-  private long roundSince;
+  private CatchUp progress;
   private long withdrawUntil;
   private long reachUntil;
 
@@ -75,8 +72,8 @@ final class AddVoter implements MembershipTask {
   /** Whether the node is to be added again after the withdrawal, with the disk that it has now. */
   private boolean addAgain;
 
-  /** The answer after the withdrawal if the node's heap is too small; null otherwise. */
-  private @Nullable Failed tooSmall;
+  /** The answer after the withdrawal; null if the node did not even become a learner in time. */
+  private @Nullable Failed refusal;
 
   AddVoter(
       NodeContext context,
@@ -91,6 +88,7 @@ final class AddVoter implements MembershipTask {
     this.node = node;
     this.reachUntil = context.now() + context.config.ticks(REACH_MS);
     this.change = new MembershipChange(context);
+    this.progress = new CatchUp(context, formats, node.id());
     this.wasLearner = context.membership().contains(node.id());
     if (wasLearner) {
       step = Step.CATCH_UP;
@@ -98,6 +96,12 @@ final class AddVoter implements MembershipTask {
       step = Step.REACH;
       context.addCandidate(node);
     }
+  }
+
+  /** Skips the wait for a learner that has just caught up. */
+  AddVoter caughtUp() {
+    enterStep(Step.PROMOTE);
+    return this;
   }
 
   @Override
@@ -183,10 +187,6 @@ final class AddVoter implements MembershipTask {
     }
   }
 
-  /**
-   * Lets the node catch up in rounds (dissertation 4.2.1). It has caught up when it needs no more
-   * than an election timeout for the last round.
-   */
   private void catchUp() {
     if (!wasLearner && context.links.refusal(node.id()).filter(this::isOfAnotherDisk).isPresent()) {
       lostDisk = context.membership().member(node.id()).map(Member::incarnation).orElse(0L);
@@ -194,7 +194,7 @@ final class AddVoter implements MembershipTask {
       beginWithdrawal();
       return;
     }
-    tooSmall =
+    Failed tooSmall =
         context
             .membership()
             .member(node.id())
@@ -205,54 +205,21 @@ final class AddVoter implements MembershipTask {
       if (wasLearner) {
         end(tooSmall);
       } else {
+        refusal = tooSmall;
         beginWithdrawal();
       }
       return;
     }
-    Optional<PeerStatus> peer = context.peer(node.id());
-    if (peer.isEmpty()) {
-      return;
-    }
-    long last = context.raft().status().lastIndex();
-    if (roundTarget < 0) {
-      roundTarget = last;
-      roundSince = context.now();
-    }
-    if (peer.get().match() < roundTarget) {
-      return;
-    }
-    boolean quick = context.now() - roundSince <= context.writePatience();
-    if (quick && keepsQuorum() && isUnderstood()) {
+    if (progress.advance()) {
       enterStep(Step.PROMOTE);
       promote();
-    } else {
-      roundTarget = last;
-      roundSince = context.now();
     }
-  }
-
-  /**
-   * Whether the learner understands the log. It accepts even entries that it can't apply, and must
-   * not be a voter when it stops at them.
-   */
-  private boolean isUnderstood() {
-    return context.membership().member(node.id()).filter(formats::isUnderstoodBy).isPresent();
-  }
-
-  private boolean keepsQuorum() {
-    Membership next = promoted();
-    return context.heard(next) >= next.quorum();
-  }
-
-  private Membership promoted() {
-    Membership now = context.membership();
-    return now.member(node.id()).map(member -> now.with(member.asVoter())).orElse(now);
   }
 
   private void promote() {
     if (!context.membership().contains(node.id())) {
       end(Failures.refused("node " + node.id() + " was removed meanwhile", "check LIST"));
-    } else if (change.make(promoted())) {
+    } else if (change.make(progress.promoted())) {
       context.note(Event.Level.INFO, "node " + node.id() + " is a voting member");
       end(new Response.Added(node.id(), false, false));
     }
@@ -268,21 +235,22 @@ final class AddVoter implements MembershipTask {
       }
       // The node was taken out again, so this refusal is certain.
       operation.waitAgain(false);
-      end(
-          tooSmall != null
-              ? tooSmall
-              : new Failed(
-                  ErrorCode.MEMBERSHIP_REFUSED,
-                  "node " + node.id() + " did not catch up in time",
-                  "the membership is unchanged",
-                  "see the log of node " + node.id() + ", or give ADD more time",
-                  0));
+      end(refusal != null ? refusal : tooSlow("the membership is unchanged"));
     }
+  }
+
+  private Failed tooSlow(String detail) {
+    return new Failed(
+        ErrorCode.MEMBERSHIP_REFUSED,
+        "node " + node.id() + " did not catch up in time",
+        detail,
+        "see the log of node " + node.id() + ", or give ADD more time",
+        0);
   }
 
   private void beginAgain() {
     addAgain = false;
-    roundTarget = -1;
+    progress = new CatchUp(context, formats, node.id());
     reachUntil = context.now() + context.config.ticks(REACH_MS);
     context.addCandidate(node);
     enterStep(Step.REACH);
@@ -300,10 +268,13 @@ final class AddVoter implements MembershipTask {
 
   @Override
   public void expire() {
-    if (wasLearner && step == Step.CATCH_UP) {
+    if (step == Step.CATCH_UP && (wasLearner || progress.isNear())) {
       // The node stays a learner, and becomes a voter later if it keeps up. So the failure is not
       // certain.
-      end(Failures.unknownOutcome(operation.request(), "it has not caught up yet"));
+      end(
+          Failures.unknownOutcome(
+              operation.request(),
+              "it is a learner, and becomes a voter as soon as it has caught up"));
       return;
     }
     switch (step) {
@@ -315,7 +286,14 @@ final class AddVoter implements MembershipTask {
           end(unreachable());
         }
       }
-      case CATCH_UP -> beginWithdrawal();
+      case CATCH_UP -> {
+        refusal =
+            tooSlow(
+                "it had not acknowledged "
+                    + progress.lag()
+                    + " entries; the membership is unchanged");
+        beginWithdrawal();
+      }
       case WITHDRAW -> addAgain = false;
       default ->
           end(Failures.unknownOutcome(operation.request(), "no majority confirmed it in time"));

@@ -1,10 +1,11 @@
 package org.rale.replica.membership;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
-import org.rale.raft.PeerStatus;
 import org.rale.raft.Refusal;
 import org.rale.replica.ReplicaInput;
 import org.rale.replica.node.Failures;
@@ -28,6 +29,9 @@ public final class MembershipCoordinator {
   private final Operations operations;
   private final PeerFormats formats;
   private @Nullable MembershipTask task;
+
+  /** The progress of the learners that no task works on. */
+  private final Map<Member, CatchUp> learners = new HashMap<>();
 
   public MembershipCoordinator(NodeContext context, Operations operations, PeerFormats formats) {
     this.context = context;
@@ -126,8 +130,13 @@ public final class MembershipCoordinator {
       return;
     }
     if (same != null && same.voter()) {
-      operations.answer(operation, new Response.Added(node.id(), true, false));
-    } else if (now.size() >= Membership.MAX_MEMBERS) {
+      if (context.raft().appliedIndex() >= context.raft().membershipIndex()) {
+        operations.answer(operation, new Response.Added(node.id(), true, false));
+      } else {
+        // An earlier leader may have begun the promotion, and the next one may still drop it.
+        operations.park(operation, false);
+      }
+    } else if (same == null && now.size() >= Membership.MAX_MEMBERS) {
       operations.answer(
           operation,
           Failures.refused(
@@ -168,6 +177,7 @@ public final class MembershipCoordinator {
   }
 
   private void begin(Operation operation, MembershipTask next) {
+    learners.clear();
     context.nextTask();
     operation.working();
     task = next;
@@ -187,15 +197,15 @@ public final class MembershipCoordinator {
 
   /**
    * Begins to promote a learner that no task works on. Its leader died midway, or the cluster is
-   * new. A learner that is not heard does not keep other requests waiting, and one that falls
-   * silent does so only for a moment.
+   * new. Until it has caught up, it keeps no request waiting.
    */
   private void promoteLearner() {
     for (Member member : context.membership().members()) {
       if (!member.voter()
           && context.hears(member.id())
-          && isCaughtUp(member.id())
-          && formats.isUnderstoodBy(member)
+          && learners
+              .computeIfAbsent(member, each -> new CatchUp(context, formats, each.id()))
+              .advance()
           && context.capacities.tooSmall(member).isEmpty()) {
         Operation own =
             operations.open(
@@ -208,15 +218,10 @@ public final class MembershipCoordinator {
                     member.ralePort(),
                     member.dstorePort()),
                 context.now() + context.config.raft().electionTicksMax());
-        begin(own, new AddVoter(context, operations, formats, own, member));
+        begin(own, new AddVoter(context, operations, formats, own, member).caughtUp());
         return;
       }
     }
-  }
-
-  private boolean isCaughtUp(int id) {
-    long commit = context.raft().status().commitIndex();
-    return context.peer(id).map(PeerStatus::match).orElse(0L) >= commit;
   }
 
   public void accepted(long token, long index) {
@@ -244,6 +249,7 @@ public final class MembershipCoordinator {
   }
 
   public void leadershipLost() {
+    learners.clear();
     if (task != null) {
       task.leadershipLost();
     }

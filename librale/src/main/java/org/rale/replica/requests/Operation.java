@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.request.Request;
+import org.rale.request.Response;
 
 /** One request, from its arrival to its answer. */
 public final class Operation {
@@ -59,6 +60,9 @@ public final class Operation {
    * For a REMOVE: the incarnation of the member that the client meant; 0: there was no such member.
    */
   private long meantIncarnation;
+
+  /** For an ADD: whether its node was a voter when the request arrived. */
+  private boolean wasVoter;
 
   /**
    * Whether some attempt may have been appended although it has no result. Then no failure is
@@ -151,6 +155,21 @@ public final class Operation {
    */
   public void setMeantIncarnation(long incarnation) {
     meantIncarnation = incarnation;
+  }
+
+  /** Remembers whether the node of an ADD is a voter as the request arrives. */
+  public void setWasVoter(boolean voter) {
+    wasVoter = voter;
+  }
+
+  /**
+   * Returns the answer to the whole request, given that to its last attempt. An ADD that is tried
+   * again finds the voter that its earlier attempt has made.
+   */
+  Response outcome(Response last) {
+    return uncertain && !wasVoter && last instanceof Response.Added added && added.already()
+        ? new Response.Added(added.id(), false, false)
+        : last;
   }
 
   public @Nullable ConnectionQueue queue() {

@@ -243,7 +243,7 @@ public final class Operations {
     Response.@Nullable Failed doubtful = doubtful(operation, response);
     close(operation);
     if (doubtful == null) {
-      tell(operation.requester, response);
+      tell(operation.requester, operation.outcome(response));
     } else if (operation.requester instanceof Requester.Node node) {
       out.send(node.nodeId(), new PeerMessage.ForwardLost(node.id()));
     } else {
