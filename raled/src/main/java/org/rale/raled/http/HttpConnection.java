@@ -4,12 +4,15 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.CodecException;
 import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.timeout.TimeoutException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.io.FatalErrors;
+import org.rale.raled.io.Linger;
 import org.rale.raled.session.ClientSession;
 
 /** Answers the requests of one connection, one after the other. */
@@ -19,6 +22,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
    * read, but one read may bring many.
    */
   static final int MAX_WAITING = 1_000;
+
+  /** gRPC's code, which etcd's JSON errors carry. */
+  private static final int RESOURCE_EXHAUSTED = 8;
 
   private final HttpPort port;
   private final PartialRequest partial;
@@ -129,6 +135,27 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       answer.unavailable(Unavailable.MAYBE_DONE, Unavailable.json("etcdserver: server stopped"));
     }
     ctx.close();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (!event.equals(PartialRequest.NO_MEMORY)) {
+      ctx.fireUserEventTriggered(event);
+    } else if (busy) {
+      stop(ctx);
+    } else {
+      refuseUnread(
+          ctx,
+          HttpResponseStatus.TOO_MANY_REQUESTS,
+          Unavailable.json(RESOURCE_EXHAUSTED, "etcdserver: too many requests"));
+    }
+  }
+
+  /** Answers a request that the client may still be sending, and closes the connection. */
+  static void refuseUnread(ChannelHandlerContext ctx, HttpResponseStatus status, String json) {
+    FullHttpResponse response = Answer.response(status, Answer.JSON, json);
+    HttpUtil.setKeepAlive(response, false);
+    ctx.writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
   }
 
   @Override

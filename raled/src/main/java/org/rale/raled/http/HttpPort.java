@@ -5,13 +5,11 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
-import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.handler.timeout.WriteTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -22,7 +20,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.io.GuardedLoop;
-import org.rale.raled.io.Linger;
 import org.rale.raled.session.ClientSession;
 
 /** Serves the connections of {@code http_port}, once they are accepted. */
@@ -151,10 +148,7 @@ public final class HttpPort {
 
     @Override
     protected void handleOversizedMessage(ChannelHandlerContext ctx, HttpMessage oversized) {
-      FullHttpResponse response = Answer.response(limit.status(), Answer.JSON, limit.json().get());
-      HttpUtil.setKeepAlive(response, false);
-      // The client may still be sending.
-      ctx.writeAndFlush(response).addListener(written -> Linger.begin(ctx.channel()));
+      HttpConnection.refuseUnread(ctx, limit.status(), limit.json().get());
     }
   }
 }

@@ -12,13 +12,16 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.io.PushbackReader;
+import java.io.Reader;
+import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.rale.bytes.MalformedException;
 
 /**
- * Reads JSON from clients and from the store into trees of bounded size.
+ * Reads JSON of bounded size from clients and from the store.
  *
  * <p>The first use loads jackson-databind, which is slow. So neither the start nor the node's loop
  * may use this class.
@@ -56,6 +59,11 @@ public final class JsonInput {
 
   private JsonInput() {}
 
+  /** Reads the value that begins with the parser's current token. */
+  public interface ValueReader<T> {
+    T read(JsonParser parser) throws IOException, MalformedException;
+  }
+
   /**
    * Reads the values that follow each other in a text, and ignores the rest after {@code max} of
    * them.
@@ -63,11 +71,16 @@ public final class JsonInput {
    * @throws MalformedException if the text is not JSON, or is too deep or too large
    */
   public static List<JsonNode> values(String text, int max) throws MalformedException {
-    List<JsonNode> values = new ArrayList<>();
-    try (JsonParser parser =
-        READER.createParser(text.startsWith("\uFEFF") ? text.substring(1) : text)) {
+    return values(new StringReader(text), max, READER::readTree);
+  }
+
+  /** Does the same as {@link #values(String, int)}, but holds neither the text nor a tree. */
+  public static <T> List<T> values(Reader text, int max, ValueReader<T> reader)
+      throws MalformedException {
+    List<T> values = new ArrayList<>();
+    try (JsonParser parser = READER.createParser(withoutByteOrderMark(text))) {
       while (values.size() < max && parser.nextToken() != null) {
-        values.add(READER.readTree(parser));
+        values.add(reader.read(parser));
       }
       return values;
     } catch (JsonProcessingException e) {
@@ -81,6 +94,15 @@ public final class JsonInput {
     } catch (IOException | NumberFormatException e) {
       throw new MalformedException("malformed JSON");
     }
+  }
+
+  private static Reader withoutByteOrderMark(Reader text) throws IOException {
+    PushbackReader reader = new PushbackReader(text);
+    int first = reader.read();
+    if (first >= 0 && first != '\uFEFF') {
+      reader.unread(first);
+    }
+    return reader;
   }
 
   /** Reads a text that must be exactly one object. Empty if it is anything else. */

@@ -1,18 +1,18 @@
 package org.rale.raled.etcd.json;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.google.protobuf.ByteString;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.Reader;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
@@ -20,13 +20,18 @@ import org.rale.raled.http.JsonInput;
 
 /**
  * Reads requests by protobuf's JSON mapping, as etcd does: unknown fields are ignored, but unknown
- * enum values are errors. {@link JsonInput} bounds depth and size.
+ * enum values are errors. {@link JsonInput} bounds depth and size. Null counts as absent.
+ *
+ * <p>Neither the text nor a tree of it is held, since each would be another copy of a long value.
  */
 final class JsonReading {
   private static final BigDecimal TWO_TO_THE_64 = new BigDecimal(BigInteger.ONE.shiftLeft(64));
 
   /** Longer numbers are not parsed, and longer values are not repeated in an error. */
   private static final int MAX_SHORT_CHARS = 100;
+
+  /** The longest name, password or URL. Keys and values are bytes. */
+  private static final int MAX_TEXT_CHARS = 64 << 10;
 
   private JsonReading() {}
 
@@ -36,90 +41,95 @@ final class JsonReading {
    * @param prototype any message of the type
    * @throws InvalidProtocolBufferException with a message for the client
    */
-  static Message one(String text, Message prototype) throws InvalidProtocolBufferException {
+  static Message one(Reader text, Message prototype) throws InvalidProtocolBufferException {
     List<Message> first = read(text, 1, prototype);
     return first.isEmpty() ? prototype.getDefaultInstanceForType() : first.get(0);
   }
 
   /** Reads the messages of a stream, which follow each other in the text. */
-  static List<Message> all(String text, Message prototype) throws InvalidProtocolBufferException {
+  static List<Message> all(Reader text, Message prototype) throws InvalidProtocolBufferException {
     return read(text, Integer.MAX_VALUE, prototype);
   }
 
-  private static List<Message> read(String text, int max, Message prototype)
+  private static List<Message> read(Reader text, int max, Message prototype)
       throws InvalidProtocolBufferException {
     try {
-      List<Message> messages = new ArrayList<>();
-      for (JsonNode value : JsonInput.values(text, max)) {
-        messages.add(message(value, prototype.newBuilderForType()));
-      }
-      return messages;
+      return JsonInput.values(text, max, json -> message(json, prototype.newBuilderForType()));
     } catch (MalformedException e) {
       throw new InvalidProtocolBufferException("the request can't be read: " + e.getMessage());
     }
   }
 
-  private static Message message(JsonNode json, Message.Builder builder) throws MalformedException {
-    if (!json.isObject()) {
-      throw invalid(json, builder.getDescriptorForType().getName());
+  private static Message message(JsonParser json, Message.Builder builder)
+      throws IOException, MalformedException {
+    Descriptor type = builder.getDescriptorForType();
+    if (!json.isExpectedStartObjectToken()) {
+      throw invalid(json, type.getName());
     }
-    for (FieldDescriptor field : builder.getDescriptorForType().getFields()) {
-      JsonNode value = member(json, field);
-      if (value == null) {
+    String[] spellings = new String[type.getFields().size()];
+    for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+      FieldDescriptor field = field(type, name);
+      if (json.nextToken() == JsonToken.VALUE_NULL || field == null) {
+        json.skipChildren();
         continue;
       }
-      OneofDescriptor oneof = field.getContainingOneof();
-      if (oneof != null && builder.hasOneof(oneof)) {
-        throw new MalformedException(
-            builder.getOneofFieldDescriptor(oneof).getName()
-                + " and "
-                + field.getName()
-                + " exclude each other");
+      String earlier = spellings[field.getIndex()];
+      if (earlier != null && !earlier.equals(name)) {
+        throw new MalformedException(field.getName() + " is given twice");
       }
-      if (!field.isRepeated()) {
-        builder.setField(field, value(value, field, builder));
-      } else if (value.isArray()) {
-        for (JsonNode element : value) {
-          builder.addRepeatedField(field, value(element, field, builder));
-        }
-      } else {
-        throw new MalformedException(field.getName() + " must be an array");
-      }
+      spellings[field.getIndex()] = name;
+      set(json, field, builder.clearField(field));
     }
     return builder.build();
   }
 
-  /** A field may be written as {@code range_end} or as {@code rangeEnd}. Null counts as absent. */
-  private static @Nullable JsonNode member(JsonNode json, FieldDescriptor field)
-      throws MalformedException {
-    String name = field.getName();
-    String camelCase = field.getJsonName();
-    if (!json.hasNonNull(name)) {
-      return json.hasNonNull(camelCase) ? json.get(camelCase) : null;
+  /** A field may be written as {@code range_end} or as {@code rangeEnd}. */
+  private static @Nullable FieldDescriptor field(Descriptor type, String name) {
+    for (FieldDescriptor field : type.getFields()) {
+      if (name.equals(field.getName()) || name.equals(field.getJsonName())) {
+        return field;
+      }
     }
-    if (!name.equals(camelCase) && json.hasNonNull(camelCase)) {
-      throw new MalformedException(name + " is given twice");
-    }
-    return json.get(name);
+    return null;
   }
 
-  private static Object value(JsonNode json, FieldDescriptor field, Message.Builder parent)
-      throws MalformedException {
+  private static void set(JsonParser json, FieldDescriptor field, Message.Builder builder)
+      throws IOException, MalformedException {
+    OneofDescriptor oneof = field.getContainingOneof();
+    if (oneof != null && builder.hasOneof(oneof)) {
+      throw new MalformedException(
+          builder.getOneofFieldDescriptor(oneof).getName()
+              + " and "
+              + field.getName()
+              + " exclude each other");
+    }
+    if (!field.isRepeated()) {
+      builder.setField(field, value(json, field, builder));
+    } else if (json.isExpectedStartArrayToken()) {
+      while (json.nextToken() != JsonToken.END_ARRAY) {
+        builder.addRepeatedField(field, value(json, field, builder));
+      }
+    } else {
+      throw new MalformedException(field.getName() + " must be an array");
+    }
+  }
+
+  private static Object value(JsonParser json, FieldDescriptor field, Message.Builder parent)
+      throws IOException, MalformedException {
     if (field.getType() == FieldDescriptor.Type.MESSAGE) {
       return message(json, parent.newBuilderForField(field));
     }
-    if (json.isContainerNode() || json.isNull()) {
+    if (json.currentToken().isStructStart() || json.hasToken(JsonToken.VALUE_NULL)) {
       throw invalid(json, field.getName());
     }
-    String text = json.asText();
     try {
       return switch (field.getType()) {
-        case STRING -> text;
-        case BYTES -> bytes(text);
-        case BOOL -> flag(text);
-        case INT64 -> number(text).longValueExact();
-        case UINT64 -> unsigned(number(text));
-        case ENUM -> constant(text, field.getEnumType());
+        case STRING -> text(json);
+        case BYTES -> Base64Sink.decode(json);
+        case BOOL -> flag(text(json));
+        case INT64 -> number(text(json)).longValueExact();
+        case UINT64 -> unsigned(number(text(json)));
+        case ENUM -> constant(text(json), field.getEnumType());
         default -> throw new IllegalStateException("no request of etcd has a " + field.getType());
       };
     } catch (IllegalArgumentException | ArithmeticException e) {
@@ -127,14 +137,11 @@ final class JsonReading {
     }
   }
 
-  /** Both alphabets of Base64 are allowed, and the padding is optional. */
-  private static ByteString bytes(String base64) {
-    int end = base64.length();
-    while (end > 0 && base64.charAt(end - 1) == '=') {
-      end--;
+  private static String text(JsonParser json) throws IOException {
+    if (json.getTextLength() > MAX_TEXT_CHARS) {
+      throw new IllegalArgumentException();
     }
-    String standard = base64.substring(0, end).replace('-', '+').replace('_', '/');
-    return UnsafeByteOperations.unsafeWrap(Base64.getDecoder().decode(standard));
+    return json.getText();
   }
 
   private static boolean flag(String text) {
@@ -166,8 +173,11 @@ final class JsonReading {
         : type.findValueByNumberCreatingIfUnknown(number(text).intValueExact());
   }
 
-  private static MalformedException invalid(JsonNode value, String name) {
-    boolean isShort = value.isValueNode() && value.asText().length() <= MAX_SHORT_CHARS;
-    return new MalformedException("invalid value " + (isShort ? value + " " : "") + "for " + name);
+  private static MalformedException invalid(JsonParser json, String name) throws IOException {
+    boolean isShort =
+        json.currentToken().isScalarValue() && json.getTextLength() <= MAX_SHORT_CHARS;
+    String quote = json.hasToken(JsonToken.VALUE_STRING) ? "\"" : "";
+    return new MalformedException(
+        "invalid value " + (isShort ? quote + json.getText() + quote + " " : "") + "for " + name);
   }
 }

@@ -10,9 +10,12 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufInputStream;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +87,9 @@ public final class JsonRoutes {
     Message prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
     List<Message> messages;
     try {
-      String text = request.content().toString(StandardCharsets.UTF_8);
+      Reader text =
+          new InputStreamReader(
+              new ByteBufInputStream(request.content().duplicate()), StandardCharsets.UTF_8);
       messages =
           method.getMethodDescriptor().getType().clientSendsOneMessage()
               ? List.of(JsonReading.one(text, prototype))

@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import java.io.StringReader;
+import java.util.Base64;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.raled.etcd.proto.AlarmRequest;
+import org.rale.raled.etcd.proto.AuthenticateRequest;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.TxnRequest;
 
@@ -33,7 +38,7 @@ class JsonReadingTest {
           {key:'YQ=='} ignored|key: "a"
           """)
   void readsProtobufsMapping(String json, String expected) throws Exception {
-    assertThat(JsonReading.one(json, RANGE))
+    assertThat(JsonReading.one(new StringReader(json), RANGE))
         .isEqualTo(TextFormat.parse(expected, RangeRequest.class));
   }
 
@@ -46,6 +51,8 @@ class JsonReadingTest {
           []|invalid value for RangeRequest
           null|invalid value null for RangeRequest
           {"key":"Y"}|invalid value "Y" for key
+          {"key":"YQ==YQ=="}|for key
+          {"key":"YW\u0161a"}|for key
           {"key":{}}|invalid value for key
           {"limit":1.5}|invalid value 1.5 for limit
           {"limit":"9223372036854775808"}|for limit
@@ -62,7 +69,7 @@ class JsonReadingTest {
   @Test
   void anUnsignedNumberUsesAll64Bits() throws Exception {
     Message alarm = AlarmRequest.getDefaultInstance();
-    assertThat(JsonReading.one("{\"memberID\":18446744073709551615}", alarm))
+    assertThat(JsonReading.one(new StringReader("{\"memberID\":18446744073709551615}"), alarm))
         .isEqualTo(AlarmRequest.newBuilder().setMemberID(-1).build());
     assertRefused("{\"memberID\":18446744073709551616}", alarm, "for memberID");
     assertRefused("{\"memberID\":-1}", alarm, "for memberID");
@@ -75,14 +82,28 @@ class JsonReadingTest {
     assertRefused("{'success':[null]}", TXN, "invalid value null");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 12_287, 12_288, 12_289, 3 << 19})
+  void longValuesAreDecodedAcrossBlocks(int length) throws Exception {
+    byte[] key = new byte[length];
+    new Random(length).nextBytes(key);
+    String json = "\uFEFF{'key':'" + Base64.getUrlEncoder().encodeToString(key) + "'}";
+    RangeRequest read = (RangeRequest) JsonReading.one(new StringReader(json), RANGE);
+    assertThat(read.getKey().toByteArray()).isEqualTo(key);
+  }
+
   @Test
   void depthAndSizeAreBounded() {
+    assertRefused(
+        "{'name':'" + "n".repeat(65_537) + "'}",
+        AuthenticateRequest.getDefaultInstance(),
+        "invalid value for name");
     assertRefused("{'success':[{'request_txn':".repeat(10_000), TXN, "nesting depth");
     assertRefused("{'new':[" + "1,".repeat(300_000) + "1]}", TXN, "Token count");
   }
 
   private static void assertRefused(String json, Message prototype, String reason) {
-    assertThatThrownBy(() -> JsonReading.one(json, prototype))
+    assertThatThrownBy(() -> JsonReading.one(new StringReader(json), prototype))
         .isInstanceOf(InvalidProtocolBufferException.class)
         .hasMessageContaining(reason);
   }
