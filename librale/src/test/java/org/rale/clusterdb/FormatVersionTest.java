@@ -6,6 +6,9 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.rale.access.Users;
+import org.rale.access.UsersFormat;
+import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
 import org.rale.dstore.DStore;
@@ -22,6 +25,8 @@ import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
+import org.rale.request.AccessRight;
+import org.rale.request.AccessRight.Kind;
 
 /** Files of every format version that a release wrote are kept, and opened here. */
 class FormatVersionTest {
@@ -31,6 +36,10 @@ class FormatVersionTest {
   private static final StoreCommand TXN =
       new StoreCommand.Txn(
           Origin.NONE, List.of(), List.of(new TxnOp.Delete(Bytes.utf8("k"))), List.of());
+
+  private static final long RANDOM_LEASE = 17_592_186_044_459L;
+  private static final Bytes K0 = Bytes.utf8("k0");
+  private static final AccessRight READ_PREFIX = new AccessRight(Kind.READ, Bytes.utf8("k"));
 
   private static Entry entry(long index, StoreCommand command) {
     return new Entry(index, 2, new Payload.Command(StoreCodec.encode(command)));
@@ -117,6 +126,48 @@ class FormatVersionTest {
     assertThat(kept.store().get(Bytes.utf8("k")))
         .isEqualTo(new Item(Bytes.utf8("w"), 5, 4, 2, /* lease= */ 3));
     assertThat(kept.entries()).contains(entry(7, nested("x")));
+  }
+
+  @Test
+  void aTableOfFormat4IsOpenedWithItsLeaseIdsHistoryAndUsers() throws Exception {
+    Recovered kept = open(holding(kept("table-4.db")));
+    DStore store = kept.store();
+    assertThat(store.format()).isEqualTo(4);
+    assertThat(store.stateHash()).isEqualTo(-2513241500722941537L);
+    assertThat(store.revision()).isEqualTo(store.appliedIndex()).isEqualTo(8);
+    assertThat(store.leases()).containsExactly(new LeaseItem(RANDOM_LEASE, 5_000, 2));
+    assertThat(store.get(K0)).isEqualTo(new Item(Bytes.utf8("w"), 7, 5, 2, RANDOM_LEASE));
+    assertThat(store.changes(KeyRange.of(K0), 4, 1_000, 1_000, false)).isNotNull();
+    assertThat(kept.entries()).contains(entry(9, new StoreCommand.LeaseGrant(Origin.NONE, 6_000)));
+    assertThat(users(store).roles().get("app").rights()).containsExactly(READ_PREFIX);
+  }
+
+  @Test
+  void aTableOfFormat5IsOpenedWithItsRevisionALargeLeaseAndRightsOnRanges() throws Exception {
+    Recovered kept = open(holding(kept("table-5.db")));
+    DStore store = kept.store();
+    assertThat(store.format()).isEqualTo(5);
+    assertThat(store.stateHash()).isEqualTo(1997712804539671442L);
+    assertThat(store.appliedIndex()).isEqualTo(1_007);
+    assertThat(store.revision()).isEqualTo(1_006);
+    assertThat(store.leases()).containsExactly(new LeaseItem(RANDOM_LEASE, 172_800_000, 1_001));
+    assertThat(kept.entries())
+        .contains(entry(1_008, new StoreCommand.LeaseGrant(Origin.NONE, 259_200_000)));
+    Users users = users(store);
+    assertThat(users.invitations().lastNodeId()).isEqualTo(4);
+    assertThat(users.roles().get("app").rights())
+        .containsExactly(
+            READ_PREFIX,
+            new AccessRight(Kind.WRITE, KeyRange.of(K0)),
+            new AccessRight(Kind.WRITE, new KeyRange(Bytes.utf8("m"), Bytes.utf8("p"))));
+  }
+
+  /** Also checks that the document is written again as it was, in the same version. */
+  private static Users users(DStore store) throws Exception {
+    Bytes document = store.get(UsersKey.KEY).value();
+    Users users = UsersFormat.read(document);
+    assertThat(UsersFormat.write(users)).isEqualTo(document);
+    return users;
   }
 
   /**

@@ -33,6 +33,7 @@ class WireVersionTest {
   private static final Identity IDENTITY =
       new Identity(0x1122334455667788L, 3, 0x0102030405060708L);
   private static final long PROCESS = 0x5152535455565758L;
+  private static final long DAY_MS = 86_400_000;
   private static final int VERSION_AT = 5;
   private static final int OLDEST_AT = 6;
 
@@ -113,10 +114,39 @@ class WireVersionTest {
             "00000041 0e 05 0000000000000005 0000000000000004 0000000000000007 0000000000000002 "
                 + "00000001 0000000000000009 0000000000000004 0000000000000003 00000001 a20aa518"),
         arguments(
+            forward(new StoreCommand.Advance(Origin.NONE, 9)),
+            "0000002c 0d 0000000000000001 0000000000000007 0000000000000009 000000fa 04 0000000b 05"
+                + " 0b 00 0000000000000009 4779a00f"),
+        arguments(
+            forward(new StoreCommand.LeaseGrant(Origin.NONE, 2 * DAY_MS)),
+            "0000002c 0d 0000000000000001 0000000000000007 0000000000000009 000000fa 04 0000000b 05"
+                + " 05 00 000000000a4cb800 c76c1552"),
+        arguments(
+            new PeerMessage.Leases(
+                new LeaseMessage.Report(
+                    5, 4, 7, 2, List.of(new LeaseMessage.Renewal(9, 4, 3, 30 * DAY_MS)))),
+            "00000041 0e 05 0000000000000005 0000000000000004 0000000000000007 0000000000000002 "
+                + "00000001 0000000000000009 0000000000000004 0000000000000003 ffd87300 f76d0692"),
+        arguments(
             new PeerMessage.Members(
                 5, 2, new Membership(List.of(new Member(3, "n", "h", 7400, 7401, 9, true)))),
             "00000030 0b 0000000000000005 0000000000000002 01 00000001 00000003 00000001 6e "
                 + "00000001 68 1ce8 1ce9 0000000000000009 01 fb8fef26"));
+  }
+
+  private static PeerMessage forward(StoreCommand command) {
+    return new PeerMessage.Forward(1, 7, 9, 250, new Request.Change(command));
+  }
+
+  @Test
+  void aValueAbove1MiBTravelsInFormat5WithALeaseOf0() {
+    Bytes value = Bytes.wrap(new byte[(1 << 20) + 1]);
+    ByteWriter out = new ByteWriter();
+    LinkCodec.encode(forward(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), value)), out);
+    String head =
+        "00100036 0d 0000000000000001 0000000000000007 0000000000000009 000000fa 04 00100015 05"
+            + " 01 00 00000001 6b 0000000000000000 00100001";
+    assertThat(hex(out).substring(0, 116)).isEqualTo(head.replace(" ", ""));
   }
 
   @ParameterizedTest
