@@ -215,7 +215,6 @@ public sealed interface Edit {
   }
 
   private static String sentence(String role, List<AccessRight> rights, boolean add) {
-
     return "role "
         + role
         + (add ? " may " : " has no longer the right to ")

@@ -71,7 +71,8 @@
  * commit index never falls, and lags by one batch.
  *
  * <p>A backup has node ID 0, incarnation 0, and only batch 1, all of it sealed. No node can start
- * with it.
+ * with it. One that was streamed to a client of etcd seals only its header, and ends with zeros up
+ * to a multiple of 512 bytes and the SHA-256 of everything before it.
  *
  * <p>A snapshot of any table format may end with pieces of format 4, which hold the older changes
  * kept for watchers. They are not part of the state hash or of backups, and are sent only to nodes

@@ -55,8 +55,8 @@
  * version lacks. The oldest supported version is 4. Version 5 added commands of table format 3,
  * request 13, responses 17 to 19, and the error codes REVISION_TOO_OLD and REVISION_IN_FUTURE.
  * Version 6 added table format 4, {@code leases}, {@code syncing} and {@code paused}. Version 7
- * added {@code capacities}. Any change to a payload is a new version. The preamble, the frame and
- * {@code refused} never change.
+ * added {@code capacities}, and version 8 table format 5 and negative ages. Any change to a payload
+ * is a new version. The preamble, the frame and {@code refused} never change.
  *
  * <h2>Messages</h2>
  *
@@ -119,7 +119,8 @@
  * summary   3   number, index, renewals
  * query     4
  * report    5   complete_before, summary_index, forgotten_term, renewals
- * renewals      count u32, and each: lease, term (at most the sender's), number, age_ms u32
+ * renewals      count u32, and each: lease, term (at most the sender's), number, age_ms i32
+ *               (in table format 5, an age above 24 days is a negative number of seconds)
  * </pre>
  *
  * <h2>Datagrams</h2>
