@@ -93,7 +93,10 @@ final class ArchitectureTest {
           new Room("org.rale.raft", Set.of("bytes"), PURE),
           new Room("org.rale.request", Set.of("dstore", "raft", "bytes"), PURE),
           new Room("org.rale.wire", Set.of("raft", "dstore", "request", "bytes"), PURE),
-          new Room("org.rale.clusterdb", Set.of("wire", "raft", "dstore", "bytes"), PURE_AND_FILES),
+          new Room(
+              "org.rale.clusterdb",
+              Set.of("wire", "raft", "dstore", "bytes"),
+              PURE_AND_FILES.or(resideInAnyPackage("java.security"))),
           new Room(
               "org.rale.replica",
               Set.of("clusterdb", "wire", "request", "raft", "dstore", "bytes"),

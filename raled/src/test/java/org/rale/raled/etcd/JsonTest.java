@@ -217,7 +217,7 @@ class JsonTest {
       value = {
         "POST /v3/lease/grant|{|400|\"code\":3",
         "POST /v3/lease/grant|{\"TTL\":\"x\"}|400|\"code\":3",
-        "POST /v3/lease/grant|{\"TTL\":86401}|400|{\"error\":\"etcdserver: too large lease"
+        "POST /v3/lease/grant|{\"TTL\":9000000001}|400|{\"error\":\"etcdserver: too large lease"
             + " TTL\",\"message\":\"etcdserver: too large lease TTL\",\"code\":11}",
         "POST /v3/lease/grant|{\"ID\":5}|501|\"code\":12",
         "POST /v3/cluster/member/add|{}|501|ralectrl ADD",
