@@ -74,6 +74,22 @@ class PastReadsTest {
   }
 
   @Test
+  void S_15_aTransactionWhosePastIsTooLargeChangesNothing() {
+    long revision = put("long", "v".repeat(3 << 19));
+    TxnRequest.Builder inner = TxnRequest.newBuilder();
+    for (int i = 0; i < 128; i++) {
+      inner.addSuccess(read("long", revision));
+    }
+    TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(write("k", "v"));
+    // More than 1 GiB, which is beyond the limit of any heap.
+    for (int i = 0; i < 6; i++) {
+      txn.addSuccess(RequestOp.newBuilder().setRequestTxn(inner));
+    }
+    assertThatThrownBy(() -> kv.txn(txn.build())).hasMessageContaining("request is too large");
+    assertThat(kv.range(read("k", 0).getRequestRange()).getCount()).isZero();
+  }
+
+  @Test
   void thePastIsReadBetweenChanges() {
     long first = put("k", "first");
     long second = put("k", "second");

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.dstore.RangeCompare;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
+import org.rale.dstore.StoreLimits;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -30,6 +31,8 @@ final class PastReads {
       Failed.of(ErrorCode.REVISION_IN_FUTURE, "the revision is in the future");
   private static final Failed TOO_LARGE =
       Failed.of(ErrorCode.VALUE_TOO_LARGE, "the transaction has no room for its conditions twice");
+  private static final Failed RANGE_TOO_LARGE =
+      Failed.of(ErrorCode.VALUE_TOO_LARGE, "a range of the transaction is too large");
   private static final Failed UNSETTLED =
       Failed.of(ErrorCode.TIMEOUT, "the keys of the conditions change too often");
 
@@ -73,6 +76,22 @@ final class PastReads {
     return newest;
   }
 
+  /** Whether a read lacks rows that it asked for. That must be known before anything is changed. */
+  private static boolean isCut(Step.Branch txn, StepResult.Branch result) {
+    Iterator<StepResult> results = result.results().iterator();
+    for (Step step : txn.steps(result.succeeded())) {
+      StepResult own = results.next();
+      if ((step instanceof Step.Branch inner && isCut(inner, (StepResult.Branch) own))
+          || (step instanceof Step.Read read
+              && read.limit() == StoreLimits.MAX_READ_ROWS
+              && own instanceof StepResult.Found found
+              && found.items().size() < found.count())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   void begin() {
     node.submit(
         new Request.Read(reads, /* local= */ false),
@@ -81,6 +100,8 @@ final class PastReads {
             reply.accept(response);
           } else if (newest(reads, past.result()) > node.revisions.report(past.revision())) {
             reply.accept(FUTURE);
+          } else if (isCut(reads, past.result())) {
+            reply.accept(RANGE_TOO_LARGE);
           } else {
             change(past);
           }
