@@ -50,7 +50,7 @@ public final class DStore {
    * which older programs report and older images carry.
    */
   public long revision() {
-    return format >= StoreCodec.FORMAT_5 ? table.revision() : appliedIndex;
+    return format >= StoreCodec.FORMAT_5 && !isUnfinished() ? table.revision() : appliedIndex;
   }
 
   /**

@@ -233,10 +233,11 @@ final class NestedRun {
     boolean whole = extent != Step.Extent.PAGE;
     int wanted = whole && isCut(read, count) ? count : Math.min(read.limit(), count);
     int spare = whole ? spareRows : 0;
-    List<StepResult.KeyItem> items =
-        items(rows.list(read.range(), Math.min(wanted, left() + spare)), extent);
-    spareRows -= Math.min(spare, items.size());
-    rowsLeft -= Math.max(0, items.size() - spare);
+    List<Row> listed = rows.list(read.range(), Math.min(wanted, left() + spare));
+    // Rows that do not fit into the result have taken their time, too.
+    spareRows -= Math.min(spare, listed.size());
+    rowsLeft -= Math.max(0, listed.size() - spare);
+    List<StepResult.KeyItem> items = items(listed, extent);
     // Who changes something must not learn afterwards that the answer has only a part.
     if (mayChange && (items.size() < wanted || isCut(read, count))) {
       refuse(Outcome.Refused.TOO_LARGE);

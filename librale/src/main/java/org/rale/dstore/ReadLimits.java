@@ -21,13 +21,14 @@ public record ReadLimits(int rows, long bytes) {
   private static final int ROW_BYTES = 256;
 
   /**
-   * Returns limits with which a reply takes no more memory than a copy of the table.
+   * Returns limits with which a reply is no longer than the table. Its objects take at most a
+   * quarter of that, which is less than the clients' part of the heap.
    *
    * @param tableBytes the most memory that this node's table may take
    */
   public static ReadLimits beside(long tableBytes) {
     return new ReadLimits(
-        (int) Math.max(DEFAULT.rows, Math.min(MOST_ROWS, tableBytes / ROW_BYTES)),
+        (int) Math.max(DEFAULT.rows, Math.min(MOST_ROWS, tableBytes / 4 / ROW_BYTES)),
         Math.max(DEFAULT.bytes, Math.min(MOST_BYTES, tableBytes)));
   }
 }

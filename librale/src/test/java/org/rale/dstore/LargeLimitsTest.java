@@ -173,8 +173,19 @@ final class LargeLimitsTest {
   @Test
   void S_16_theRowsOfWholeRangesAreBoundedByTheHeap() throws Exception {
     fill(110_000, Bytes.EMPTY, 0);
-    ReadLimits limits = ReadLimits.beside(150_000 * 256);
+    ReadLimits limits = ReadLimits.beside(150_000 * 1_024);
     assertThat(read(1, Step.Extent.PAGE, limits)).containsExactly(100_000);
     assertThat(read(2, Step.Extent.WHOLE, limits)).containsExactly(110_000, 40_000);
+  }
+
+  @Test
+  void S_16_rowsThatDoNotFitIntoTheResultCountAgainstLaterSteps() throws Exception {
+    fill(60_000, zeros(300), 0);
+    Step.Read whole = new Step.Read(ALL, StoreLimits.MAX_READ_ROWS, 0, Step.Extent.WHOLE);
+    Step.Read keys = new Step.Read(ALL, 1, 0, Step.Extent.KEYS);
+    Outcome outcome = store.read(new Step.Branch(List.of(whole, whole, keys)));
+    assertThat(((Outcome.NestedTxn) outcome).result().results())
+        .last()
+        .isEqualTo(new StepResult.Found(List.of(), 60_000));
   }
 }
