@@ -197,6 +197,16 @@ final class PeerFormatsTest {
   }
 
   @Test
+  void aRefusalForTheFormerLimitsSaysSoIfTheLastMemberLinksBeforeTheCommit() {
+    HandDriven node = HandDriven.inCluster().leading();
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
+    fill(node, 100);
+    long delete = node.submit(nested(List.of(new Step.Delete(KeyRange.ALL, false))));
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE));
+    refused(commit(node, delete), ErrorCode.VALUE_TOO_LARGE, "had not yet heard from every member");
+  }
+
+  @Test
   void aNodeOfVersion5IsNotToldOfSlowDisks() {
     for (int version : List.of(NEW, NEW + 1)) {
       HandDriven node = HandDriven.inCluster().speaking(version).following();

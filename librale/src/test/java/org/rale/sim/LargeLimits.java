@@ -69,7 +69,15 @@ final class LargeLimits {
     }
     // Any of them may be the first command of format 5.
     while (!beyond.isEmpty()) {
-      Response response = change(beyond.remove(dice.below(beyond.size())));
+      StoreCommand command = beyond.remove(dice.below(beyond.size()));
+      Response response = change(command);
+      // The leader may not have heard from a member since its update, or since its own restart.
+      for (int i = 0;
+          i < 10 && response instanceof Failed failed && failed.code() == ErrorCode.LEASE_LIMIT;
+          i++) {
+        world.schedule.runUntil(world.schedule.now() + 20 * STEP_MICROS);
+        response = change(command);
+      }
       if (response instanceof Failed) {
         throw new SimFailure("all members are updated, and a change gets " + response);
       }

@@ -31,6 +31,14 @@ public final class PeerFormats {
   /** Each key that a command puts takes at least this many bytes of it. */
   private static final int SHORTEST_PUT_BYTES = 16;
 
+  private static final Failed LINKED_MEANWHILE =
+      new Failed(
+          ErrorCode.NOT_SUPPORTED,
+          "not every member was known to be updated",
+          "the leader had not yet heard from every member when the request arrived",
+          "try again; nothing was changed",
+          0);
+
   private final NodeContext context;
 
   /** The term in which this leader proposed a command of {@link #proposedFormat}. */
@@ -74,20 +82,19 @@ public final class PeerFormats {
     }
   }
 
-  /**
-   * Names the member that keeps the former limits in force, if the table has refused a request for
-   * one of them; else returns null.
-   */
+  /** Explains a refusal of the table that is due to the former limits; else returns null. */
   public @Nullable Failed explain(Request request, Outcome outcome) {
     boolean ofLease = outcome instanceof Outcome.LeaseLimit limit && limit.lease() != 0;
     boolean ofRange =
         outcome == Outcome.Refused.TOO_LARGE
             && request.coversRange()
             && context.store().size() > FormatLimits.FORMER.txnDeletes();
-    Failed older = ofLease || ofRange ? refusal(StoreCodec.FORMAT_5) : null;
-    return older == null
-        ? null
-        : older.forFormerLimits(ofLease ? ErrorCode.LEASE_LIMIT : ErrorCode.VALUE_TOO_LARGE);
+    if (!(ofLease || ofRange) || context.store().format() >= StoreCodec.FORMAT_5) {
+      return null;
+    }
+    Failed older = refusal(StoreCodec.FORMAT_5);
+    return (older == null ? LINKED_MEANWHILE : older)
+        .forFormerLimits(ofLease ? ErrorCode.LEASE_LIMIT : ErrorCode.VALUE_TOO_LARGE);
   }
 
   /** The highest format of the commands that this leader proposed in its term; 0: none. */

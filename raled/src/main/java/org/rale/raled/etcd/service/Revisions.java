@@ -81,7 +81,8 @@ final class Revisions {
     long end = now + TimeUnit.MILLISECONDS.toNanos(EtcdNode.timeLeftMs());
     Runnable submit =
         () -> node.submit(change, leftMs(end), response -> changed(response, end, reply));
-    if (advanced || now - nextAttemptNanos < 0) {
+    // A change that will be refused must not cost the cluster its way back to an older release.
+    if (advanced || now - nextAttemptNanos < 0 || node.refusal(change) != null) {
       submit.run();
       return;
     }
