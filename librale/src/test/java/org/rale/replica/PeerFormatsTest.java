@@ -207,6 +207,34 @@ final class PeerFormatsTest {
   }
 
   @Test
+  void theFormatDoesNotRiseByItselfWhileAMemberIsDown() {
+    HandDriven node = HandDriven.inCluster().leading();
+    fill(node, 100);
+    node.turn(new ReplicaInput.LinkDown(3));
+    String why = "node 3 is not connected";
+    Request advance = new Request.Change(new StoreCommand.Advance(Origin.NONE, 0));
+    refused(node.answer(node.submit(advance)), ErrorCode.NOT_SUPPORTED, why);
+    Request delete = nested(List.of(new Step.Delete(KeyRange.ALL, false)));
+    refused(commit(node, node.submit(delete)), ErrorCode.VALUE_TOO_LARGE, why);
+
+    node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE));
+    assertThat(commit(node, node.submit(advance))).isInstanceOf(Response.Txn.class);
+  }
+
+  @Test
+  void onlyAChangeThatPutsAKeyOnALeaseRaisesTheLimitOfLeases() {
+    HandDriven node = HandDriven.inCluster().leading();
+    last++;
+    Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 60_000));
+    long lease = ((Response.LeaseGranted) commitAndNote(node, node.submit(grant))).lease();
+    fill(node, 10);
+    assertThat(node.replica().raftStatus().lastIndex()).isEqualTo(last);
+
+    node.submit(nested(List.of(new Step.Put(Bytes.utf8("k"), lease, Bytes.EMPTY, false))));
+    assertThat(node.replica().raftStatus().lastIndex()).isEqualTo(last + 2);
+  }
+
+  @Test
   void aNodeOfVersion5IsNotToldOfSlowDisks() {
     for (int version : List.of(NEW, NEW + 1)) {
       HandDriven node = HandDriven.inCluster().speaking(version).following();

@@ -1,12 +1,15 @@
 package org.rale.replica.node;
 
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.DStore;
 import org.rale.dstore.FormatLimits;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Outcome;
+import org.rale.dstore.Step;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnOp;
 import org.rale.raft.Input;
 import org.rale.raft.Member;
 import org.rale.request.ErrorCode;
@@ -65,7 +68,8 @@ public final class PeerFormats {
 
   /**
    * Moves the table to format 5 ahead of a change that may put more keys on a lease, or delete more
-   * keys, than the former limits allow. It does nothing while a member lacks that format.
+   * keys, than the former limits allow. It does nothing while a member is down or lacks that
+   * format.
    */
   public void raiseLimitsFor(Request.Change change) {
     DStore store = context.store();
@@ -75,11 +79,50 @@ public final class PeerFormats {
     long keys =
         store.size() + (context.raft().unappliedBytes() + change.bytes()) / SHORTEST_PUT_BYTES;
     boolean needed =
-        (keys > FormatLimits.FORMER.leaseKeys() && store.leaseCount() > 0)
+        (keys > FormatLimits.FORMER.leaseKeys() && attachesKey(change.command()))
             || (keys > FormatLimits.FORMER.txnDeletes() && change.coversRange());
-    if (needed && context.raft().refusal() == null && allows(StoreCodec.FORMAT_5)) {
+    if (needed && context.raft().refusal() == null && refusalToAdvance() == null) {
       proposeOwn(new StoreCommand.Advance(Origin.NONE, 0));
     }
+  }
+
+  private static boolean attachesKey(StoreCommand command) {
+    if (command instanceof StoreCommand.Txn txn) {
+      return Stream.concat(txn.then().stream(), txn.otherwise().stream())
+          .anyMatch(step -> step instanceof TxnOp.Put put && put.lease() != 0);
+    }
+    return (command instanceof StoreCommand.Put put && put.lease() != 0)
+        || (command instanceof StoreCommand.CompareAndSet cas && cas.lease() != 0)
+        || (command instanceof StoreCommand.NestedTxn nested && attachesKey(nested.txn()));
+  }
+
+  private static boolean attachesKey(Step step) {
+    return step instanceof Step.Branch branch
+        ? Stream.concat(branch.then().stream(), branch.otherwise().stream())
+            .anyMatch(PeerFormats::attachesKey)
+        : step instanceof Step.Put put && put.lease() > 0;
+  }
+
+  /**
+   * Why the table can't move to format 5 by itself; null if it can. A member that is down may be on
+   * its way back to an older release, whatever its last link spoke.
+   */
+  private @Nullable Failed refusalToAdvance() {
+    Failed older = refusal(StoreCodec.FORMAT_5);
+    if (older != null || context.store().format() >= StoreCodec.FORMAT_5) {
+      return older;
+    }
+    for (Member member : context.membership().members()) {
+      if (member.id() != context.nodeId() && !context.links.isUp(member.id())) {
+        return new Failed(
+            ErrorCode.NOT_SUPPORTED,
+            "a change of the table's format needs every member",
+            "node " + member.id() + " is not connected to the leader",
+            "start node " + member.id() + ", or REMOVE it; nothing was changed",
+            0);
+      }
+    }
+    return null;
   }
 
   /** Explains a refusal of the table that is due to the former limits; else returns null. */
@@ -92,7 +135,7 @@ public final class PeerFormats {
     if (!(ofLease || ofRange) || context.store().format() >= StoreCodec.FORMAT_5) {
       return null;
     }
-    Failed older = refusal(StoreCodec.FORMAT_5);
+    Failed older = refusalToAdvance();
     return (older == null ? LINKED_MEANWHILE : older)
         .forFormerLimits(ofLease ? ErrorCode.LEASE_LIMIT : ErrorCode.VALUE_TOO_LARGE);
   }
@@ -134,7 +177,10 @@ public final class PeerFormats {
 
   /** Why this leader can't take the request; null if it can. */
   public @Nullable Failed refusal(Request request) {
-    return worded(request, refusal(formatOf(request)));
+    return request instanceof Request.Change change
+            && change.command() instanceof StoreCommand.Advance
+        ? refusalToAdvance()
+        : worded(request, refusal(formatOf(request)));
   }
 
   private static @Nullable Failed worded(Request request, @Nullable Failed refusal) {
