@@ -31,6 +31,10 @@ sealed interface PastEntry {
 
     @Override
     public int bytes() {
+      return bytesOf(row);
+    }
+
+    static int bytesOf(Row row) {
       return History.CHANGE_BYTES + row.key().length + row.value().length;
     }
 

@@ -1,11 +1,8 @@
 package org.rale.dstore;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 
 /**
  * A bounded selection of the rows that were overwritten or deleted, however long ago. With it,
@@ -28,7 +25,7 @@ final class SparseHistory {
   private List<PastEntry> entries = new ArrayList<>();
 
   /** See {@link Thinning.Result#crowded}. */
-  private final NavigableSet<byte[]> crowded = new TreeSet<>(Arrays::compareUnsigned);
+  private final PrefixCache crowded = new PrefixCache();
 
   /** For how many more bytes of replaced rows {@link #crowded} counts. */
   private long crowdedBytesLeft;
@@ -47,19 +44,12 @@ final class SparseHistory {
 
   /** Notes that a row was overwritten or deleted at the revision. */
   void replaced(Row old, long revision, boolean deleted) {
-    PastEntry.Version version = new PastEntry.Version(old, revision, deleted, true);
-    crowdedBytesLeft -= version.bytes();
+    crowdedBytesLeft -= PastEntry.Version.bytesOf(old);
     // The next thinning would drop it, which takes a flood of writes a tenth of the node's time.
-    if (deleted || crowdedBytesLeft < 0 || !isCrowded(old.key())) {
+    if (deleted || crowdedBytesLeft < 0 || !crowded.covers(old.key())) {
+      PastEntry.Version version = new PastEntry.Version(old, revision, deleted, true);
       add(old.value().length > maxBytes / LARGEST_VALUES ? version.withoutValue() : version);
     }
-  }
-
-  private boolean isCrowded(byte[] key) {
-    byte[] prefix = crowded.floor(key);
-    return prefix != null
-        && prefix.length <= key.length
-        && Arrays.equals(prefix, 0, prefix.length, key, 0, prefix.length);
   }
 
   /** Notes that nothing is known of the changes up to this revision. */
@@ -73,13 +63,13 @@ final class SparseHistory {
     newBytes += entry.bytes();
     // Thinning looks at every entry, so it waits until there are as many new ones as old ones.
     if (newBytes > maxBytes) {
-      Thinning.Result thinned = Thinning.of(entries, maxBytes);
-      entries = thinned.kept();
       if (crowdedBytesLeft < 0) {
         crowded.clear();
         crowdedBytesLeft = CROWDED_FOR * maxBytes;
       }
-      crowded.addAll(thinned.crowded());
+      Thinning.Result thinned = Thinning.of(entries, crowded.prefixes(), maxBytes);
+      entries = thinned.kept();
+      thinned.crowded().forEach(crowded::add);
       newBytes = 0;
     }
   }

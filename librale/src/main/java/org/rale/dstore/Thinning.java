@@ -34,7 +34,10 @@ final class Thinning {
 
   private final List<PastEntry> entries;
   private final long tinyShare;
+
+  /** The keys of the entries, followed by the prefixes of the branches that are not recorded. */
   private final byte[][] keys;
+
   private final int[] sizes;
 
   /** For each entry, the position of the next one in its branch. */
@@ -68,37 +71,42 @@ final class Thinning {
 
     List<PastEntry> addTo(List<PastEntry> list) {
       for (int i = 0, at = first; i < count; i++, at = next[at]) {
-        list.add(entries.get(at));
+        if (at < entries.size()) {
+          list.add(entries.get(at));
+        }
       }
       return list;
     }
   }
 
-  private Thinning(List<PastEntry> entries, long maxBytes) {
+  private Thinning(List<PastEntry> entries, int unrecorded, long maxBytes) {
     this.tinyShare = maxBytes / TINY_SHARES;
     this.entries = entries;
     kept = new ArrayList<>(entries.size());
-    keys = new byte[entries.size()][];
-    sizes = new int[entries.size()];
-    next = new int[entries.size()];
+    keys = new byte[entries.size() + unrecorded][];
+    sizes = new int[keys.length];
+    next = new int[keys.length];
   }
 
   /**
    * Thins the entries to {@code maxBytes}.
    *
    * @param entries the versions of each key must be in the order of their revisions, and stay so
+   * @param unrecorded the prefixes of crowded branches whose versions were left out. They take
+   *     their share nevertheless, or equally busy neighbors would never count as crowded
    */
-  static Result of(List<PastEntry> entries, long maxBytes) {
-    Thinning thinning = new Thinning(entries, maxBytes);
-    thinning.thin(thinning.root(), 0, maxBytes);
+  static Result of(List<PastEntry> entries, List<byte[]> unrecorded, long maxBytes) {
+    Thinning thinning = new Thinning(entries, unrecorded.size(), maxBytes);
+    thinning.thin(thinning.root(unrecorded), 0, maxBytes);
     return new Result(thinning.kept, thinning.crowded);
   }
 
-  private Branch root() {
+  private Branch root(List<byte[]> unrecorded) {
     Branch root = new Branch();
     for (int i = 0; i < keys.length; i++) {
-      keys[i] = entries.get(i).key();
-      sizes[i] = entries.get(i).bytes();
+      boolean isEntry = i < entries.size();
+      keys[i] = isEntry ? entries.get(i).key() : unrecorded.get(i - entries.size());
+      sizes[i] = isEntry ? entries.get(i).bytes() : Integer.MAX_VALUE;
       root.add(i);
     }
     return root;
@@ -116,7 +124,8 @@ final class Thinning {
     }
     int depth = firstDifference(branch, common);
     if (depth == Integer.MAX_VALUE) {
-      return keepNewest(branch.addTo(new ArrayList<>(branch.count)), room);
+      List<PastEntry> ofKey = branch.addTo(new ArrayList<>(branch.count));
+      return ofKey.isEmpty() ? 0 : keepNewest(ofKey, room);
     }
     List<Branch> branches = split(branch, depth);
     long share = share(branches, room);
