@@ -105,6 +105,13 @@ public final class ByteWriter {
   }
 
   /**
+   * Returns the content, without a copy if it fills the buffer. The writer must not be used again.
+   */
+  public Bytes finish() {
+    return size == array.length ? Bytes.wrap(array) : toBytes();
+  }
+
+  /**
    * Returns the buffer itself, without a copy. Its content is valid up to {@link #size} and until
    * the next write.
    */

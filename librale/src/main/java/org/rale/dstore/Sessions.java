@@ -29,7 +29,12 @@ final class Sessions {
   /** The sum of {@link Session#units} over all sessions. */
   private int outcomes;
 
+  /** The sum of the digests of all sessions but {@link #latest}. */
   private long digest;
+
+  /** The session that changed last. It usually changes again before its digest is needed. */
+  private @Nullable Session latest;
+
   private long liveBytes;
 
   Sessions(SessionBounds bounds) {
@@ -45,7 +50,7 @@ final class Sessions {
   }
 
   long digest() {
-    return digest;
+    return latest == null ? digest : digest + latest.digest();
   }
 
   long liveBytes() {
@@ -123,13 +128,18 @@ final class Sessions {
 
   private void addToTotals(Session session) {
     outcomes += session.units();
-    digest += session.digest();
+    digest = digest();
+    latest = session;
     liveBytes += session.liveBytes();
   }
 
   private void subtractFromTotals(Session session) {
     outcomes -= session.units();
-    digest -= session.digest();
+    if (session == latest) {
+      latest = null;
+    } else {
+      digest -= session.digest();
+    }
     liveBytes -= session.liveBytes();
   }
 

@@ -112,8 +112,8 @@ public final class StoreCodec {
    */
   public static Bytes encode(StoreCommand command) {
     if (command instanceof StoreCommand.Put put) {
-      ByteWriter out = begin(PUT, command).bytes(checkedKey(put.key()));
-      return lease(out, put, put.lease()).bytes(checked(put.value())).toBytes();
+      ByteWriter out = begin(PUT, command, overhead(put)).bytes(checkedKey(put.key()));
+      return lease(out, put, put.lease()).bytes(checked(put.value())).finish();
     } else if (command instanceof StoreCommand.CompareAndSet cas) {
       ByteWriter out = begin(COMPARE_AND_SET, command).bytes(checkedKey(cas.key()));
       out.i64(checked(cas.expected(), "expected revision"));
@@ -295,8 +295,19 @@ public final class StoreCodec {
     }
   }
 
+  /** Returns the exact size of all but key and value, which saves the commonest command a copy. */
+  private static int overhead(StoreCommand.Put put) {
+    int origin = put.origin().isPresent() ? 2 + 5 * Long.BYTES : 1;
+    int lease = formatOf(put) == FIRST_FORMAT ? 0 : Long.BYTES;
+    return 2 + origin + lease + 2 * Integer.BYTES;
+  }
+
   private static ByteWriter begin(int kind, StoreCommand command) {
-    int capacity = COMMAND_OVERHEAD + (int) Math.min(command.payloadBytes(), 1 << 21);
+    return begin(kind, command, COMMAND_OVERHEAD);
+  }
+
+  private static ByteWriter begin(int kind, StoreCommand command, int overhead) {
+    int capacity = overhead + (int) Math.min(command.payloadBytes(), 1 << 21);
     ByteWriter writer = new ByteWriter(capacity).u8(formatOf(command)).u8(kind);
     write(command.origin(), writer);
     return writer;
