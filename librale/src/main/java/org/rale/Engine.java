@@ -45,6 +45,9 @@ final class Engine {
   /** More than there are monitors. They pile up only while the node's loop stands still. */
   private static final int MAX_METRICS_ASKED = 64;
 
+  /** After this many turns within a tick, waking for every tick is cheaper than planning a rest. */
+  private static final int BUSY_TURNS = 8;
+
   private final Inbox inbox =
       new Inbox(HeapBudget.ofProcess().queueBytes(), HeapBudget.ofProcess().messageBytes());
   final InboxEvents events = new InboxEvents(inbox);
@@ -75,6 +78,8 @@ final class Engine {
 
   /** How often {@link #view} has had another leader. Only turns use it. */
   private long leaderChanges;
+
+  private int turnsSinceTick;
 
   Engine(
       NodeSettings settings, ClusterDb.Opened opened, RandomGenerator random, Transport transport) {
@@ -209,7 +214,8 @@ final class Engine {
     inputs.forEach(replica::step);
     ticks.due().forEach(replica::step);
     replica.flush();
-    if (ticker.rest(replica.idleTicks()) && !scheduled) {
+    turnsSinceTick = ticks.idle().isEmpty() && ticks.due().isEmpty() ? turnsSinceTick + 1 : 0;
+    if (ticker.rest(turnsSinceTick < BUSY_TURNS ? replica.idleTicks() : 0) && !scheduled) {
       // A thread in await() may count on a longer rest.
       inbox.wake();
     }

@@ -1,6 +1,7 @@
 package org.rale.raled.io;
 
 import io.netty.channel.EventLoop;
+import io.netty.channel.SingleThreadEventLoop;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
@@ -35,6 +36,18 @@ public final class GuardedLoop implements Executor {
       if (!loop.isShuttingDown()) {
         throw e;
       }
+    }
+  }
+
+  /**
+   * Runs the task later, like {@link #execute}. If the caller is a turn of the node, which ends a
+   * round of the loop, the task still runs before the sockets are polled again.
+   */
+  public void executeThisRound(Runnable work) {
+    if (loop instanceof SingleThreadEventLoop own && own.inEventLoop() && !own.isShuttingDown()) {
+      own.executeAfterEventLoopIteration(FatalErrors.guarded(work));
+    } else {
+      execute(work);
     }
   }
 

@@ -219,7 +219,7 @@ public final class ClientSession {
       if (flooding) {
         loop.executeNextRound(this::runTasks);
       } else {
-        loop.execute(this::runTasks);
+        loop.executeThisRound(this::runTasks);
       }
     }
   }
