@@ -25,6 +25,7 @@ final class CompareBench {
 
   private static final int LONGEST_TURN_SECONDS = 2;
 
+  private static final int WARM_UP_TURN_SECONDS = 3;
   private static final double CONNECTING_SECONDS = 0.3;
   private static final String IDLE = "idle";
   private static final int LOG_LINES = 12;
@@ -110,13 +111,8 @@ final class CompareBench {
       for (Contender each : contenders) {
         say("filling " + keys + " keys of " + each.label());
         load(each, new LoadShape("fill", 256), 0, 0);
-        say("warming up " + each.label());
-        // Four Java processes that share the processors need this long to compile their code.
-        for (LoadShape warm :
-            List.of(new LoadShape("put", 64), new LoadShape("mix", 16), new LoadShape("get", 1))) {
-          load(each, warm, rest.toSeconds() / 4, 0);
-        }
       }
+      warmUp();
     }
     for (LoadShape each : cases) {
       rows.add(new CompareTable.Row(each, turns(each, rows.size() % contenders.size())));
@@ -125,6 +121,24 @@ final class CompareBench {
     MachineLimits after = MachineLimits.measure(home, Math.min(LONGEST_LIMIT, seconds));
     return new CompareTable(
         before.better(after), Workload.VALUE_BYTES, keys, seconds, names(), idleCosts, rows);
+  }
+
+  /**
+   * Four Java processes that share the processors need long to compile their code. This happens in
+   * turns, because the first contender would otherwise lose its time to the client's compiler.
+   */
+  private void warmUp() throws Exception {
+    say("warming up");
+    List<LoadShape> shapes =
+        List.of(new LoadShape("put", 64), new LoadShape("mix", 16), new LoadShape("get", 1));
+    int rounds = (int) rest.toSeconds() / (4 * WARM_UP_TURN_SECONDS);
+    for (int round = 0; round < rounds; round++) {
+      for (LoadShape shape : shapes) {
+        for (Contender each : contenders) {
+          load(each, shape, WARM_UP_TURN_SECONDS, 0);
+        }
+      }
+    }
   }
 
   private void start(Contender contender) throws Exception {

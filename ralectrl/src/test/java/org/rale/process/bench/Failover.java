@@ -81,6 +81,8 @@ final class Failover implements AutoCloseable {
         count,
         leader -> {
           Outage outage = nextWrite("STOP", leader);
+          // After a pause of less than a second, all nodes would wait longer in the next round.
+          TimeUnit.MILLISECONDS.sleep(WATCHED_MS);
           signals.send("CONT", leader);
           return outage;
         });
