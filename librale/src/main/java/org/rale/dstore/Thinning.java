@@ -56,6 +56,9 @@ final class Thinning {
     int count;
     long bytes;
 
+    /** The part of {@link #bytes} that entries take. */
+    long recordedBytes;
+
     /** The position of this branch in {@link #parts}. */
     int part;
 
@@ -67,6 +70,7 @@ final class Thinning {
       }
       last = position;
       bytes += sizes[position];
+      recordedBytes += position < entries.size() ? sizes[position] : 0;
     }
 
     List<PastEntry> addTo(List<PastEntry> list) {
@@ -154,7 +158,8 @@ final class Thinning {
   private static int countAbove(List<Branch> branches, long share) {
     int count = 0;
     for (Branch each : branches) {
-      count += each.bytes > share ? 1 : 0;
+      // An unrecorded branch may have become quiet, so it is no evidence against its parent.
+      count += each.recordedBytes > share ? 1 : 0;
     }
     return count;
   }

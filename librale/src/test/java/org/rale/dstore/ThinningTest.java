@@ -28,6 +28,19 @@ class ThinningTest {
     assertThat(result.kept()).containsExactly(quiet);
   }
 
+  @Test
+  void aQuietKeyKeepsItsPastAmongBranchesThatWereCrowdedEarlier() {
+    PastEntry quiet = overwrite("/t/07/leader");
+    List<byte[]> earlier = new ArrayList<>();
+    IntStream.range(8, 100).forEach(i -> earlier.add("/t/%02d/".formatted(i).getBytes(UTF_8)));
+    IntStream.range(0, 8).forEach(i -> earlier.add(("/t/07/" + i + "/").getBytes(UTF_8)));
+
+    Thinning.Result result = Thinning.of(entries, earlier, ROOM);
+
+    assertThat(result.crowded()).isEmpty();
+    assertThat(result.kept()).containsExactly(quiet);
+  }
+
   private PastEntry overwrite(String key) {
     long revision = entries.size() + 1L;
     Row row = Row.past(key.getBytes(UTF_8), new byte[256], revision, 1, revision, 0);
