@@ -211,7 +211,7 @@ final class Engine {
     }
     Ticker.Passed ticks = ticker.passed();
     ticks.idle().forEach(replica::step);
-    inputs.forEach(replica::step);
+    replica.stepAll(inputs);
     ticks.due().forEach(replica::step);
     replica.flush();
     turnsSinceTick = ticks.idle().isEmpty() && ticks.due().isEmpty() ? turnsSinceTick + 1 : 0;

@@ -133,6 +133,11 @@ public final class DStore {
     table.prefetch(commands);
   }
 
+  /** Does the same as {@link #prefetch} for keys whose values will be read next. */
+  public void prefetchValues(List<Bytes> keys) {
+    table.prefetchValues(keys);
+  }
+
   /**
    * Passes a log entry without a command: only the applied index changes.
    *

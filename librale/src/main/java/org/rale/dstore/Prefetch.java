@@ -4,13 +4,13 @@ import java.util.List;
 import org.rale.bytes.Bytes;
 
 /**
- * Loads the rows of commands into the processor's caches before the commands are applied one by
- * one. Only speed depends on it.
+ * Loads the rows of commands or reads into the processor's caches before these are carried out one
+ * by one. Only speed depends on it; scripts/bench/micro shows how much.
  *
  * <p>In a large table, nothing that leads to a row is in the caches. So each look-up waits for
  * memory several times: for the leaf, the position in it, the page, the row and its key. Here, each
- * of these steps is done for a group of commands before the next step, so that the processor waits
- * for many of them at once (docs/PERFORMANCE.md says what that saves). Long values are not loaded.
+ * of these steps is done for a group of keys before the next step, so that the processor waits for
+ * many of them at once.
  */
 final class Prefetch {
   /**
@@ -21,6 +21,11 @@ final class Prefetch {
 
   /** With fewer commands than this, looking everything up twice costs more than it saves. */
   private static final int FEWEST = 4;
+
+  /** The processor fetches the rest of a longer value by itself while it is being read. */
+  private static final int VALUE_BYTES = 512;
+
+  private static final int CACHE_LINE_BYTES = 64;
 
   private final HashIndex index;
   private final RowHeap rows;
@@ -60,6 +65,27 @@ final class Prefetch {
   }
 
   /**
+   * Loads the rows of these keys, with the beginnings of their values.
+   *
+   * @param keys only the first {@link #GROUP} are looked at
+   */
+  void values(List<Bytes> keys) {
+    int count = Math.min(keys.size(), GROUP);
+    if (count < FEWEST) {
+      return;
+    }
+    for (int i = 0; i < count; i++) {
+      hashes[i] = SipHash.of(keys.get(i).shared());
+    }
+    for (Row row : fetch(place(count))) {
+      byte[] value = row.value();
+      for (int at = Math.min(value.length, VALUE_BYTES) - 1; at >= 0; at -= CACHE_LINE_BYTES) {
+        readAhead += value[at];
+      }
+    }
+  }
+
+  /**
    * Finds the number of the first row with each hash, or with the next higher one in its leaf.
    * Returns how many were found.
    *
@@ -85,7 +111,7 @@ final class Prefetch {
     return found;
   }
 
-  private void fetch(int count) {
+  private Row[] fetch(int count) {
     Row[] found = new Row[count];
     for (int i = 0; i < count; i++) {
       found[i] = rows.get(numbers[i]);
@@ -96,6 +122,7 @@ final class Prefetch {
     for (Row row : found) {
       readAhead += row.liveBytes();
     }
+    return found;
   }
 
   long digests() {

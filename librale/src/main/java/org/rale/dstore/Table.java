@@ -153,6 +153,10 @@ final class Table implements Rows, NestedRun.Past {
     prefetch.of(commands);
   }
 
+  void prefetchValues(List<Bytes> names) {
+    prefetch.values(names);
+  }
+
   /**
    * Stores a value and returns the new row.
    *

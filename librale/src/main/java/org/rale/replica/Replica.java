@@ -1,14 +1,17 @@
 package org.rale.replica;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.rale.bytes.Bytes;
 import org.rale.clusterdb.Batch;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
 import org.rale.clusterdb.Recovered;
+import org.rale.dstore.DStore;
 import org.rale.raft.Effect;
 import org.rale.raft.Event;
 import org.rale.raft.Input;
@@ -27,6 +30,7 @@ import org.rale.replica.requests.Lessor;
 import org.rale.replica.requests.Operations;
 import org.rale.replica.requests.Requester;
 import org.rale.replica.snapshot.Snapshots;
+import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
@@ -76,6 +80,26 @@ public final class Replica {
         new RequestRouter(
             context, operations, coordinator, bootstrap, reports, leases, formats, cutOff);
     applier = new Applier(context, requests.proposals, leases, gossip, stateHashes);
+  }
+
+  /** Steps the inputs in their order, and looks up the keys of their GET requests in groups. */
+  public void stepAll(List<ReplicaInput> inputs) {
+    for (int from = 0; from < inputs.size(); from += DStore.PREFETCHED) {
+      int to = Math.min(inputs.size(), from + DStore.PREFETCHED);
+      List<Bytes> keys = new ArrayList<>();
+      for (int i = from; i < to; i++) {
+        if (inputs.get(i) instanceof ReplicaInput.Submit submit
+            && submit.request() instanceof Request.Get get) {
+          keys.add(get.key());
+        }
+      }
+      if (!keys.isEmpty()) {
+        context.store().prefetchValues(keys);
+      }
+      for (int i = from; i < to; i++) {
+        step(inputs.get(i));
+      }
+    }
   }
 
   public void step(ReplicaInput input) {
