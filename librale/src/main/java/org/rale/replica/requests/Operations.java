@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Refusal;
@@ -47,13 +46,7 @@ public final class Operations {
   private final Map<Long, Operation> byId = new HashMap<>();
   private final Map<Long, Operation> waiting = new HashMap<>();
 
-  /** The unanswered requests by deadline, so never more than {@link #byId} has. */
-  private final TreeSet<Operation> byDeadline =
-      new TreeSet<>(
-          (a, b) ->
-              a.deadline == b.deadline
-                  ? Long.compare(a.id, b.id)
-                  : Long.compare(a.deadline, b.deadline));
+  private final OperationDeadlines byDeadline = new OperationDeadlines();
 
   /** The first request id of this process. It is random, so that no other process has the same. */
   private final long firstId;
@@ -192,17 +185,7 @@ public final class Operations {
    * every call until they are answered.
    */
   public List<Operation> expired(long tick) {
-    if (byDeadline.isEmpty() || byDeadline.first().deadline > tick) {
-      return List.of();
-    }
-    List<Operation> expired = new ArrayList<>();
-    for (Operation operation : byDeadline) {
-      if (operation.deadline > tick) {
-        break;
-      }
-      expired.add(operation);
-    }
-    return expired;
+    return byDeadline.through(tick);
   }
 
   /** How many of the next ticks neither end a request nor try a parked one again. */
@@ -210,7 +193,7 @@ public final class Operations {
     if (!waiting.isEmpty()) {
       return 0;
     }
-    return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.first().deadline - now - 1;
+    return byDeadline.first() - now - 1;
   }
 
   /** The requests that wait for news, in any phase, the oldest first. */

@@ -47,8 +47,10 @@ public final class PendingReads {
 
   private final PriorityQueue<Operation> readable =
       new PriorityQueue<>(
-          Comparator.<Operation>comparingLong(Operation::index)
-              .thenComparingLong(operation -> operation.id));
+          (a, b) ->
+              a.index() == b.index()
+                  ? Long.compare(a.id, b.id)
+                  : Long.compare(a.index(), b.index()));
 
   public PendingReads(
       NodeContext context, Operations operations, Lessor leases, KeyWatches watches) {

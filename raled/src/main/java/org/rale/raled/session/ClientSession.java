@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.rale.raled.auth.Authenticator;
 import org.rale.raled.auth.Caller;
+import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.io.GuardedLoop;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.limits.AnonymousConnections;
@@ -39,7 +40,7 @@ public final class ClientSession {
   private static final AttributeKey<ClientSession> KEY =
       AttributeKey.valueOf(ClientSession.class, "session");
 
-  private static final long NOTE_PAUSE_NANOS = 1_000_000_000;
+  private static final long NOTE_PAUSE_MS = 1_000;
 
   final SessionFactory shared;
   final Channel channel;
@@ -56,7 +57,9 @@ public final class ClientSession {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private Runnable afterReplies = () -> {};
-  private long noteAgainNanos = System.nanoTime();
+
+  /** A timer resets it, which is cheaper than reading the clock for each request. */
+  private boolean notedRecently;
 
   /**
    * Whether each reply starts a waiting request, so that the work of this session never runs out.
@@ -168,10 +171,9 @@ public final class ClientSession {
    * optional.
    */
   public void noteIfWithoutLogin(Caller caller) {
-    if (caller.equals(Caller.NOBODY)
-        && !shared.access.isRequired()
-        && System.nanoTime() - noteAgainNanos >= 0) {
-      noteAgainNanos = System.nanoTime() + NOTE_PAUSE_NANOS;
+    if (!notedRecently && caller.equals(Caller.NOBODY) && !shared.access.isRequired()) {
+      notedRecently = true;
+      ChannelTimers.schedule(channel, NOTE_PAUSE_MS, () -> notedRecently = false);
       SocketAddress client = channel.remoteAddress();
       if (client != null) {
         shared.access.counters().hostsWithoutLogin().add(client);
