@@ -47,7 +47,7 @@ final class Layout {
 
   /**
    * The file is extended by an eighth of its length, but at least and at most by these. A sync
-   * takes about half the time if the length stays the same (docs/PERFORMANCE.md), but an idle node
+   * takes about half the time if the length stays the same (scripts/bench/sync), but an idle node
    * should not use megabytes.
    */
   static final int MIN_GROWTH_BYTES = 64 << 10;

@@ -20,7 +20,7 @@ final class NestedRun {
   /**
    * What a step changes.
    *
-   * @param rows those that it deletes, or else the one that it puts
+   * @param rows the deleted rows, or the one row that is stored
    */
   record Change(boolean deletes, List<Row> rows) {}
 

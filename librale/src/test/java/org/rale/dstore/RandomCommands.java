@@ -99,7 +99,7 @@ final class RandomCommands {
     };
   }
 
-  /** Seldom one that only format 5 takes. */
+  /** One time to live in a hundred is so long that it needs format 5. */
   private long ttlMs() {
     int ms = 1_000 + random.nextInt(9_000);
     return ms % 100 == 0 ? StoreLimits.MAX_LEASE_TTL_MS - ms : ms;

@@ -65,7 +65,7 @@ final class Revisions {
    * Returns the revision to report for the table at a log index. If a key has changed since, that
    * is the index itself: it stands for the same keys, and no later answer has a lower one.
    *
-   * @param index one that this node has applied, or at which a key has changed
+   * @param index a log index that this node has applied, or at which a key has changed
    */
   long report(long index) {
     long revision = index > appliedIndex.getAsLong() ? index : Math.min(index, stored.getAsLong());
