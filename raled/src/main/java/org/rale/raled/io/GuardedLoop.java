@@ -1,7 +1,7 @@
 package org.rale.raled.io;
 
 import io.netty.channel.EventLoop;
-import io.netty.channel.SingleThreadEventLoop;
+import io.netty.channel.SingleThreadIoEventLoop;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
@@ -44,7 +44,8 @@ public final class GuardedLoop implements Executor {
    * round of the loop, the task still runs before the sockets are polled again.
    */
   public void executeThisRound(Runnable work) {
-    if (loop instanceof SingleThreadEventLoop own && own.inEventLoop() && !own.isShuttingDown()) {
+    // Other kinds of event loop accept such tasks too, but never run them.
+    if (loop instanceof SingleThreadIoEventLoop own && own.inEventLoop() && !own.isShuttingDown()) {
       own.executeAfterEventLoopIteration(FatalErrors.guarded(work));
     } else {
       execute(work);
