@@ -276,14 +276,28 @@ final class Core {
   }
 
   /**
-   * Drops applied entries from memory. A peer that needs them later gets a snapshot instead.
+   * Drops applied entries from a leader's memory. A peer that needs them later gets a snapshot
+   * instead. Under a flood of writes, the entries that stay are most of the garbage collector's
+   * work.
    *
+   * @param replicated every peer has the entries up to this index
    * @param held entries after this index are kept, up to a limit, for a peer that gets a snapshot
    *     or catches up after one: without them it would need another snapshot
    */
-  void forgetApplied(long held) {
+  void forgetAsLeader(long replicated, long held) {
+    log.forget(Math.min(applied, replicated), settings.spareBytes());
     log.forget(Math.min(applied, held), settings.trailingBytes());
     log.forget(applied, HELD_FACTOR * settings.trailingBytes());
+  }
+
+  /**
+   * Drops applied entries from the memory of a node that does not lead. It can't tell what its
+   * peers will lack if it is elected, so it keeps as many as are cheaper to send than a snapshot.
+   */
+  void forgetAsFollower(long snapshotBytes) {
+    long worthKeeping = Math.max(settings.spareBytes(), snapshotBytes);
+    long room = settings.trailingBytes() - unappliedBytes;
+    log.forget(applied, unappliedBytes + Math.min(worthKeeping, room));
   }
 
   /** Replaces the log and the membership with an installed snapshot. */

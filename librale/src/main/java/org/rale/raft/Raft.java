@@ -111,7 +111,7 @@ public final class Raft {
    * carried out.
    */
   public List<Effect> drain() {
-    return drain(Long.MAX_VALUE);
+    return drain(Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
   /**
@@ -120,13 +120,19 @@ public final class Raft {
    *
    * @param applyBytes about how many bytes of entries to apply; {@link #hasReady} says whether more
    *     are ready
+   * @param snapshotBytes about how large a snapshot of the state machine would be
    */
-  public List<Effect> drain(long applyBytes) {
+  public List<Effect> drain(long applyBytes, long snapshotBytes) {
     roles.settle();
     core.applyReady(applyBytes);
     List<Effect> effects = core.out.drain(core.hardState(), core.commit(), core.now);
     Leading leading = roles.leading();
-    core.forgetApplied(leading == null ? Long.MAX_VALUE : leading.replication().neededAfter());
+    if (leading == null) {
+      core.forgetAsFollower(snapshotBytes);
+    } else {
+      Replication replication = leading.replication();
+      core.forgetAsLeader(replication.lowestMatch(), replication.neededAfter());
+    }
     core.checkInvariants();
     return effects;
   }

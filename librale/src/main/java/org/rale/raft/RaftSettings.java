@@ -16,7 +16,8 @@ package org.rale.raft;
  * @param maxUncommittedBytes the size of uncommitted entries from which a leader refuses proposals
  *     (S-16)
  * @param trailingBytes about how many bytes of applied entries stay in memory for peers that lag a
- *     little; up to four times as many while a peer gets a snapshot or catches up after it
+ *     little; fewer while they would be of no use, and up to four times as many while a peer gets a
+ *     snapshot or catches up after it
  * @param steadyTicks how long a voter of higher priority must be steady before leadership moves to
  *     it; see {@link LeadershipTransfer}
  * @param adaptive whether election timeouts adapt to the leader's silences, to pauses and to slow
@@ -92,6 +93,15 @@ public record RaftSettings(
    */
   long maxInFlightBytes() {
     return Math.max(1, (long) maxInFlight * maxAppendBytes / 2);
+  }
+
+  /**
+   * Returns how many bytes of applied entries stay in memory even if no peer seems to need them.
+   * After an election, a peer that is a few requests behind must not need a snapshot: the new
+   * leader may be unable to commit without it.
+   */
+  long spareBytes() {
+    return Math.min(trailingBytes, maxInFlightBytes() / 2);
   }
 
   /**

@@ -355,6 +355,15 @@ final class Replication {
     return index;
   }
 
+  /** Returns the last index that every peer has; {@link Long#MAX_VALUE} if there are no peers. */
+  long lowestMatch() {
+    long index = Long.MAX_VALUE;
+    for (Progress peer : peers.values()) {
+      index = Math.min(index, peer.match());
+    }
+    return index;
+  }
+
   boolean isPeer(int id) {
     return peers.containsKey(id);
   }

@@ -165,7 +165,7 @@ public final class Replica {
       bootstrap.advance();
       coordinator.advance();
       requests.advance();
-      List<Effect> effects = context.raft().drain(applier.bytesLeft());
+      List<Effect> effects = context.raft().drain(applier.bytesLeft(), context.store().liveBytes());
       for (Effect effect : effects) {
         carryOut(effect);
       }

@@ -109,7 +109,8 @@ class CommitTest {
     List<Long> applied = new ArrayList<>();
     int pages = 0;
     do {
-      for (Effect.Apply page : Node.only(follower.raft().drain(100), Effect.Apply.class)) {
+      for (Effect.Apply page :
+          Node.only(follower.raft().drain(100, Long.MAX_VALUE), Effect.Apply.class)) {
         page.entries().forEach(entry -> applied.add(entry.index()));
         pages++;
       }

@@ -55,6 +55,7 @@ final class ManualCluster {
   private Predicate<Packet> holds = packet -> false;
   private Predicate<Packet> loses = packet -> false;
   private long trailingBytes = Long.MAX_VALUE / 8;
+  private long snapshotBytes = Long.MAX_VALUE;
   private long token = 1_000;
 
   ManualCluster() {
@@ -90,6 +91,12 @@ final class ManualCluster {
   /** Nodes that start from now on remember so many bytes of applied entries. */
   ManualCluster memory(long bytes) {
     trailingBytes = bytes;
+    return this;
+  }
+
+  /** Sets the size that the nodes assume for a snapshot. */
+  ManualCluster snapshotsOf(long bytes) {
+    snapshotBytes = bytes;
     return this;
   }
 
@@ -172,7 +179,7 @@ final class ManualCluster {
     Deque<Input> inputs = new ArrayDeque<>(List.of(input));
     while (!inputs.isEmpty()) {
       host.raft.step(inputs.remove());
-      for (Effect effect : host.raft.drain()) {
+      for (Effect effect : host.raft.drain(Long.MAX_VALUE, snapshotBytes)) {
         host.effects.add(effect);
         listener.accept(id, effect);
         take(host, effect, inputs);
