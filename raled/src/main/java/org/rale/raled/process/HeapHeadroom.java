@@ -18,15 +18,20 @@ import org.slf4j.LoggerFactory;
 final class HeapHeadroom {
   private static final Logger log = LoggerFactory.getLogger(HeapHeadroom.class);
 
-  private static final String OPTION = "MaxHeapFreeRatio";
+  private static final String MIN_FREE = "MinHeapFreeRatio";
+  private static final String MAX_FREE = "MaxHeapFreeRatio";
+
+  /** Java's default. Without it, a heap that has shrunk grows only under a flood. */
+  private static final int BUSY_MIN_FREE_PERCENT = 40;
 
   /** G1 begins to mark when about half of the heap is in use. */
-  private static final int BUSY_FREE_PERCENT = 60;
+  private static final int BUSY_MAX_FREE_PERCENT = 60;
 
   /** A node is busy after this many collections in a row, each within {@link #BUSY_MS}. */
   private static final int BUSY_COLLECTIONS = 5;
 
-  private static final long BUSY_MS = 2_000;
+  /** Long enough for a load that comes in bursts. An idle node collects every 15 seconds. */
+  private static final long BUSY_MS = 5_000;
 
   /** A node is idle again after this long without a collection. */
   private static final long IDLE_MS = 10_000;
@@ -44,7 +49,7 @@ final class HeapHeadroom {
     try {
       follow(HeapHeadroom::awaitCollection);
     } catch (RuntimeException | LinkageError e) {
-      log.debug("this Java runtime does not allow changing {}", OPTION, e);
+      log.debug("this Java runtime does not allow changing {}", MAX_FREE, e);
     }
   }
 
@@ -56,15 +61,23 @@ final class HeapHeadroom {
       // Loaded only now, so that an idle node saves the memory of these classes.
       HotSpotDiagnosticMXBean java =
           ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-      String idle = java.getVMOption(OPTION).getValue();
-      java.setVMOption(
-          OPTION, Integer.toString(Math.max(BUSY_FREE_PERCENT, Integer.parseInt(idle))));
+      // Java refuses a minimum above the maximum, hence the order.
+      String idleMax = raise(java, MAX_FREE, BUSY_MAX_FREE_PERCENT);
+      String idleMin = raise(java, MIN_FREE, BUSY_MIN_FREE_PERCENT);
       boolean busy = true;
       while (busy) {
         busy = collector.awaitCollection(IDLE_MS);
       }
-      java.setVMOption(OPTION, idle);
+      java.setVMOption(MIN_FREE, idleMin);
+      java.setVMOption(MAX_FREE, idleMax);
     }
+  }
+
+  /** Raises an option unless it is higher already, and returns its former value. */
+  private static String raise(HotSpotDiagnosticMXBean java, String option, int percent) {
+    String former = java.getVMOption(option).getValue();
+    java.setVMOption(option, Integer.toString(Math.max(percent, Integer.parseInt(former))));
+    return former;
   }
 
   private static boolean awaitCollection(long timeoutMs) throws InterruptedException {
