@@ -39,6 +39,7 @@ final class HttpServices {
   private final Page page;
   private final HttpGate gate;
   private final HttpPort port;
+  private final Runnable warmUp;
 
   HttpServices(
       RequestHandler requests,
@@ -62,7 +63,7 @@ final class HttpServices {
             node::revision,
             net.loops().clientLoop(),
             urls);
-    GrpcWarmup.run(access, net.loops().clientLoop(), urls);
+    warmUp = () -> GrpcWarmup.run(access, net.loops().clientLoop(), urls);
     HttpGate checks = new HttpGate(access);
     gate = checks;
     monitoring =
@@ -71,6 +72,11 @@ final class HttpServices {
             caller -> checks.allows(caller, READS_ALL));
     page = new Page(requests, node::view, config, members);
     port = new HttpPort(this::route, names::contains, EtcdServer.JSON_LIMIT, etcd::acceptGrpc);
+  }
+
+  /** Prepares the code for the first clients; see {@link GrpcWarmup}. Returns when that is done. */
+  void warmUp() {
+    warmUp.run();
   }
 
   /** The route of a path, or null. No two services share a path. */

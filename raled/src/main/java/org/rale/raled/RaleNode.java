@@ -56,7 +56,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The ports are bound. A second daemon with this configuration fails here, before it touches
  *       the file.
  *   <li>{@code cluster.db} is read. Meanwhile, clients are told the progress.
- *   <li>Other nodes can connect.
+ *   <li>Other nodes can connect, and the node votes and serves {@code dstore_port}.
+ *   <li>gRPC is warmed up. Meanwhile, new clients of {@code http_port} wait.
  * </ol>
  *
  * <p>The end:
@@ -134,13 +135,19 @@ public final class RaleNode implements Node {
       log.info("{}", describeFile(node.view().self()));
       MemberListCheck.warningOfOwnEntry(ownEntry(), node.view().membership()).ifPresent(log::warn);
       MemberListCheck.warning(config.founders(), node.view().membership()).ifPresent(log::warn);
+      HttpServices services = null;
       if (config.httpPort() != 0) {
-        http = new HttpServices(handler(0), access, node, net, config, security, names);
+        services = new HttpServices(handler(0), access, node, net, config, security, names);
+        net.acceptHttp(false);
+        http = services;
       }
       node.runOn(net.scheduler(this::turnFailed));
-
-      Warmup.begin(progress.fileBytes(), isSealed());
       hooks.start();
+      if (services != null) {
+        services.warmUp();
+        net.acceptHttp(true);
+      }
+      Warmup.begin(progress.fileBytes(), isSealed());
       return ready(net);
     } catch (ClusterDbException e) {
       net.close();

@@ -32,19 +32,33 @@ import org.rale.request.Response;
 import org.rale.wire.Identity;
 
 /**
- * Makes the first gRPC calls of a process, in memory and against an empty table. They load some 500
- * classes, which on a busy machine would stall every client of the event loop for seconds.
+ * Makes the first gRPC calls of a process, in memory and against an empty table.
+ *
+ * <p>The first call loads some 500 classes, and the next 200 take milliseconds each because Java
+ * interprets them. On a busy machine, even a modest rate of such calls would build up a backlog.
  */
 public final class GrpcWarmup {
+  /** Java compiles a method after 200 invocations; the other calls give it the time to do so. */
+  static final int CALLS = 320;
+
+  /** Between two batches, the event loop accepts the links of other nodes. */
+  private static final int CALLS_PER_BATCH = 16;
+
   private static final long MEMORY_BYTES = 1 << 20;
+  private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
   private final DStore table = new DStore();
+
+  /** Clients number their streams with odd numbers. */
+  private int nextStream = 1;
+
   private int answered;
 
   private GrpcWarmup() {}
 
   /**
-   * Calls a server of its own, so that the node's server keeps no trace of the calls.
+   * Calls a server of its own, so that the node's server keeps no trace of the calls. Takes about
+   * half a second of one processor.
    *
    * @param loop the event loop of clients; not the calling thread
    * @return the number of requests that reached the table
@@ -57,21 +71,31 @@ public final class GrpcWarmup {
     EtcdServer server =
         new EtcdServer(warmup::answer, access, () -> leading, () -> 0, () -> 0, loop, urls);
     try {
-      loop.submit(() -> warmup.call(server, access)).syncUninterruptibly();
+      for (int made = 0; made < CALLS; made += CALLS_PER_BATCH) {
+        loop.submit(() -> warmup.batch(server, access)).syncUninterruptibly();
+      }
     } finally {
       server.drop();
     }
     return warmup.answered;
   }
 
-  private void call(EtcdServer server, Access access) {
+  /**
+   * Makes puts and ranges on a new connection. HTTP/2 is written by hand, because a gRPC client
+   * would load as many classes again.
+   */
+  private void batch(EtcdServer server, Access access) {
     SessionFactory sessions =
         new SessionFactory(access, id -> this::answer, MEMORY_BYTES, System::nanoTime);
     EmbeddedChannel connection = new EmbeddedChannel();
     try {
       sessions.open(connection, /* pipelined= */ false, Caller.NODE, secret -> Optional.empty());
-      server.acceptGrpc(connection, requests());
+      server.acceptGrpc(connection, preface());
       connection.runPendingTasks();
+      for (int i = 0; i < CALLS_PER_BATCH; i += 2) {
+        call(connection, KVGrpc.getPutMethod(), PutRequest.newBuilder().setKey(KEY).build());
+        call(connection, KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(KEY).build());
+      }
     } finally {
       connection.finishAndReleaseAll();
     }
@@ -87,22 +111,20 @@ public final class GrpcWarmup {
     }
   }
 
-  /** Writes HTTP/2 by hand, because a gRPC client would load as many classes again. */
-  private static ByteBuf requests() {
+  private static ByteBuf preface() {
     ByteBuf out = Unpooled.buffer().writeBytes(Http2CodecUtil.connectionPrefaceBuf());
     frame(out, Http2FrameTypes.SETTINGS, 0, 0, Unpooled.EMPTY_BUFFER);
-    ByteString key = ByteString.copyFromUtf8("key");
-    request(out, 1, KVGrpc.getPutMethod(), PutRequest.newBuilder().setKey(key).build());
-    request(out, 3, KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(key).build());
     return out;
   }
 
-  private static void request(
-      ByteBuf out, int stream, MethodDescriptor<?, ?> method, Message sent) {
-    frame(out, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, stream, headers(method));
-    byte[] body = sent.toByteArray();
+  private void call(EmbeddedChannel connection, MethodDescriptor<?, ?> method, Message request) {
+    ByteBuf out = connection.alloc().buffer();
+    frame(out, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, nextStream, headers(method));
+    byte[] body = request.toByteArray();
     ByteBuf message = Unpooled.buffer().writeByte(0).writeInt(body.length).writeBytes(body);
-    frame(out, Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, message);
+    frame(out, Http2FrameTypes.DATA, Http2Flags.END_STREAM, nextStream, message);
+    nextStream += 2;
+    connection.writeInbound(out);
   }
 
   private static ByteBuf headers(MethodDescriptor<?, ?> method) {

@@ -169,7 +169,17 @@ public final class Network implements AutoCloseable {
    */
   public void openHttp(Consumer<Channel> connections) {
     acceptor.httpConnections = connections;
-    Objects.requireNonNull(http, "http_port is not bound").config().setAutoRead(true);
+    acceptHttp(true);
+  }
+
+  /**
+   * Suspends or resumes accepting on {@code http_port}, after {@link #openHttp}. Meanwhile, new
+   * clients wait in the kernel's backlog. Must not be called on an event loop.
+   */
+  public void acceptHttp(boolean accept) {
+    Channel port = Objects.requireNonNull(http, "http_port is not bound");
+    // If another thread suspends it, Netty's epoll transport still accepts once more.
+    port.eventLoop().submit(() -> port.config().setAutoRead(accept)).syncUninterruptibly();
   }
 
   public EventLoops loops() {

@@ -18,7 +18,7 @@ import org.rale.request.Request;
 
 final class GrpcWarmupTest {
   @Test
-  void bothCallsReachTheirOwnTableAndNoneTheNode() {
+  void allCallsReachTheirOwnTableAndNoneTheNode() {
     List<Request> ofNode = new ArrayList<>();
     EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     ClientUrls urls =
@@ -34,8 +34,8 @@ final class GrpcWarmupTest {
             () -> 0,
             /* required= */ true,
             "")) {
-      // The change of format precedes the put.
-      assertThat(GrpcWarmup.run(access, loops.next(), urls)).isEqualTo(3);
+      // The change of format precedes the first put.
+      assertThat(GrpcWarmup.run(access, loops.next(), urls)).isEqualTo(GrpcWarmup.CALLS + 1);
     } finally {
       loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -137,6 +138,27 @@ final class NetworkTest {
     assertThat(client.hear()).isEqualTo("OK: PONG");
     assertThat(client.hear()).isEqualTo("OK: a");
     assertThat(client.hear()).startsWith("ERROR: STOP");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aClientOfHttpWaitsWhileAcceptingIsSuspended(boolean nio) throws Exception {
+    Network network = network(nio);
+    BlockingQueue<Object> accepted = new LinkedBlockingQueue<>();
+    network.bindHttp("127.0.0.1", 0);
+    network.openHttp(accepted::add);
+    network.acceptHttp(false);
+    try (Socket http = new Socket()) {
+      http.connect(network.httpAddress());
+      http.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.UTF_8));
+      // One thread accepts on both ports, so it has had the chance to accept the earlier client.
+      assertThat(new Client(network).say("PING\n").hear()).isEqualTo("OK: PONG");
+      assertThat(network.connections()).isEqualTo(1);
+
+      network.acceptHttp(true);
+      assertThat(accepted.poll(30, TimeUnit.SECONDS)).isNotNull();
+      assertThat(network.connections()).isEqualTo(2);
+    }
   }
 
   @ParameterizedTest
