@@ -23,7 +23,7 @@ import org.rale.bytes.MalformedException;
 /**
  * Reads JSON of bounded size from clients and from the store.
  *
- * <p>The first use loads jackson-databind, which is slow. So neither the start nor the node's loop
+ * <p>The first tree loads jackson-databind, which is slow. So neither the start nor the node's loop
  * may use this class.
  */
 public final class JsonInput {
@@ -33,29 +33,34 @@ public final class JsonInput {
   /** Room for 50,000 objects with one member each, in all values of a text together. */
   private static final int MAX_TOKENS = 200_000;
 
-  private static final ObjectReader READER =
-      JsonMapper.builder(
-              JsonFactory.builder()
-                  .streamReadConstraints(
-                      StreamReadConstraints.builder()
-                          .maxNestingDepth(MAX_DEPTH)
-                          .maxTokenCount(MAX_TOKENS)
-                          .build())
-                  // The table of names would keep clients' input in memory.
-                  .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-                  // Earlier releases accepted these, so scripts may rely on them.
-                  .enable(
-                      JsonReadFeature.ALLOW_SINGLE_QUOTES,
-                      JsonReadFeature.ALLOW_UNQUOTED_FIELD_NAMES,
-                      JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS,
-                      JsonReadFeature.ALLOW_JAVA_COMMENTS,
-                      JsonReadFeature.ALLOW_YAML_COMMENTS,
-                      JsonReadFeature.ALLOW_LEADING_ZEROS_FOR_NUMBERS)
+  private static final JsonFactory PARSERS =
+      JsonFactory.builder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(MAX_DEPTH)
+                  .maxTokenCount(MAX_TOKENS)
                   .build())
-          // A double would round a 64-bit id.
-          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-          .build()
-          .readerFor(JsonNode.class);
+          // The table of names would keep clients' input in memory.
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          // Earlier releases accepted these, so scripts may rely on them.
+          .enable(
+              JsonReadFeature.ALLOW_SINGLE_QUOTES,
+              JsonReadFeature.ALLOW_UNQUOTED_FIELD_NAMES,
+              JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS,
+              JsonReadFeature.ALLOW_JAVA_COMMENTS,
+              JsonReadFeature.ALLOW_YAML_COMMENTS,
+              JsonReadFeature.ALLOW_LEADING_ZEROS_FOR_NUMBERS)
+          .build();
+
+  /** A class of its own, so that a node whose clients need no tree never loads its 400 classes. */
+  private static final class Trees {
+    static final ObjectReader READER =
+        JsonMapper.builder()
+            // A double would round a 64-bit id.
+            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .build()
+            .readerFor(JsonNode.class);
+  }
 
   private JsonInput() {}
 
@@ -71,14 +76,14 @@ public final class JsonInput {
    * @throws MalformedException if the text is not JSON, or is too deep or too large
    */
   public static List<JsonNode> values(String text, int max) throws MalformedException {
-    return values(new StringReader(text), max, READER::readTree);
+    return values(new StringReader(text), max, Trees.READER::readTree);
   }
 
   /** Does the same as {@link #values(String, int)}, but holds neither the text nor a tree. */
   public static <T> List<T> values(Reader text, int max, ValueReader<T> reader)
       throws MalformedException {
     List<T> values = new ArrayList<>();
-    try (JsonParser parser = READER.createParser(withoutByteOrderMark(text))) {
+    try (JsonParser parser = PARSERS.createParser(withoutByteOrderMark(text))) {
       while (values.size() < max && parser.nextToken() != null) {
         values.add(reader.read(parser));
       }
