@@ -24,6 +24,12 @@ final class Applier {
   /** What it costs to delete a key of a range or a lease, in bytes that a turn may apply. */
   private static final int DELETION_BYTES = 256;
 
+  /**
+   * The most deletions of a turn without a backlog. Long deletions are rare, so Java interprets the
+   * first ones, which takes many times as long.
+   */
+  private static final int DELETIONS_A_TURN = 512;
+
   private final NodeContext context;
   private final Proposals proposals;
   private final Lessor leases;
@@ -58,9 +64,11 @@ final class Applier {
    * much slower the table is than the network.
    */
   void beginTurn() {
-    bytesLeft =
-        Math.max(context.config.applyBytesATurn(), context.raft().unappliedBytes() / BACKLOG_TURNS);
-    deletionsLeft = (int) Math.min(Integer.MAX_VALUE, bytesLeft / DELETION_BYTES);
+    long usualBytes = context.config.applyBytesATurn();
+    long backlogBytes = context.raft().unappliedBytes() / BACKLOG_TURNS;
+    bytesLeft = Math.max(usualBytes, backlogBytes);
+    long usualDeletions = Math.min(DELETIONS_A_TURN, usualBytes / DELETION_BYTES);
+    deletionsLeft = Math.toIntExact(Math.max(usualDeletions, backlogBytes / DELETION_BYTES));
     if (interrupted) {
       resume();
       // Watchers come first: the next change may push all of these out of the history.

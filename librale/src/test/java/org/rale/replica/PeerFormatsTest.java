@@ -190,7 +190,9 @@ final class PeerFormatsTest {
     assertThat(node.answer(stored)).isNull();
 
     while (node.replica().isBehind()) {
+      long before = node.replica().metrics().keys();
       node.turn();
+      assertThat(before - node.replica().metrics().keys()).isLessThanOrEqualTo(512);
     }
     refused(node.answer(read), ErrorCode.KEY_NOT_FOUND, "k99/99");
     assertThat(node.answer(stored)).isInstanceOf(Response.Stored.class);
