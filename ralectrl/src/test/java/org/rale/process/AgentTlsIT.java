@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.config.StoreSettings;
@@ -25,6 +26,7 @@ import org.rale.request.Response;
 
 /** rale-pg accepts the certificates that openssl accepts, and its errors name its own settings. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Isolated("a wrong password is hashed anew each time, which must fit into rale-pg's timeout")
 class AgentTlsIT {
   private static final String AUTHORITY = "basicConstraints=critical,CA:TRUE";
   private static final String NAMES = "subjectAltName=IP:127.0.0.1,DNS:localhost.";
