@@ -97,7 +97,8 @@ public final class MemoryPool {
     }
 
     private boolean hasRoomFor(long size) {
-      if (size <= maxSmallBytes) {
+      // Every read passes here, and there is usually room even for an anonymous connection.
+      if (size <= maxSmallBytes || used.get() < limit / 8 * 3) {
         return true;
       }
       long quarter = limit / (anonymous.getAsBoolean() ? 8 : 4);

@@ -217,7 +217,7 @@ public final class ClientSession {
   /** Runs the task on the event loop, later, unless the daemon stops. Any thread may call this. */
   public void execute(Runnable task) {
     tasks.add(task);
-    if (scheduled.compareAndSet(false, true)) {
+    if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
       if (flooding) {
         loop.executeNextRound(this::runTasks);
       } else {

@@ -127,8 +127,8 @@ final class NodeRequest implements RequestQueue.Job {
   @Override
   public void start() {
     if (waitingBytes == 0) {
-      // A sequenced request is never repeated, and the clock is too slow to ask for nothing.
-      beganNanos = ordering == Ordering.SEQUENCED ? 0 : System.nanoTime();
+      // Only a repetition needs the time, and reading the clock takes 2 % of a local GET.
+      beganNanos = overlapsInPipeline() && !request.awaitsNews() ? 0 : System.nanoTime();
       send(timeoutMs);
       return;
     }
@@ -169,11 +169,16 @@ final class NodeRequest implements RequestQueue.Job {
    * their connection is not read until they are sent.
    */
   private boolean mustBeKept() {
-    if (!session.pipelined || ordering == Ordering.ALONE) {
+    if (!overlapsInPipeline()) {
       return false;
     }
     // A repeated read would see later requests, or wait for the memory that their replies hold.
     return (request.isRead() && !request.awaitsNews()) || session.replyMemory.isLarge();
+  }
+
+  /** Whether later requests of a pipelined connection may begin while this one runs. */
+  private boolean overlapsInPipeline() {
+    return session.pipelined && ordering != Ordering.ALONE;
   }
 
   private void deliver(Response response, long bytes) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -94,6 +95,22 @@ class ClientSessionTest {
     channel.runPendingTasks();
     answerOldest(LONG);
     assertThat(replies).containsExactly(LONG);
+  }
+
+  @Test
+  void S_16_aPipelinedWatchWhoseReplyFindsNoMemoryIsRepeated() {
+    EmbeddedChannel text = new EmbeddedChannel();
+    text.freezeTime();
+    session.replyMemory().add(1 << 20);
+    ClientSession pipelined =
+        sessions.open(text, /* pipelined= */ true, Caller.NOBODY, proof -> Optional.empty());
+    submit(pipelined, new Request.Watch(Bytes.EMPTY, 1), 1);
+    atNode.remove(0).reply().accept(LONG);
+
+    text.advanceTimeBy(1, TimeUnit.SECONDS);
+    text.runPendingTasks();
+    assertThat(replies).isEmpty();
+    assertThat(atNode).hasSize(1);
   }
 
   @Test
