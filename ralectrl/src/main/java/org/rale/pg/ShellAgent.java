@@ -14,7 +14,7 @@ import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * Answers a shell agent of commit 16c71bed that still runs after its files were upgraded. It calls
+ * Answers a shell agent of release 0.2 that still runs after its files were upgraded. It calls
  * rale-pg with an internal verb to start its guard or a job.
  */
 final class ShellAgent {

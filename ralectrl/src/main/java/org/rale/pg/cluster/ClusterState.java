@@ -107,7 +107,7 @@ public final class ClusterState {
 
   /**
    * Returns whether the keys may be older than the database. That also ends when an administrator
-   * or an agent of commit 16c71bed has replaced the timeline and the position.
+   * or an agent of release 0.2 has replaced the timeline and the position.
    */
   public boolean isRestored() {
     long restored = get(Key.RESTORED).revision();
@@ -133,7 +133,7 @@ public final class ClusterState {
 
   /**
    * Returns the primary that reported {@link #position}. It is null if that key was since deleted,
-   * or written by an administrator or by an agent of commit 16c71bed.
+   * or written by an administrator or by an agent of release 0.2.
    */
   public @Nullable KnownServer reporter() {
     for (KnownServer server : servers.values()) {

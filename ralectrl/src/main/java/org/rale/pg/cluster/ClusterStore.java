@@ -24,7 +24,7 @@ import org.rale.request.Response;
 
 /**
  * Reads and changes the keys of one cluster. It uses only requests that raled has known since
- * commit f753b76. It is not thread-safe.
+ * release 0.1. It is not thread-safe.
  *
  * <p>All methods throw {@link Failure} if no raled answers or one refuses. A change may then have
  * been made, or may still be made later.

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The encoding of values in the store. Agents of commit 16c71bed read them with a shell. */
+/** The encoding of values in the store. Agents of release 0.2 read them with a shell. */
 public final class Text {
   /** Stands for a number that is missing or malformed. */
   public static final long UNKNOWN = -1;

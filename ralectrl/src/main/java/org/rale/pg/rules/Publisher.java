@@ -120,7 +120,7 @@ final class Publisher {
   private void register() {
     ClusterState cluster = c.cluster;
     for (Member member : cluster.members()) {
-      // An agent of commit 16c71bed does not record itself.
+      // An agent of release 0.2 does not record itself.
       if (cluster.server(member.name()) == null && member.address() != null) {
         String path = ClusterState.SERVER + member.name();
         String value = new KnownServer(member.name(), member.address(), Position.ZERO).encode();

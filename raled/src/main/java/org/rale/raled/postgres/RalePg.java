@@ -28,7 +28,7 @@ final class RalePg {
   private static final String KNOWN_SERVERS = "server/";
   private static final String HISTORY = "history/";
 
-  /** The directories that outlast the agents. Agents of commit 16c71bed write neither. */
+  /** The directories that outlast the agents. Agents of release 0.2 write neither. */
   static final List<String> RECORDS = List.of(KNOWN_SERVERS, HISTORY);
 
   /** The causes of promotions that follow no failure. */
