@@ -6,7 +6,7 @@
 
   <groupId>org.rale</groupId>
   <artifactId>rale-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
 
   <name>RALE</name>
@@ -70,6 +70,7 @@
     <nullaway.version>0.14.3</nullaway.version>
 
     <!-- Maven plugins -->
+    <antrun-plugin.version>3.1.0</antrun-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <dependency-plugin.version>3.11.0</dependency-plugin.version>

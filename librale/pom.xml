@@ -7,7 +7,7 @@
   <parent>
     <groupId>org.rale</groupId>
     <artifactId>rale-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
 
   <artifactId>librale</artifactId>
@@ -72,7 +72,36 @@
 
   <build>
     <finalName>librale</finalName>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
     <plugins>
+      <!-- Sets rale.commit for build.properties, if git can tell. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>${antrun-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>find-commit</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <exportAntProperties>true</exportAntProperties>
+              <target>
+                <exec executable="sh" dir="${project.basedir}/.." outputproperty="rale.commit">
+                  <arg value="scripts/packaging/commit" />
+                </exec>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The profile slow-tests runs these. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

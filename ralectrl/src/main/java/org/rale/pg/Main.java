@@ -5,13 +5,13 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.rale.Build;
 import org.rale.InstalledFiles;
 import org.rale.pg.cli.Arguments;
 import org.rale.pg.cli.Commands;
 import org.rale.pg.cli.Terminal;
 import org.rale.pg.setup.Setup;
 import org.rale.ralectrl.Preloader;
-import org.rale.ralectrl.Ralectrl;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.ShutdownAction;
@@ -45,7 +45,7 @@ public final class Main {
     } else if (arguments.verb().equals("--help")) {
       terminal.out().print(Arguments.USAGE);
     } else if (arguments.verb().equals("--version")) {
-      terminal.out().println(Ralectrl.versionLine("rale-pg"));
+      terminal.out().println(Build.CURRENT.versionLine("rale-pg"));
     } else {
       for (Preloader preloader : Preloader.values()) {
         preloader.start();

@@ -6,6 +6,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.Build;
 import org.rale.ralectrl.commands.ArgumentReader;
 import org.rale.ralectrl.commands.Catalog;
 import org.rale.ralectrl.commands.Command;
@@ -111,7 +112,7 @@ public final class Ralectrl {
     GlobalOptions options = invocation.options();
     Command command = invocation.command();
     if (options.version()) {
-      output.line(versionLine("ralectrl"));
+      output.line(Build.CURRENT.versionLine("ralectrl"));
       return ExitCode.DONE;
     }
     if (options.help()) {
@@ -132,17 +133,6 @@ public final class Ralectrl {
     CommandContext.of(options, environment, in, output, terminal)
         .run(command, invocation.arguments());
     return command.exitCode();
-  }
-
-  /** Returns the version from the manifest of the jar. */
-  public static String version() {
-    String version = Ralectrl.class.getPackage().getImplementationVersion();
-    return version == null ? "(not packaged)" : version;
-  }
-
-  /** Returns the line of --version. Scripts rely on its second word being the release. */
-  public static String versionLine(String program) {
-    return program + " " + version() + " (Java " + Runtime.version() + ")";
   }
 
   /** Reports that standard input or output failed, if standard error still works. */

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.Build;
 import org.rale.InstalledFiles;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.Loaded;
@@ -111,7 +112,7 @@ public record Main(
       return ExitCode.OK;
     }
     if (options.version) {
-      out.println("raled " + version() + " (Java " + Runtime.version() + ")");
+      out.println(Build.CURRENT.versionLine("raled"));
       return ExitCode.OK;
     }
     String conflict = findConflict(options);
@@ -125,12 +126,6 @@ public record Main(
       return usage(e.getMessage());
     }
     return runConfigured(options, servers);
-  }
-
-  /** The release; unknown if the classes are not in their jar. */
-  static String version() {
-    String version = Main.class.getPackage().getImplementationVersion();
-    return version == null ? "(not packed)" : version;
   }
 
   /** Returns an error message if options exclude each other, otherwise null. */

@@ -1,6 +1,7 @@
 package org.rale.raled;
 
 import java.util.function.Consumer;
+import org.rale.Build;
 import org.rale.NodeMetrics;
 import org.rale.Rale;
 import org.rale.raled.auth.AccessCounters;
@@ -47,7 +48,7 @@ record RunningNode(
   public Figures figures() {
     return new Figures(
         config.nodeName(),
-        Main.version(),
+        Build.CURRENT.version(),
         net.connections(),
         net.plainClients().count(),
         net.transport().unprotectedLinks(),

@@ -11,6 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.rale.Build;
 import org.rale.Rale;
 import org.rale.raled.auth.Access;
 import org.rale.raled.authority.Renewal;
@@ -36,6 +37,7 @@ final class StatusFields implements AutoCloseable {
   /** Has only settings that a reload does not change. */
   private final NodeConfig config;
 
+  private final Build build = Build.CURRENT;
   private final SecurityContext security;
   private final Access access;
   private final Renewal renewal;
@@ -77,8 +79,9 @@ final class StatusFields implements AutoCloseable {
       return status;
     }
     List<Field> fields = new ArrayList<>(report.fields());
-    fields.add(Field.of("version", Main.version()));
+    fields.add(Field.of("version", build.version()));
     fields.add(Field.of("java_version", Runtime.version().toString()));
+    fields.add(Field.of("commit", build.commit()));
     if (node != null) {
       addStorage(fields, node);
       fields.addAll(net.transport().linkFields());

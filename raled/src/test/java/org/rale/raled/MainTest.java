@@ -119,7 +119,9 @@ class MainTest {
   @Test
   void versionIsOneLine() {
     assertThat(run("--version")).isZero();
-    assertThat(out()).matches("raled \\S.*\n").endsWith(" (Java " + Runtime.version() + ")\n");
+    assertThat(out())
+        .matches("raled [0-9.]+ commit \\S+ .*\n")
+        .endsWith(" (Java " + Runtime.version() + ")\n");
   }
 
   @Test

@@ -82,9 +82,7 @@ final class Locks {
     }
   }
 
-  /**
-   * An agent of release 0.2 holds flock locks on descriptors 8 and 9, which fcntl can't see.
-   */
+  /** An agent of release 0.2 holds flock locks on descriptors 8 and 9, which fcntl can't see. */
   private static boolean isHeldByShellAgent(long owner, Path file) {
     return owner != ProcessHandle.current().pid()
         && Stream.of(8, 9)

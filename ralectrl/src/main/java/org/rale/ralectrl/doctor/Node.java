@@ -56,6 +56,14 @@ record Node(
     return status.containsKey("version");
   }
 
+  /** Describes the programs of a node that {@link #isRecent}. */
+  String build() {
+    // Of the three releases with this version, only the last reports it in STATUS.
+    String release = text("version").equals("0.1.0-SNAPSHOT") ? "0.3" : text("version");
+    String commit = text("commit").isEmpty() ? "" : " commit " + text("commit");
+    return "RALE %s%s on Java %s".formatted(release, commit, text("java_version"));
+  }
+
   /** Returns a field of STATUS; empty if it is missing. */
   String text(String field) {
     return status.getOrDefault(field, "");

@@ -97,13 +97,7 @@ final class NodeChecks {
         upgrade);
     Map<String, List<Node>> byVersion =
         cluster.serving(Node::isRecent).stream()
-            .collect(
-                Collectors.groupingBy(
-                    node ->
-                        "RALE %s on Java %s"
-                            .formatted(node.text("version"), node.text("java_version")),
-                    TreeMap::new,
-                    Collectors.toList()));
+            .collect(Collectors.groupingBy(Node::build, TreeMap::new, Collectors.toList()));
     if (byVersion.size() > 1) {
       check.warning(
           byVersion.entrySet().stream()

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.rale.ralectrl.Ralectrl;
+import org.rale.Build;
 import org.rale.ralectrl.commands.Usage;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,7 +41,7 @@ public final class Manual {
       int section = ManPage.section(program);
       write(
           share.resolve("man/man" + section).resolve(program.name() + "." + section),
-          ManPage.of(program, programs, Ralectrl.version()));
+          ManPage.of(program, programs, Build.CURRENT.version()));
       write(
           share.resolve("bash-completion/completions").resolve(program.name()),
           BashCompletion.of(program));

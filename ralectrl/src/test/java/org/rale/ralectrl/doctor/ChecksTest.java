@@ -115,6 +115,9 @@ class ChecksTest {
         "peer_2_last_datagram_ms=never|warning: datagrams from n2 do not reach n3",
         "java_version=17.0.8|warning: the versions differ: RALE 1.0 on Java 17.0.8 (n3); RALE 1.0"
             + " on Java 17.0.9 (n1, n2)",
+        "version=0.1.0-SNAPSHOT|warning: the versions differ: RALE 0.3 on Java 17.0.9 (n3);",
+        "commit=0123abcd|warning: the versions differ: RALE 1.0 commit 0123abcd on Java 17.0.9"
+            + " (n3);",
         "sync_ms=250.000|warning: a sync takes 250.0 ms on n3",
         "max_size_bytes=1000|problem: the data has reached max_size on n3",
         "disk_free_bytes=300000000|warning: the disk of n3 has 286 MB free",
