@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param lsn the end of the WAL that the server has, in bytes
  * @param after the revision of {@link Key#LAST} if the position was measured after that lock had
  *     ended, otherwise 0
+ * @param receiverPort the local TCP port of the WAL receiver's connection; 0 if there is none
  * @param replayed the end of the WAL that a standby has replayed, in bytes
  * @param pendingRestart the settings that wait for a restart
  * @param lagSeconds how long a standby has been behind the primary's reported position
@@ -34,6 +35,7 @@ public record Member(
     long lsn,
     long after,
     boolean streaming,
+    long receiverPort,
     long replayed,
     Pause pause,
     List<String> pendingRestart,
@@ -121,6 +123,7 @@ public record Member(
         Text.number(fields.getOrDefault("lsn", "")),
         Text.number(fields.getOrDefault("after", "")),
         Text.number(fields.getOrDefault("streaming", "")) > 0,
+        Text.number(fields.getOrDefault("receiver", "")),
         Text.number(fields.getOrDefault("replay", "")),
         Pause.of(fields.getOrDefault("paused", "")),
         pending.isEmpty() || pending.equals("0") ? List.of() : List.of(pending.split(",")),
@@ -144,6 +147,9 @@ public record Member(
     text.append(" paused=").append(pause.word).append(" pending=");
     text.append(pendingRestart.isEmpty() ? "0" : Text.toWord(String.join(",", pendingRestart)));
     text.append(" lag=").append(lagSeconds).append(" lead=").append(mayLead ? "on" : "off");
+    if (receiverPort != Text.UNKNOWN) {
+      text.append(" receiver=").append(receiverPort);
+    }
     if (yields) {
       text.append(" yields=1");
     }

@@ -32,6 +32,9 @@ public sealed interface Command {
   /** Ends all WAL senders but those to these servers, because a shutdown waits for each. */
   record EndSenders(Set<String> except) implements Command {}
 
+  /** Ends the WAL sender of one connection. */
+  record Disconnect(Server.Client client) implements Command {}
+
   /** Makes a running standby stream from this server, and try to connect at once. */
   record Follow(Address source) implements Command {}
 

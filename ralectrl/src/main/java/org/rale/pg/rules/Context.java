@@ -23,6 +23,7 @@ final class Context {
   final Lock lock;
   final ShortLease shortLease;
   final Health health;
+  final Receivers receivers;
   Policy policy;
   long now;
   long epochMs;
@@ -77,6 +78,7 @@ final class Context {
     this.lock = new Lock(this, inheritance);
     this.shortLease = new ShortLease(this, inheritance != null && inheritance.shortLease());
     this.health = new Health(this);
+    this.receivers = new Receivers(this);
   }
 
   void begin(long now, long epochMs) {

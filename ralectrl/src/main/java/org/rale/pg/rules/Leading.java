@@ -74,6 +74,7 @@ final class Leading {
     if (!c.policy.mayLead()) {
       c.tell("may_lead is off on the primary: run rale-pg switchover");
     }
+    c.receivers.step(primary);
     if (!sync.step(primary)) {
       checkpointAt = c.now + CHECKPOINT_DELAY_MS;
       return;

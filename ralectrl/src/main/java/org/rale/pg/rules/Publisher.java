@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -97,6 +98,7 @@ final class Publisher {
         member.state() != stored.state()
             || member.after() != stored.after()
             || member.revoked() != stored.revoked()
+            || member.receiverPort() != stored.receiverPort()
             || !member.slots().equals(stored.slots())
             || (member.lsn() != stored.lsn() && !isLeaderServing());
     // Texts are cut and cleaned in the store, so only the encoded forms can be compared.
@@ -232,6 +234,8 @@ final class Publisher {
           case PAUSED -> Member.Pause.REQUESTED;
           default -> Member.Pause.NONE;
         };
+    List<String> warnings = new ArrayList<>(c.receivers.warnings());
+    warnings.addAll(c.report.notes().warnings());
     return new Member(
         c.node(),
         c.instance,
@@ -241,6 +245,7 @@ final class Publisher {
         position.lsn(),
         after,
         standby != null && standby.streaming(),
+        c.server() instanceof Server.Running running ? running.vitals().receiverPort() : 0,
         standby == null ? 0 : standby.replayed(),
         pause,
         c.report.notes().pendingRestart(),
@@ -250,7 +255,7 @@ final class Publisher {
         c.policy.fast(),
         revoked,
         c.problem,
-        c.report.notes().warnings(),
+        warnings,
         c.report.notes().slots());
   }
 

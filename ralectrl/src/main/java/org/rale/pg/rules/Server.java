@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Address;
+import org.rale.pg.cluster.Member;
 
 /** What the local PostgreSQL is doing. */
 public sealed interface Server {
@@ -51,8 +52,14 @@ public sealed interface Server {
    * @param crashes how often this postmaster has reinitialized after the crash of a child
    * @param guardSilentMs for how long the guard has not checked the deadline
    * @param source the server in primary_conninfo; null if none, or if the agent did not set it
+   * @param receiverPort see {@link Member#receiverPort}
    */
-  record Vitals(long activity, int crashes, long guardSilentMs, @Nullable Address source) {}
+  record Vitals(
+      long activity,
+      int crashes,
+      long guardSilentMs,
+      @Nullable Address source,
+      long receiverPort) {}
 
   /**
    * PostgreSQL did not answer the agent.
@@ -121,22 +128,42 @@ public sealed interface Server {
    *
    * @param checkpointTimeline the timeline of its last checkpoint
    * @param syncNames synchronous_standby_names, without surrounding double quotes
-   * @param senders the WAL senders that stream, the most advanced first
+   * @param allSenders the WAL senders that stream or catch up, the most advanced first
    * @param unarchived as in {@link Stopped}
    */
   record Primary(
       Vitals vitals,
       long checkpointTimeline,
       String syncNames,
-      List<Sender> senders,
+      List<Sender> allSenders,
       int unarchived)
-      implements Running {}
+      implements Running {
+    /** Returns the senders that have caught up. Only they can release commits. */
+    public List<Sender> senders() {
+      return allSenders.stream().filter(Sender::streaming).toList();
+    }
+  }
 
   /**
    * A row of pg_stat_replication. Positions are in bytes, and 0 if unknown.
    *
-   * @param name the application_name of the receiver
+   * @param name the application_name of the receiver, in lower case because PostgreSQL ignores case
+   *     in the names of standbys
    * @param synchronous whether its sync_priority is above 0
    */
-  record Sender(String name, long flushed, long replayed, boolean synchronous) {}
+  record Sender(
+      String name,
+      Client client,
+      boolean streaming,
+      long flushed,
+      long replayed,
+      boolean synchronous) {}
+
+  /**
+   * The connection that a WAL sender serves.
+   *
+   * @param pid the sender's process ID
+   * @param port the receiver's TCP port; 0 for a Unix socket
+   */
+  record Client(long pid, String host, long port) {}
 }

@@ -101,7 +101,9 @@ final class SyncStandby {
     boolean own = sync.word(0).equals(c.node());
     Quorum recorded = own ? c.cluster.quorum() : Quorum.NONE;
     String names = primary.syncNames();
-    boolean enforced = names.equals(Command.NOBODY) || Quorum.parseNames(names).implies(recorded);
+    boolean enforced =
+        (names.equals(Command.NOBODY) || Quorum.parseNames(names).implies(recorded))
+            && recorded.standbys().stream().noneMatch(c.receivers::isDisputed);
     boolean fast = isFast();
     Quorum wanted = pick(primary, recorded, fast);
     if (enforced
@@ -217,6 +219,11 @@ final class SyncStandby {
    */
   private Quorum pick(Server.Primary primary, Quorum recorded, boolean fast) {
     List<String> standbys = standbys(c.cluster, primary);
+    // Commits wait for a name that an impostor uses only if there is no other, and the key omits
+    // it.
+    boolean hasUndisputed = !standbys.stream().allMatch(c.receivers::isDisputed);
+    standbys.removeIf(
+        name -> c.receivers.isDisputed(name) && (hasUndisputed || !c.receivers.isConnected(name)));
     if (standbys.isEmpty()) {
       // A standby whose agent is silent still gives a second copy.
       for (String name : recorded.standbys()) {
@@ -288,6 +295,10 @@ final class SyncStandby {
 
   private boolean establish(Server.Primary primary, Quorum recorded, Quorum wanted, long term) {
     c.hurry();
+    if (!wanted.standbys().stream().allMatch(c.receivers::isVerified)) {
+      barrier = null;
+      return true;
+    }
     for (Server.Sender each : primary.senders()) {
       // A WAL sender that has not read the setting yet may still release commits.
       if (each.synchronous() != wanted.contains(each.name())) {

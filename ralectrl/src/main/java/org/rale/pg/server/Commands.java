@@ -3,6 +3,7 @@ package org.rale.pg.server;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
+import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.Processes;
@@ -84,6 +85,11 @@ final class Commands {
       monitor.disconnect();
       return ReloadOutcome.UNKNOWN;
     }
+  }
+
+  void disconnect(Server.Client client) throws SQLException {
+    monitor.query(
+        "select pg_terminate_backend(pid) from pg_stat_replication where pid = " + client.pid());
   }
 
   /** An idle session holds neither a snapshot nor a lock that replay waits for. */

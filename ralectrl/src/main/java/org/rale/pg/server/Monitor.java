@@ -53,7 +53,7 @@ final class Monitor {
           (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint,
           a.wait_type, a.wait, current_setting('%2$s', true), a.receivers,
           (extract(epoch from clock_timestamp() - a.last_call) * 1000)::bigint,
-          a.first_call < %4$s
+          a.first_call < %4$s, r.pid
         from (select min(wait_event_type) filter (where backend_type = 'startup') as wait_type,
               min(wait_event) filter (where backend_type = 'startup') as wait,
               count(*) filter (where backend_type = 'walreceiver') as receivers,
@@ -65,10 +65,11 @@ final class Monitor {
           lsn - '0/0', (pg_control_checkpoint()).timeline_id,
           current_setting('synchronous_standby_names'),
           (select string_agg(concat_ws(' ', application_name, coalesce(flush_lsn - '0/0', 0),
-              coalesce(replay_lsn - '0/0', 0), sync_priority),
+              coalesce(replay_lsn - '0/0', 0), sync_priority, state, pid,
+              coalesce(host(client_addr), 'localhost'), coalesce(client_port, 0)),
               ',' order by flush_lsn desc nulls last)
             from pg_stat_replication
-            where state = 'streaming' and application_name ~ '^[a-z0-9_-]+$')
+            where state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_-]+$')
         from pg_current_wal_flush_lsn() lsn;
       select current_setting('cluster_name')
       """
@@ -278,7 +279,8 @@ final class Monitor {
                 && row.number(11) == 0
                 && event.equals("recoveryretrieveretryinterval"));
     return new Sight(
-        new Server.Standby(vitals(row.text(2)), replayed, streaming, row.number(7), replay, tie),
+        new Server.Standby(
+            vitals(row.text(2), row.number(14)), replayed, streaming, row.number(7), replay, tie),
         new Position(0, Math.max(row.number(3), replayed)));
   }
 
@@ -287,10 +289,15 @@ final class Monitor {
     List<Server.Sender> senders = new ArrayList<>();
     for (String sender : row.text(6).split(",")) {
       Session.Row fields = new Session.Row(List.of(sender.split(" ")));
-      if (fields.columns().size() == 4) {
+      if (fields.columns().size() == 8) {
         senders.add(
             new Server.Sender(
-                fields.text(0), fields.number(1), fields.number(2), fields.number(3) > 0));
+                fields.text(0).toLowerCase(Locale.ROOT),
+                new Server.Client(fields.number(5), fields.text(6), fields.number(7)),
+                fields.text(4).equals("streaming"),
+                fields.number(1),
+                fields.number(2),
+                fields.number(3) > 0));
       }
     }
     String names = row.text(5);
@@ -302,7 +309,7 @@ final class Monitor {
     int unarchived = archives ? wal.readySegments() : 0;
     return new Sight(
         new Server.Primary(
-            vitals(row.text(2)), row.number(4), names, List.copyOf(senders), unarchived),
+            vitals(row.text(2), 0), row.number(4), names, List.copyOf(senders), unarchived),
         new Position(WalDirectory.timelineOf(row.text(0)), row.number(3)));
   }
 
@@ -317,7 +324,11 @@ final class Monitor {
       postmaster.measure("unarchived", wal.readySegments());
     }
     String configured = host.data().autoConf().get("primary_conninfo");
-    Server.Vitals vitals = vitals(Objects.requireNonNullElse(configured, ""));
+    // The title has a second word only once the receiver has logged in.
+    List<Long> receivers = writable ? List.of() : postmaster.titled("walreceiver ");
+    Server.Vitals vitals =
+        vitals(
+            Objects.requireNonNullElse(configured, ""), receivers.isEmpty() ? 0 : receivers.get(0));
     return new Sight(new Server.Unavailable(vitals, cause, writable, detail), null);
   }
 
@@ -385,7 +396,7 @@ final class Monitor {
     return host.data().file("standby.signal").toFile().exists();
   }
 
-  private Server.Vitals vitals(String current) {
+  private Server.Vitals vitals(String current, long walReceiver) {
     if (!current.equals(conninfo)) {
       conninfo = current;
       Matcher matcher = SOURCE.matcher(current);
@@ -393,6 +404,6 @@ final class Monitor {
           matcher.lookingAt() ? Address.parse(matcher.group(1) + ":" + matcher.group(2)) : null;
     }
     boolean ours = host.primaryConninfo(source).equals(current);
-    return postmaster.vitals(guard.silentMs(), ours ? source : null);
+    return postmaster.vitals(guard.silentMs(), ours ? source : null, walReceiver);
   }
 }

@@ -35,6 +35,8 @@ final class Postmaster {
   private String furthestSegment = "";
   private long activity;
   private int crashes;
+  private long receiver;
+  private long receiverPort;
 
   Postmaster(Host host, long guard) {
     this.host = host;
@@ -170,8 +172,16 @@ final class Postmaster {
     }
   }
 
-  Server.Vitals vitals(long guardSilentMs, @Nullable Address source) {
-    return new Server.Vitals(activity, crashes, guardSilentMs, source);
+  /**
+   * @param walReceiver its process ID; 0 if there is none
+   */
+  Server.Vitals vitals(long guardSilentMs, @Nullable Address source, long walReceiver) {
+    // A WAL receiver keeps its connection until it exits.
+    if (walReceiver != receiver || receiverPort <= 0) {
+      receiver = walReceiver;
+      receiverPort = walReceiver == 0 ? 0 : Processes.localPort(walReceiver);
+    }
+    return new Server.Vitals(activity, crashes, guardSilentMs, source, receiverPort);
   }
 
   private boolean signal(String name) {

@@ -21,6 +21,7 @@ import org.rale.pg.config.SlotLimits;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
+import org.rale.pg.server.jobs.Source;
 import org.rale.pg.server.session.Session;
 
 /**
@@ -30,6 +31,8 @@ import org.rale.pg.server.session.Session;
 final class Slots {
   /** Lists rale-pg's slots in postgresql.auto.conf, since others may use the same prefix. */
   private static final String REGISTER = "rale.slots";
+
+  private static final long EVICTION_WARNING_MS = 30_000;
 
   private static final String FACTS =
       """
@@ -46,7 +49,8 @@ final class Slots {
       """
       select slot_name, slot_type = 'physical',
         case when wal_status <> 'lost' then restart_lsn - '0/0' end, active,
-        coalesce(s.xmin, catalog_xmin) is not null, application_name, %s
+        coalesce(s.xmin, catalog_xmin) is not null, application_name, %s,
+        active_pid, coalesce(host(client_addr), 'localhost'), backend_type = 'walsender'
       from pg_replication_slots s left join pg_stat_get_activity(null) a on a.pid = active_pid
       where not temporary order by slot_name
       """;
@@ -64,6 +68,8 @@ final class Slots {
   private boolean hasSynchronized;
 
   private String warning = "";
+  private String eviction = "";
+  private long evictionShownUntil;
 
   Slots(Host host) {
     this.host = host;
@@ -86,7 +92,7 @@ final class Slots {
 
   /** Returns what needs attention; empty if nothing does. */
   String warning() {
-    return warning;
+    return warning.isEmpty() && Uptime.now() < evictionShownUntil ? eviction : warning;
   }
 
   /** Starts from the data directory, so that a primary's first report names its slots. */
@@ -164,6 +170,14 @@ final class Slots {
       if (node != null && row.isTrue(1) && row.number(2) > 0 && !occupied) {
         usable.add(row.text(0));
       }
+      if (primary
+          && node != null
+          && occupied
+          && row.isTrue(1)
+          && row.isTrue(10)
+          && !row.text(5).equals(Source.applicationName(node))) {
+        evict(session, row, node);
+      }
     }
     boolean enabled = host.settings().slots().enabled();
     boolean failover = rows.stream().anyMatch(row -> row.isTrue(6));
@@ -186,6 +200,19 @@ final class Slots {
     if (settings.update(primary, logical, foreign == 0, usable, cluster)) {
       monitor.postmaster().reload();
     }
+  }
+
+  /**
+   * A copy of a standby inherits its primary_slot_name. It would release WAL that the standby still
+   * needs, and let logical subscribers get ahead of the standby.
+   */
+  private void evict(Session session, Session.Row slot, String node) throws SQLException {
+    session.query("select pg_terminate_backend(" + slot.number(8) + ")");
+    eviction =
+        ("an unknown WAL receiver at %s was disconnected, because it used the slot of %s:"
+                + " stop it, or clear its primary_slot_name")
+            .formatted(slot.text(9), node);
+    evictionShownUntil = Uptime.now() + EVICTION_WARNING_MS;
   }
 
   private List<Session.Row> list(Session session) throws SQLException {

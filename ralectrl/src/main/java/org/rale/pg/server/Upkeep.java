@@ -23,12 +23,6 @@ import org.rale.pg.server.session.Session;
  * The routine work on one run of PostgreSQL that needs a session. Only the visit thread uses it.
  */
 final class Upkeep {
-  private static final String END_OLDER_SENDERS =
-      """
-      select pg_terminate_backend(older.pid) from pg_stat_replication older
-        join pg_stat_replication newer using (application_name)
-        where older.sync_priority > 0 and older.backend_start < newer.backend_start
-      """;
 
   /** Creates the role that standbys connect as, with the privileges that pg_rewind needs. */
   private static final String ROLE =
@@ -123,11 +117,7 @@ final class Upkeep {
     if (primary && !hasRole && roleInterval.due()) {
       attempt("create the replication role", this::createRole);
     }
-    if (report.server() instanceof Server.Primary server
-        && hasTwoSendersOfOneStandby(server, cluster)) {
-      attempt(
-          "end the WAL sender of a lost connection", session -> session.query(END_OLDER_SENDERS));
-    }
+
     if (monitor.isHurried() || (!primary && cluster.has(Key.SUSPECT))) {
       return;
     }
@@ -154,14 +144,6 @@ final class Upkeep {
   }
 
   /** It needs no session, because a standby may need WAL before it accepts one. */
-  /** PostgreSQL counts senders and not names, so both would count towards the quorum. */
-  private static boolean hasTwoSendersOfOneStandby(Server.Primary primary, ClusterState cluster) {
-    Set<String> names = new HashSet<>();
-    return cluster.quorum().required() > 1
-        && primary.senders().stream()
-            .anyMatch(sender -> sender.synchronous() && !names.add(sender.name()));
-  }
-
   private void watchSlot(Server.Running server, ClusterState cluster) {
     if (server instanceof Server.Unavailable state
         && (state.writable() || state.cause() != Server.Cause.STARTING)) {

@@ -184,6 +184,8 @@ final class Visitor {
       commands.stop();
     } else if (command instanceof Command.EndSenders end) {
       monitor.endSenders(end.except());
+    } else if (command instanceof Command.Disconnect disconnect) {
+      commands.disconnect(disconnect.client());
     } else if (command instanceof Command.Follow follow) {
       commands.set("primary_conninfo", host.primaryConninfo(follow.source()));
     } else if (command instanceof Command.Grant grant) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** The first seeds of {@code scripts/sim --agent}. */
 final class AgentSimulationTest {
-  private static final int SEEDS = 750;
+  private static final int SEEDS = 850;
 
   @Test
   void noJudgeObjectsAndEveryRunEndsWithAFailover() {

@@ -69,7 +69,9 @@ enum Fault {
   CLOCK_WRONG,
   FAST_CHANGED,
   /** The store is restored from a backup, forced from a node that lags, or emptied. */
-  STORE_RESTORED;
+  STORE_RESTORED,
+  /** See {@link Impostor}. */
+  IMPOSTOR;
 
   static final long LONGEST_PAUSE_MS = 3000;
 
@@ -93,7 +95,8 @@ enum Fault {
           JOBS_FAIL,
           LOGICAL_SENDER,
           BULK_LOAD,
-          WAL_REMOVED);
+          WAL_REMOVED,
+          IMPOSTOR);
 
   /** The faults after which an agent may take good data for bad. */
   static final Set<Fault> SUSPICIOUS =

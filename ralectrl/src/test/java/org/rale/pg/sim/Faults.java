@@ -200,6 +200,7 @@ final class Faults {
       case POWER_LOST -> machine.losePower(forMs);
       case SNAPSHOT_RESTORED -> restoreSnapshot(machine, forMs);
       case DISK_WIPED, DATA_DAMAGED -> destroyData(machine, fault == Fault.DISK_WIPED, forMs);
+      case IMPOSTOR -> addImpostor(machine.name, until);
       case FOREIGN_HISTORY -> addForeignHistory();
       case SWITCHOVER -> world.operator.switchover(dice.chance(0.3) ? "any" : machine.name);
       case RESTART -> world.operator.request("restart", machine);
@@ -221,6 +222,13 @@ final class Faults {
           strikePostgres(fault, machine.postgres, until);
         }
       }
+    }
+  }
+
+  private void addImpostor(String name, long until) {
+    Machine primary = world.primary();
+    if (primary != null && primary.postgres.impostor == null) {
+      primary.postgres.impostor = new Impostor(primary.postgres, name, until);
     }
   }
 

@@ -1,10 +1,13 @@
 package org.rale.pg.sim;
 
+import org.rale.pg.rules.Server;
+
 /** A WAL sender and its receiver. If the network is cut, neither notices the other's end. */
 final class Link {
 
   final Postgres source;
   final Machine standby;
+  final Server.Client client;
 
   /** What the sender knows of the standby. */
   long flushed;
@@ -18,8 +21,18 @@ final class Link {
   Link(Postgres source, Machine standby) {
     this.source = source;
     this.standby = standby;
+    client = standby.world.newClient(standby.name);
     heardAt = standby.world.now();
     messageAt = heardAt;
+  }
+
+  /** Returns the port that the standby's agent finds. */
+  long localPort() {
+    return standby.world.plan.translatesPorts() ? client.port() + 1_000_000 : client.port();
+  }
+
+  boolean isClosed() {
+    return closed;
   }
 
   void close() {

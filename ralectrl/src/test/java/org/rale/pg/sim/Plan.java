@@ -45,6 +45,7 @@ record Plan(
     List<Fault> faults = new ArrayList<>();
     for (Fault fault : Fault.values()) {
       if (fault != Fault.STORE_RESTORED
+          && fault != Fault.IMPOSTOR
           && (Fault.FAST.contains(fault) ? fast && dice.chance(share + 0.1) : dice.chance(share))) {
         faults.add(fault);
       }
@@ -53,6 +54,9 @@ record Plan(
       // Only the store could tell that a disk is old, and only a clock keeps a missing primary out.
       faults.removeAll(List.of(Fault.SNAPSHOT_RESTORED, Fault.CLOCK_WRONG));
       faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.STORE_RESTORED));
+    }
+    if (seed % 2000 >= 1200 && seed % 2000 < 1500) {
+      faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.IMPOSTOR));
     }
     if (faults.contains(Fault.CLOCK_WRONG)) {
       // Mode off and forced failovers keep the old primary out by its clock alone.
@@ -69,13 +73,20 @@ record Plan(
         // Fast failover takes ten times as many steps in each second.
         !fast
             ? dice.between(30_000, 60_000)
-            : theme != null ? ttl + 4000 : dice.between(6_000, 14_000),
+            : theme == Theme.QUORUM_IMPOSTORS
+                ? 25_000
+                : theme != null ? ttl + 4000 : dice.between(6_000, 14_000),
         dice.pick(fast ? List.of(1_000L, 2_000L, 4_000L) : List.of(2_000L, 5_000L, 10_000L)),
         theme != null && !fast ? 0.6 : dice.pick(List.of(0.0, 0.1, 0.3, 0.6)),
         dice.pick(List.of(0.02, 0.2, 0.6)),
         theme != null ? theme.archive : dice.chance(0.6),
         fast,
         theme == null && dice.chance(0.1) ? dice.below(2) : -1);
+  }
+
+  /** Returns whether the standbys reach the primary through a proxy. */
+  boolean translatesPorts() {
+    return seed % 2000 >= 1000 && seed % 2000 < 1250;
   }
 
   boolean isFast(int server) {

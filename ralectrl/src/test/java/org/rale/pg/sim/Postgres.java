@@ -8,6 +8,7 @@ import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Server;
+import org.rale.sim.SimFailure;
 
 /** A postmaster and its children, from one start to their end. */
 final class Postgres {
@@ -33,6 +34,8 @@ final class Postgres {
 
   /** Whether a client of logical decoding is connected that confirms nothing. */
   boolean logicalSender;
+
+  @Nullable Impostor impostor;
 
   /** Whether faults have left nobody who could fence this server in time. */
   boolean unguarded;
@@ -130,6 +133,9 @@ final class Postgres {
   }
 
   private void serve() {
+    if (impostor != null) {
+      impostor.tick();
+    }
     if (world.clientsAreBusy || world.dice.chance(world.plan.writeChance())) {
       write(world.dice.between(1, 200));
       if (world.dice.chance(0.9)) {
@@ -222,6 +228,25 @@ final class Postgres {
     }
   }
 
+  /** Ends one WAL sender. Without a fault, it must not be that of a standby. */
+  void disconnect(Server.Client client) {
+    if (impostor != null) {
+      impostor.disconnect(client);
+    }
+    for (Link link : List.copyOf(senders)) {
+      if (link.client.equals(client)) {
+        boolean disturbed =
+            world.now() < Math.max(machine.disturbedUntil, link.standby.disturbedUntil)
+                || (world.plan.translatesPorts() && world.plan.faults().contains(Fault.IMPOSTOR));
+        if (!link.isClosed() && !disturbed) {
+          throw new SimFailure(link.standby + " is mistaken for an impostor");
+        }
+        link.close();
+        senders.remove(link);
+      }
+    }
+  }
+
   /** Begins a fast shutdown. */
   void stop() {
     if (!isStopping()) {
@@ -303,7 +328,8 @@ final class Postgres {
   /** Returns what the agent sees. */
   Server look() {
     long silentMs = machine.guard == null ? 0 : machine.guard.silentMs();
-    Server.Vitals vitals = new Server.Vitals(activity, crashes, silentMs, recovery.source);
+    Server.Vitals vitals =
+        new Server.Vitals(activity, crashes, silentMs, recovery.source, recovery.receiverPort());
     if (!answersAgent()) {
       Server.Cause cause = Server.Cause.REFUSING;
       if (isStalled()) {
@@ -321,10 +347,15 @@ final class Postgres {
     List<Server.Sender> rows = new ArrayList<>();
     for (Link link : senders) {
       String name = link.standby.name;
-      rows.add(new Server.Sender(name, link.flushed, link.replayed, syncCommit.counts(name)));
+      rows.add(
+          new Server.Sender(
+              name, link.client, true, link.flushed, link.replayed, syncCommit.counts(name)));
     }
     if (logicalSender) {
-      rows.add(new Server.Sender("decoder", 0, 0, false));
+      rows.add(new Server.Sender("decoder", new Server.Client(0, "decoder", 0), true, 0, 0, false));
+    }
+    if (impostor != null && impostor.row() != null) {
+      rows.add(impostor.row());
     }
     // A flush that may end within a record proves nothing to the agent.
     int proofs = 0;

@@ -57,6 +57,8 @@ enum Seen implements Coverage.Situation {
   STORE_EMPTIED("stores emptied"),
   RESTORE_RESOLVED("restores after which the agents chose the primary"),
   RESTORE_FORCED("restores after which the operator chose the primary"),
+  IMPOSTOR_ACKNOWLEDGED("ticks in which an impostor acknowledged WAL"),
+  IMPOSTOR_DISCONNECTED("impostors disconnected"),
   TRIAL_FALSE_ALARM("pauses that had to freeze nothing"),
   TRIAL_LONG_OUTAGE("long outages of the store that had to stop no write"),
   TRIAL_STANDBY_LOST("losses of a standby that had to stop no write"),

@@ -66,6 +66,10 @@ final class Startup {
     return link != null;
   }
 
+  long receiverPort() {
+    return link == null ? 0 : link.localPort();
+  }
+
   boolean streamsFrom(Machine other) {
     return link != null && link.source == other.postgres && link.silentMs() < 1000;
   }

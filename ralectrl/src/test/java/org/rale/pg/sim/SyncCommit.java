@@ -101,7 +101,8 @@ final class SyncCommit {
   }
 
   private int confirmations(long lsn) {
-    int count = 0;
+    Impostor impostor = postgres.impostor;
+    int count = impostor != null && impostor.flushed >= lsn && counts(impostor.name) ? 1 : 0;
     for (Link link : postgres.senders) {
       count += link.flushed >= lsn && counts(link.standby.name) ? 1 : 0;
     }
@@ -115,6 +116,12 @@ final class SyncCommit {
       if (link.flushed > lsn && confirmations(link.flushed) >= required()) {
         lsn = link.flushed;
       }
+    }
+    Impostor impostor = postgres.impostor;
+    if (impostor != null
+        && impostor.flushed > lsn
+        && confirmations(impostor.flushed) >= required()) {
+      lsn = impostor.flushed;
     }
     return postgres.disk.log.stint().lastCommit(lsn) > aborted ? lsn : 0;
   }

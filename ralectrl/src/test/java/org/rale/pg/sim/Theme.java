@@ -53,7 +53,9 @@ enum Theme {
       Fault.STORE_RESTORED,
       Fault.POWER_LOST,
       Fault.NETWORK_CUT,
-      Fault.POSTGRES_KILLED);
+      Fault.POSTGRES_KILLED),
+  IMPOSTORS(Policy.Mode.STRICT, false, Fault.IMPOSTOR, Fault.NETWORK_CUT, Fault.SERVICE_STOPPED),
+  QUORUM_IMPOSTORS(Policy.Mode.ON, false, Fault.IMPOSTOR, Fault.SLOW_LINK, Fault.SLOW_SIGNALS);
 
   final Policy.Mode mode;
   final boolean archive;
@@ -73,6 +75,7 @@ enum Theme {
   List<Integer> servers() {
     return switch (this) {
       case LATE_RECEIVERS, DETACHMENTS -> List.of(3, 3, 3, 3, 3, 4);
+      case QUORUM_IMPOSTORS -> List.of(2, 3, 4);
       case QUORUMS -> List.of(3, 4, 4);
       default -> List.of(2, 2, 3);
     };

@@ -129,6 +129,8 @@ final class Visits {
       recovery.useArchive = use.use();
     } else if (!postgres.answersAgent()) {
       return "PostgreSQL does not answer";
+    } else if (command instanceof Command.Disconnect disconnect) {
+      postgres.disconnect(disconnect.client());
     } else if (command instanceof Command.EndReaders) {
       if (world.now() < recovery.blockedUntil) {
         world.saw(Seen.READERS_ENDED);

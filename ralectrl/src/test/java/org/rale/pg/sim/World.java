@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Position;
+import org.rale.pg.rules.Server;
 import org.rale.sim.Coverage;
 import org.rale.sim.Dice;
 import org.rale.sim.Schedule;
@@ -47,6 +48,8 @@ final class World {
 
   /** Whether a clock was so wrong that no lease can be relied on. */
   boolean clocksWereWrong;
+
+  private long connections;
 
   World(long seed, Set<Fault> omitted, boolean traced) {
     dice = new Dice(seed);
@@ -91,6 +94,12 @@ final class World {
       tick();
     }
     return true;
+  }
+
+  /** Returns a connection whose process ID and port no other has. */
+  Server.Client newClient(String host) {
+    connections++;
+    return new Server.Client(connections, host, connections);
   }
 
   void saw(Seen situation) {

@@ -89,6 +89,8 @@ public final class Host {
         "PATH", settings.binDirectory() + ":" + environment.getOrDefault("PATH", "/usr/bin:/bin"));
     // PostgreSQL would report its own start and end to systemd as those of the unit.
     environment.remove("NOTIFY_SOCKET");
+    // It would replace the name under which a standby streams.
+    environment.remove("PGAPPNAME");
     if (System.getProperty("rale.pg.arenas") != null) {
       // The launcher has set it for the JVM alone.
       environment.remove("MALLOC_ARENA_MAX");
@@ -108,15 +110,17 @@ public final class Host {
     return builder.redirectOutput(ProcessBuilder.Redirect.INHERIT).redirectErrorStream(true);
   }
 
-  /** Returns the primary_conninfo for a source; empty for null. */
+  /**
+   * Returns the primary_conninfo for a source; empty for null. It has no application_name, which
+   * every copy of the data directory would inherit. The WAL receiver uses cluster_name instead, and
+   * that is only on the command line.
+   */
   public String primaryConninfo(@Nullable Address source) {
     return source == null
         ? ""
         : conninfo(
             source,
-            "application_name="
-                + settings.node()
-                + " connect_timeout=2 keepalives_idle=5"
+            "connect_timeout=2 keepalives_idle=5"
                 // The slot sync worker needs a database.
                 + (version >= 17 ? " dbname=postgres" : ""));
   }

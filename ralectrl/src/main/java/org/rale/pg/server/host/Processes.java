@@ -1,19 +1,29 @@
 package org.rale.pg.server.host;
 
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.rale.pg.cluster.Text;
 
 /** Looks at processes through /proc, and signals them. */
 public final class Processes {
   private static final boolean LISTS_CHILDREN = Files.exists(Path.of("/proc/thread-self/children"));
+
+  /** A line of /proc/net/tcp in state 01, with its local port and its inode. */
+  private static final Pattern ESTABLISHED =
+      Pattern.compile(" *\\d+: \\w+:(\\p{XDigit}{4}) \\S+ 01(?: +\\S+){5} +(\\d+)");
 
   private Processes() {}
 
@@ -70,6 +80,39 @@ public final class Processes {
   /** Returns a file of /proc/PID; empty if it can't be read. */
   public static String read(long pid, String file) {
     return Disk.read(Path.of("/proc/" + pid + "/" + file));
+  }
+
+  /**
+   * Returns the local port of a process's established TCP connection; 0 if it has none, and {@link
+   * Text#UNKNOWN} if /proc does not tell. It reads the kernel's whole table of connections.
+   */
+  public static long localPort(long pid) {
+    Path process = Path.of("/proc/" + pid);
+    try {
+      Set<String> open = new HashSet<>();
+      for (Path descriptor : Disk.list(process.resolve("fd"))) {
+        try {
+          open.add(Files.readSymbolicLink(descriptor).toString());
+        } catch (NoSuchFileException e) {
+          // The process has just closed it.
+        }
+      }
+      for (Path table : List.of(process.resolve("net/tcp"), process.resolve("net/tcp6"))) {
+        try (BufferedReader lines = Files.newBufferedReader(table)) {
+          for (String line; (line = lines.readLine()) != null; ) {
+            Matcher socket = ESTABLISHED.matcher(line);
+            if (socket.lookingAt() && open.contains("socket:[" + socket.group(2) + "]")) {
+              return Long.parseLong(socket.group(1), 16);
+            }
+          }
+        } catch (NoSuchFileException e) {
+          // The process has ended, or the kernel has no IPv6.
+        }
+      }
+      return 0;
+    } catch (IOException e) {
+      return Text.UNKNOWN;
+    }
   }
 
   /** Returns the children of a process that has one thread. */

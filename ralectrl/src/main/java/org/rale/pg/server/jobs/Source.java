@@ -43,12 +43,16 @@ public final class Source {
     this.address = address;
   }
 
-  /** The application name is not a valid node name, so a clone is never taken for a standby. */
+  /** Returns the name under which a node is cloned. No node can have it, so it never counts. */
+  public static String applicationName(String node) {
+    return "clone." + node;
+  }
+
   String conninfo() {
     return host.conninfo(
         address,
-        "dbname=postgres application_name=clone."
-            + host.settings().node()
+        "dbname=postgres application_name="
+            + applicationName(host.settings().node())
             + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
             + " tcp_user_timeout=10000");
   }

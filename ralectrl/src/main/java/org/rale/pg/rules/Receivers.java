@@ -1,0 +1,194 @@
+package org.rale.pg.rules;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Text;
+
+/**
+ * Tells a primary's standbys from impostors: other WAL receivers that use a server's name (P-05).
+ * PostgreSQL accepts an acknowledgement from any receiver with the right name, so each standby's
+ * agent reports the port of its own receiver, and the primary's agent disconnects the others.
+ */
+final class Receivers {
+  /** How long a standby's agent has to report a new connection. */
+  private static final long GRACE_MS = 3000;
+
+  /** PostgreSQL's receivers reconnect every 5 s. An impostor has gone after missing two turns. */
+  private static final long DISPUTE_MS = 12_000;
+
+  private static final long WARNING_MS = 30_000;
+  private static final long DISCONNECT_AGAIN_MS = 1000;
+
+  private final Context c;
+  private Map<Server.Client, Connection> connections = Map.of();
+
+  /** The connection that each server's agent last confirmed. It may have ended since. */
+  private final Map<String, Confirmation> confirmations = new HashMap<>();
+
+  /** The last impostor of each server. */
+  private final Map<String, Impostor> impostors = new TreeMap<>();
+
+  /**
+   * @param port the {@link Member#receiverPort} that the agent reported for it
+   */
+  private record Confirmation(Server.Client client, long port) {}
+
+  private record Impostor(Server.Client client, long seenAt) {}
+
+  /** A connection under the name of a server. */
+  private static final class Connection {
+    final Server.Sender firstSeen;
+    boolean wasConfirmed;
+    long unconfirmedSince;
+    long disconnectedAt = Context.LONG_AGO;
+
+    Connection(Server.Sender firstSeen, long now) {
+      this.firstSeen = firstSeen;
+      this.unconfirmedSince = now;
+    }
+  }
+
+  Receivers(Context c) {
+    this.c = c;
+  }
+
+  /** Compares the primary's connections with the agents' reports, and ends those of impostors. */
+  void step(Server.Primary primary) {
+    Map<Server.Client, Connection> earlier = connections;
+    connections = new HashMap<>();
+    List<Connection> present = new ArrayList<>();
+    for (Server.Sender sender : primary.allSenders()) {
+      Member member = c.cluster.member(sender.name());
+      if (member == null && !isReserved(sender.name())) {
+        continue;
+      }
+      Connection connection = earlier.getOrDefault(sender.client(), new Connection(sender, c.now));
+      connections.put(sender.client(), connection);
+      present.add(connection);
+      if (member != null
+          && member.receiverPort() > 0
+          && member.receiverPort() == sender.client().port()) {
+        confirm(connection, member);
+      }
+    }
+    impostors.values().removeIf(impostor -> c.now - impostor.seenAt() >= WARNING_MS);
+    present.forEach(this::examine);
+  }
+
+  /** Returns whether the receiver that this server's agent started is connected. */
+  boolean isConnected(String name) {
+    return ownClient(name) != null;
+  }
+
+  /** Returns whether only the server itself can acknowledge commits under its name. */
+  boolean isVerified(String name) {
+    return isConnected(name) && !isDisputed(name) && !hasUnknownConnection(name);
+  }
+
+  /** Returns whether an impostor has used this name so recently that it may return. */
+  boolean isDisputed(String name) {
+    Impostor impostor = impostors.get(name);
+    return impostor != null
+        && (c.now - impostor.seenAt() < DISPUTE_MS || hasUnknownConnection(name));
+  }
+
+  List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    impostors.forEach(
+        (name, impostor) -> {
+          if (c.now - impostor.seenAt() < WARNING_MS) {
+            warnings.add(describe(name, impostor.client()));
+          }
+        });
+    return warnings;
+  }
+
+  private boolean isReserved(String name) {
+    return c.cluster.server(name) != null
+        || c.cluster.quorum().contains(name)
+        || name.equals(Command.NOBODY);
+  }
+
+  private boolean hasUnknownConnection(String name) {
+    return connections.values().stream()
+        .anyMatch(each -> !each.wasConfirmed && each.firstSeen.name().equals(name));
+  }
+
+  /** A connection stays confirmed while its agent is silent. */
+  private Server.@Nullable Client ownClient(String name) {
+    Confirmation last = confirmations.get(name);
+    Member member = c.cluster.member(name);
+    return last != null
+            && connections.containsKey(last.client())
+            && (member == null || (hasReceiver(member) && member.receiverPort() == last.port()))
+        ? last.client()
+        : null;
+  }
+
+  private static boolean hasReceiver(Member member) {
+    return member.receiverPort() == Text.UNKNOWN
+        ? member.streaming() || member.state() == Member.State.STARTING
+        : member.receiverPort() > 0;
+  }
+
+  private void confirm(Connection connection, Member member) {
+    connection.wasConfirmed = true;
+    confirmations.put(
+        member.name(), new Confirmation(connection.firstSeen.client(), member.receiverPort()));
+  }
+
+  private void examine(Connection connection) {
+    String name = connection.firstSeen.name();
+    Server.Client client = connection.firstSeen.client();
+    Server.Client own = ownClient(name);
+    Member member = c.cluster.member(name);
+    boolean surplus = own != null && (connection.wasConfirmed || impostors.containsKey(name));
+    if (client.equals(own)) {
+      connection.unconfirmedSince = c.now;
+    } else if (!surplus && c.now - connection.unconfirmedSince < GRACE_MS) {
+      c.hurry();
+    } else if (own == null && member != null && fitsReport(connection, member)) {
+      confirm(connection, member);
+    } else {
+      // A connection that the standby has abandoned is no impostor, but would count in a quorum.
+      if (!connection.wasConfirmed && impostors.put(name, new Impostor(client, c.now)) == null) {
+        c.log(describe(name, client));
+      }
+      if (c.now - connection.disconnectedAt >= DISCONNECT_AGAIN_MS) {
+        connection.disconnectedAt = c.now;
+        c.command(new Command.Disconnect(client));
+      }
+    }
+  }
+
+  /**
+   * A proxy or address translation changes the port, and agents before release 0.4 report none.
+   * Such a standby must have a receiver that is not accounted for, and the WAL that this connection
+   * has acknowledged.
+   */
+  private boolean fitsReport(Connection connection, Member member) {
+    Confirmation last = confirmations.get(member.name());
+    // One port stands for one connection, and a connection never changes its port.
+    boolean accountedFor =
+        last != null
+            && last.port() > 0
+            && (last.port() == member.receiverPort() || connection.wasConfirmed);
+    return hasReceiver(member)
+        && !accountedFor
+        && (member.state() != Member.State.REPLICA
+            || member.lsn() >= connection.firstSeen.flushed());
+  }
+
+  private static String describe(String name, Server.Client client) {
+    return "an unknown WAL receiver at "
+        + client.host()
+        + " was disconnected, because it could acknowledge synchronous commits under the name "
+        + name
+        + ": stop it, or change its application_name";
+  }
+}
