@@ -218,6 +218,7 @@ final class AgentLoop {
             notes.settings(),
             notes.archivedTimeline(),
             warnings,
+            notes.durabilityRisks(),
             notes.slots()));
   }
 

@@ -7,8 +7,8 @@ import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
 import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.cluster.Update;
+import org.rale.protocol.MessageWord;
 import org.rale.ralectrl.output.Failure;
 
 /** The commands restart and reload, which ask one agent at a time through {@link Key#REQUEST}. */
@@ -93,7 +93,7 @@ final class Requests {
           "%s has not reported that the %s is done; see rale-pg status and its log"
               .formatted(node, verb));
     }
-    String answer = Text.fromWord(value.substring(done.length()));
+    String answer = MessageWord.decode(value.substring(done.length()));
     session.terminal.out().println(node + ": " + answer);
     if (answer.contains("nothing was done")) {
       throw Session.failure(node + " refused the " + verb);

@@ -45,7 +45,12 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
     }
     lines.add(positions.toString());
     if (state.term() != 0) {
-      lines.add("failover is fast; each commit waits for " + state.quorum());
+      boolean risky =
+          state.members().stream().anyMatch(member -> !member.durabilityRisks().isEmpty());
+      lines.add(
+          "failover is fast; "
+              + (risky ? "with the exceptions below, commits wait for " : "each commit waits for ")
+              + state.quorum());
     }
     if (livePosition() < 0 && state.position().timeline() > 0) {
       lines.add("last reported position: " + state.position() + "; later writes are unknown");
@@ -53,6 +58,9 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
     for (Member member : state.members()) {
       if (member.state() == Member.State.REPLICA) {
         lines.add(member.name() + ": " + syncState(member) + " standby, " + lag(member));
+      }
+      if (!member.durabilityRisks().isEmpty()) {
+        lines.add(member.name() + ": exceptions to durability: " + member.durabilityRisks());
       }
       if (!member.pendingRestart().isEmpty()) {
         lines.add(
@@ -145,20 +153,23 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
   private Json json(Member member) {
     boolean standby = member.state() == Member.State.REPLICA;
     long lagBytes = standby ? lagBytes(member) : Text.UNKNOWN;
-    return new Json()
-        .text("node", member.name())
-        .text("address", address(member))
-        .text("state", member.state() == Member.State.UNKNOWN ? "" : stateOf(member))
-        .number("timeline", member.timeline())
-        .number("position", member.lsn())
-        .bool("streaming", member.streaming())
-        .number("lag_bytes", lagBytes)
-        .number("lag_seconds", lagBytes < 0 ? Text.UNKNOWN : member.lagSeconds())
-        .text("sync_state", standby ? syncState(member) : "")
-        .bool("replay_paused", member.pause() != Member.Pause.NONE)
-        .texts("pending_restart", member.pendingRestart())
-        .text("says", member.problem())
-        .text("lsn", lsn(member));
+    Json json =
+        new Json()
+            .text("node", member.name())
+            .text("address", address(member))
+            .text("state", member.state() == Member.State.UNKNOWN ? "" : stateOf(member))
+            .number("timeline", member.timeline())
+            .number("position", member.lsn())
+            .bool("streaming", member.streaming())
+            .number("lag_bytes", lagBytes)
+            .number("lag_seconds", lagBytes < 0 ? Text.UNKNOWN : member.lagSeconds())
+            .text("sync_state", standby ? syncState(member) : "")
+            .bool("replay_paused", member.pause() != Member.Pause.NONE)
+            .texts("pending_restart", member.pendingRestart())
+            .text("says", member.problem())
+            .text("lsn", lsn(member));
+    String risks = member.durabilityRisks();
+    return risks.isEmpty() ? json : json.text("durability_risks", risks);
   }
 
   private static String address(Member member) {

@@ -6,8 +6,8 @@ import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
 import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.cluster.Update;
+import org.rale.protocol.MessageWord;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 
@@ -94,7 +94,7 @@ final class Switchover {
     return Session.failure(
         state.holder()
             + " has given the switchover up, and remains the primary"
-            + (isNew ? ": " + Text.fromWord(refusal.value()) : "; its log says why"));
+            + (isNew ? ": " + MessageWord.decode(refusal.value()) : "; its log says why"));
   }
 
   /**

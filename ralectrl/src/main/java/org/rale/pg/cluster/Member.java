@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.MessageWord;
 
 /**
  * What a running agent reports of its server, in the key {@code node/NAME} on its lease. A number
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  *     last primary's timeline
  * @param problem what the agent waits for; empty if nothing
  * @param warnings conditions that need attention, but don't hold the agent up
+ * @param durabilityRisks where synchronous_commit or fsync lets commits be lost, whether intended
+ *     or not; empty if nowhere
  */
 public record Member(
     String name,
@@ -46,6 +49,7 @@ public record Member(
     long revoked,
     String problem,
     List<String> warnings,
+    String durabilityRisks,
     KeptSlots slots) {
 
   private static final int MAX_WARNINGS = 9;
@@ -111,7 +115,7 @@ public record Member(
     Map<String, String> fields = Text.fields(value);
     List<String> warnings = new ArrayList<>();
     while (warnings.size() < MAX_WARNINGS && fields.containsKey("warn" + warnings.size())) {
-      warnings.add(Text.fromWord(fields.getOrDefault("warn" + warnings.size(), "")));
+      warnings.add(MessageWord.decode(fields.getOrDefault("warn" + warnings.size(), "")));
     }
     String pending = fields.getOrDefault("pending", "0");
     return new Member(
@@ -132,8 +136,9 @@ public record Member(
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
-        Text.fromWord(fields.getOrDefault("says", "")),
+        MessageWord.decode(fields.getOrDefault("says", "")),
         List.copyOf(warnings),
+        MessageWord.decode(fields.getOrDefault("risks", "")),
         KeptSlots.parse(fields));
   }
 
@@ -145,7 +150,8 @@ public record Member(
     text.append(" lsn=").append(lsn).append(" after=").append(after);
     text.append(" streaming=").append(streaming ? 1 : 0).append(" replay=").append(replayed);
     text.append(" paused=").append(pause.word).append(" pending=");
-    text.append(pendingRestart.isEmpty() ? "0" : Text.toWord(String.join(",", pendingRestart)));
+    text.append(
+        pendingRestart.isEmpty() ? "0" : MessageWord.encode(String.join(",", pendingRestart)));
     text.append(" lag=").append(lagSeconds).append(" lead=").append(mayLead ? "on" : "off");
     if (receiverPort != Text.UNKNOWN) {
       text.append(" receiver=").append(receiverPort);
@@ -160,11 +166,17 @@ public record Member(
       text.append(" revoked=").append(revoked);
     }
     text.append(slots.encode());
+    if (!durabilityRisks.isEmpty()) {
+      text.append(" risks=").append(MessageWord.encode(durabilityRisks));
+    }
     if (!problem.isEmpty()) {
-      text.append(" says=").append(Text.toWord(problem));
+      text.append(" says=").append(MessageWord.encode(problem));
     }
     for (int index = 0; index < Math.min(MAX_WARNINGS, warnings.size()); index++) {
-      text.append(" warn").append(index).append('=').append(Text.toWord(warnings.get(index)));
+      text.append(" warn")
+          .append(index)
+          .append('=')
+          .append(MessageWord.encode(warnings.get(index)));
     }
     return text.toString();
   }

@@ -1,6 +1,7 @@
 package org.rale.pg.cluster;
 
 import java.util.Map;
+import org.rale.protocol.MessageWord;
 
 /**
  * A promotion, as {@code rale-pg history} shows it. The store has those of the last hundred
@@ -24,7 +25,7 @@ public record PrimaryChange(
         fields.getOrDefault("from", ""),
         fields.getOrDefault("to", ""),
         Text.number(fields.getOrDefault("outage", "")),
-        Text.fromWord(fields.getOrDefault("cause", "")));
+        MessageWord.decode(fields.getOrDefault("cause", "")));
   }
 
   /** Returns the name of its key below {@code pg/CLUSTER/}. */
@@ -45,6 +46,6 @@ public record PrimaryChange(
         + " outage="
         + outageMs
         + " cause="
-        + Text.toWord(cause);
+        + MessageWord.encode(cause);
   }
 }

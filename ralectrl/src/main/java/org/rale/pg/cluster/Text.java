@@ -10,7 +10,7 @@ public final class Text {
   public static final long UNKNOWN = -1;
 
   private static final int MAX_VALUE_CHARS = 16 << 10;
-  private static final int MAX_WORD_CHARS = 300;
+
   private static final int MAX_NAME_CHARS = 40;
   private static final int MAX_DIGITS = 18;
 
@@ -47,25 +47,11 @@ public final class Text {
     return !text.isEmpty();
   }
 
-  /** Encodes a message as one word of at most 300 characters. */
-  public static String toWord(String message) {
-    return keep(message.replace(' ', '~'), MAX_WORD_CHARS, "_.,:;/()+~'-");
-  }
-
-  /** Reverses {@link #toWord}. */
-  public static String fromWord(String word) {
-    return word.replace('~', ' ');
-  }
-
   /** Cuts a value from the store, and replaces each character that no agent writes. */
   static String clean(String value) {
-    return keep(value, MAX_VALUE_CHARS, "_.,:;/()+~'=# -");
-  }
-
-  private static String keep(String text, int limit, String marks) {
-    char[] kept = text.substring(0, Math.min(limit, text.length())).toCharArray();
+    char[] kept = value.substring(0, Math.min(MAX_VALUE_CHARS, value.length())).toCharArray();
     for (int index = 0; index < kept.length; index++) {
-      if (!isAllowed(kept[index], marks)) {
+      if (!isAllowed(kept[index], "_.,:;/()+~'=# -")) {
         kept[index] = '_';
       }
     }

@@ -43,6 +43,7 @@ public record Settings(
     String cloneCommand,
     Policy policy,
     SlotLimits slots,
+    DurabilityExceptions durabilityExceptions,
     StoreSettings store,
     @Nullable MembersFile members) {
 
@@ -110,6 +111,7 @@ public record Settings(
         file.text("clone_command"),
         policy,
         SlotLimits.of(file),
+        DurabilityExceptions.of(file),
         StoreSettings.of(file, skipPlaceholders),
         members == null ? null : new MembersFile(members));
   }

@@ -45,6 +45,7 @@ public final class SettingsFile {
           Map.entry("ttl", "10"),
           Map.entry("fence_margin", "1500"),
           Map.entry("synchronous_mode", "off"),
+          Map.entry(DurabilityExceptions.KEY, ""),
           Map.entry("health_timeout", ""),
           Map.entry("primary_start_timeout", "30"),
           Map.entry("maximum_lag", "1048576"),

@@ -256,6 +256,7 @@ final class Publisher {
         revoked,
         c.problem,
         warnings,
+        c.report.notes().durabilityRisks(),
         c.report.notes().slots());
   }
 

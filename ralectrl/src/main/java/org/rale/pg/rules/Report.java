@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.rale.pg.cluster.KeptSlots;
+import org.rale.pg.cluster.Member;
 
 /**
  * All that one look at the local server has found.
@@ -28,13 +29,15 @@ public record Report(
    * @param archivedTimeline the timeline up to which the archive has every history file; 0 if not
    *     known
    * @param warnings conditions that need attention, each with what to do
+   * @param durabilityRisks see {@link Member#durabilityRisks}
    */
   public record Notes(
       List<String> pendingRestart,
       String settings,
       long archivedTimeline,
       List<String> warnings,
+      String durabilityRisks,
       KeptSlots slots) {
-    public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), KeptSlots.NONE);
+    public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE);
   }
 }

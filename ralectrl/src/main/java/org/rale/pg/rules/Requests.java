@@ -4,6 +4,7 @@ import org.rale.pg.cluster.Entry;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.cluster.Update;
+import org.rale.protocol.MessageWord;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
 final class Requests {
@@ -105,7 +106,7 @@ final class Requests {
   }
 
   private void done(String message, long lease) {
-    c.write(put("done " + c.node() + " " + Text.toWord(message), lease));
+    c.write(put("done " + c.node() + " " + MessageWord.encode(message), lease));
   }
 
   private Update put(String value, long lease) {

@@ -12,8 +12,8 @@ import org.rale.pg.cluster.Member;
 import org.rale.pg.cluster.Position;
 import org.rale.pg.cluster.Quorum;
 import org.rale.pg.cluster.Roster;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.cluster.Update;
+import org.rale.protocol.MessageWord;
 
 /**
  * What an agent does while the keys may be out of date, because the store was restored, forced or
@@ -262,7 +262,7 @@ final class Restoration {
    */
   private Update replacement(long timeline) {
     ClusterState cluster = c.cluster;
-    String reason = Text.toWord("raled was restored or emptied");
+    String reason = MessageWord.encode("raled was restored or emptied");
     return Update.NONE
         .ifUnchanged(cluster, Key.TIMELINE, Key.POSITION, Key.PAUSE, Key.SYSTEM)
         .delete(Key.RESTORED)

@@ -9,6 +9,7 @@ import org.rale.pg.cluster.Member;
 import org.rale.pg.cluster.PrimaryChange;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.cluster.Update;
+import org.rale.protocol.MessageWord;
 
 /** Observes how one primary follows another, for {@code rale-pg history}. */
 final class Succession {
@@ -36,7 +37,7 @@ final class Succession {
 
   /** Adds the reason why this server is about to release the lock. */
   static Update withReason(Context c, Update update, String reason) {
-    return update.put(Key.REASON, c.lock.token() + " " + Text.toWord(reason));
+    return update.put(Key.REASON, c.lock.token() + " " + MessageWord.encode(reason));
   }
 
   void observe() {
@@ -81,7 +82,7 @@ final class Succession {
     } else if (Eligibility.isForced(cluster)) {
       return "failover forced by an administrator";
     } else if (Text.number(reason.word(0)) == token) {
-      return Text.fromWord(reason.word(1));
+      return MessageWord.decode(reason.word(1));
     } else if (handedOver) {
       return "switchover";
     }

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Member;
 import org.rale.pg.cluster.Text;
+import org.rale.protocol.MessageWord;
 
 /**
  * Hands the lock to a standby without losing a commit. All that can be checked is checked while
@@ -238,7 +239,7 @@ final class Switchover {
         c.asHolder()
             .ifUnchanged(c.cluster, Key.SWITCHOVER)
             .delete(Key.SWITCHOVER)
-            .put(Key.SWITCHOVER_REFUSAL.path(), Text.toWord(refusal), c.lock.lease()),
+            .put(Key.SWITCHOVER_REFUSAL.path(), MessageWord.encode(refusal), c.lock.lease()),
         this::reset);
   }
 }

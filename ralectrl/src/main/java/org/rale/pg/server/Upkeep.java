@@ -71,6 +71,7 @@ final class Upkeep {
   private boolean hasRole;
   private String reportedLoad = "";
   private String settings = "";
+  private String durabilityRisks = "";
 
   private interface Task {
     void run(Session session) throws IOException, SQLException;
@@ -98,6 +99,7 @@ final class Upkeep {
         settings,
         histories.archivedTimeline(),
         List.copyOf(all),
+        durabilityRisks,
         slots.kept());
   }
 
@@ -133,9 +135,10 @@ final class Upkeep {
           session -> slots.maintain(monitor, report, cluster, configuration));
       warn("own slots", slots.warning());
     }
-    if (checkInterval.due()) {
+    if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       attempt("check the replication slots", session -> checkSlots(session, primary));
       attempt("check the archive", session -> checkArchive(session, configuration, primary));
+      attempt("check the settings for durability", session -> checkDurability(session, primary));
     }
     if (reportInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       reportedLoad = configuration.loadedAt();
@@ -199,6 +202,17 @@ final class Upkeep {
     warnings.keySet().removeIf(topic -> topic.startsWith("slot ") && !idle.contains(topic));
   }
 
+  private void checkDurability(Session session, boolean primary) throws SQLException {
+    Durability durability = Durability.read(session, host.settings().policy().mode(), primary);
+    durabilityRisks = durability.summary();
+    List<String> found = durability.warnings(host.settings());
+    warnings
+        .entrySet()
+        .removeIf(
+            each -> each.getKey().startsWith("durability ") && !found.contains(each.getValue()));
+    found.forEach(warning -> warn("durability " + warning, warning));
+  }
+
   private void checkArchive(Session session, Configuration configuration, boolean primary)
       throws SQLException {
     String warning = "";
@@ -219,7 +233,8 @@ final class Upkeep {
   }
 
   /**
-   * A task that fails becomes a warning, unless the session has ended; the next look shows that.
+   * A task that fails becomes a warning, unless the session has ended; the next look shows that. A
+   * task that meets a lock keeps its earlier result.
    */
   private void attempt(String purpose, Task task) {
     if (!monitor.hasSession()) {
@@ -233,7 +248,7 @@ final class Upkeep {
     } catch (SQLException e) {
       if (endsSession(e)) {
         monitor.disconnect();
-      } else {
+      } else if (!Session.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
         warn(purpose, "rale-pg can't " + purpose + ": " + Session.describe(e));
       }
     }

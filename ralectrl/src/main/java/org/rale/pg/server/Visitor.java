@@ -93,7 +93,7 @@ final class Visitor {
     }
     Report.Notes notes =
         upkeep == null
-            ? new Report.Notes(List.of(), "", 0, warnings, slots.kept())
+            ? new Report.Notes(List.of(), "", 0, warnings, "", slots.kept())
             : upkeep.notes(warnings);
     boolean reinit = host.state("reinit").toFile().exists();
     Report report = new Report(last.server(), last.data(), reinit, scanning, failure, notes);

@@ -1,6 +1,7 @@
 package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.pg.cli.States.PRIMARY;
 import static org.rale.pg.cli.States.STANDBY;
 import static org.rale.pg.cli.States.healthy;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.PrimaryChange;
 import org.rale.pg.cluster.Text;
+import org.rale.protocol.MessageWord;
 
 class StatusTest {
   private static Status status(ClusterState state) {
@@ -73,6 +75,26 @@ class StatusTest {
         .last()
         .asString()
         .contains("pg1 may still be running", "Stop it first");
+  }
+
+  @Test
+  void doesNotClaimThatEachCommitWaitsIfSomeDoNot() {
+    String sync = "sync=pg1 any1(pg2) term=7";
+    Status status = status(healthy(sync, PRIMARY + " risks=role:batch"));
+
+    assertThat(status(healthy(sync)).text()).contains("each commit waits for pg2");
+    assertThat(status.text())
+        .contains("failover is fast", "pg1: exceptions to durability: role:batch")
+        .doesNotContain("each commit");
+    assertThat(status.json()).contains("\"durability_risks\":\"role:batch\"", "\"check\":\"OK\"");
+  }
+
+  @Test
+  void aStatementInAWarningArrivesIntactButAControlCharacterDoesNot() {
+    String statement = "ALTER SUBSCRIPTION \"Zürich ~#0041\" SET (synchronous_commit = on);";
+    ClusterState state = healthy(PRIMARY + " warn0=" + MessageWord.encode(statement + "\n\033"));
+
+    assertThat(Health.of(state).problems()).containsExactly("pg1: " + statement + "__");
   }
 
   @Test

@@ -63,6 +63,20 @@ class SettingsTest {
   }
 
   @Test
+  void durabilityExceptionsAreSeparatedByCommasOrBlanks() throws Exception {
+    Settings settings =
+        Settings.read(
+            file(
+                "durability_exceptions = FSYNC, Role:Batch database:\"a, \"\"b\",subscription: \"feed\"\n"));
+
+    assertThat(settings.durabilityExceptions().entries())
+        .containsExactlyInAnyOrder(
+            "fsync", "role:Batch", "database:\"a, \"\"b\"", "subscription:feed");
+    assertThatThrownBy(() -> Settings.read(file("durability_exceptions = server batch\n")))
+        .hasMessageContaining("role:NAME");
+  }
+
+  @Test
   void certificatesReachLibpqAndTheServer() throws Exception {
     Path pem = Files.createFile(home.resolve("pem"));
     Settings plain = Settings.read(file("passfile = /p\n"));

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rale.protocol.MessageWord;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Promotion;
 import org.rale.raled.postgres.PostgresCluster.Server;
@@ -34,7 +35,7 @@ final class RalePg {
   /** The causes of promotions that follow no failure. */
   private static final Set<String> PLANNED = Set.of("switchover", "first start of the database");
 
-  /** The length at which rale-pg truncates its message. */
+  /** The length at which agents before release 0.4 truncate a message. */
   private static final int SAYS_CHARS = 300;
 
   /** rale-pg writes fewer. */
@@ -217,7 +218,8 @@ final class RalePg {
 
   /** Decodes a message, which the agent writes as one word. */
   private static String message(String word) {
-    return word.replace('~', ' ') + (word.length() < SAYS_CHARS ? "" : "…");
+    boolean cut = word.length() == SAYS_CHARS || word.length() >= MessageWord.MAX_CHARS;
+    return MessageWord.decode(word) + (cut ? "…" : "");
   }
 
   /** Parses {@code name=value} pairs with a blank between them. */

@@ -26,6 +26,8 @@ public final class Session implements AutoCloseable {
   /** How long to wait for each answer, unless another limit is set. */
   public static final int TIMEOUT_MS = 2000;
 
+  public static final String LOCK_NOT_AVAILABLE = "55P03";
+
   static final String DATABASE = "postgres";
 
   private static final String TOO_MANY_CONNECTIONS = "53300";
@@ -149,6 +151,13 @@ public final class Session implements AutoCloseable {
       }
     }
     return rows;
+  }
+
+  /**
+   * Like {@link #query}, but fails with {@link #LOCK_NOT_AVAILABLE} rather than wait for a lock.
+   */
+  public List<Row> queryCatalogs(String sql) throws SQLException {
+    return query("set local lock_timeout = 20;" + sql);
   }
 
   /** Runs a query that returns exactly one row. */

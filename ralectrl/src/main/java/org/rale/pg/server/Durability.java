@@ -1,0 +1,145 @@
+package org.rale.pg.server;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.rale.pg.config.DurabilityExceptions;
+import org.rale.pg.config.Settings;
+import org.rale.pg.rules.Policy;
+import org.rale.pg.server.session.Session;
+
+/**
+ * The settings of PostgreSQL under which an acknowledged commit can be lost.
+ *
+ * @param risks at most 1,000
+ */
+record Durability(List<Risk> risks) {
+
+  private static final int MAX_REPORTED = 4;
+
+  /** The values of synchronous_commit that wait for the standby's disk. */
+  private static final Set<String> SAFE = Set.of("on", "remote_apply", "true", "yes", "1");
+
+  /** A value for the agent's own role or database hides that of the server. */
+  private static final String OF_SERVER =
+      """
+      select current_setting('fsync'),
+          case when source not in ('global', 'database', 'user', 'database user') then reset_val
+            else coalesce((select f.setting from pg_file_settings f
+              where lower(f.name) = s.name order by seqno desc limit 1), boot_val) end
+        from pg_settings s where name = 'synchronous_commit'
+      """;
+
+  private static final String OF_OBJECTS =
+      """
+      select value, datname, quote_ident(datname), rolname, quote_ident(rolname),
+          subname, quote_ident(subname)
+        from (select setdatabase, setrole, null::name as subname, split_part(item, '=', 2) as value
+              from pg_db_role_setting, unnest(setconfig) item
+              where split_part(item, '=', 1) = 'synchronous_commit'
+            union all
+            select subdbid, 0, subname, subsynccommit from pg_subscription where subenabled) s
+          left join pg_database d on d.oid = setdatabase
+          left join pg_roles r on r.oid = setrole
+        where lower(value) not in ('%s') order by subname, rolname, datname limit 998
+      """
+          .formatted(String.join("', '", SAFE));
+
+  /**
+   * @param entry what declares it as intended in durability_exceptions
+   * @param remedy the statement that corrects it
+   */
+  record Risk(String entry, String description, String remedy) {}
+
+  /**
+   * @param primary whether to include the settings in the catalogs, which all servers share
+   */
+  static Durability read(Session session, Policy.Mode mode, boolean primary) throws SQLException {
+    List<Risk> risks = new ArrayList<>();
+    Session.Row server = session.rowWithServerSettings(OF_SERVER);
+    if (server.text(0).equals("off")) {
+      risks.add(
+          new Risk(
+              "fsync",
+              "fsync is off, so a power failure can corrupt the database",
+              alterSystem("fsync")));
+    }
+    // Mode off promises no second copy.
+    if (mode != Policy.Mode.OFF) {
+      if (!SAFE.contains(server.text(1).toLowerCase(Locale.ROOT))) {
+        risks.add(
+            commitRisk("server", server.text(1), "this server", alterSystem("synchronous_commit")));
+      }
+      if (primary) {
+        session.queryCatalogs(OF_OBJECTS).forEach(row -> risks.add(riskOf(row)));
+      }
+    }
+    return new Durability(List.copyOf(risks));
+  }
+
+  private static Risk riskOf(Session.Row row) {
+    String value = row.text(0);
+    String database = row.text(2);
+    String role = row.text(4);
+    String subscription = row.text(6);
+    String reset = " RESET synchronous_commit;";
+    if (!subscription.isEmpty()) {
+      return commitRisk(
+          DurabilityExceptions.entry("subscription", row.text(5)),
+          value,
+          "subscription " + subscription + " in database " + database,
+          "ALTER SUBSCRIPTION " + subscription + " SET (synchronous_commit = on);");
+    } else if (!role.isEmpty()) {
+      return commitRisk(
+          DurabilityExceptions.entry("role", row.text(3)),
+          value,
+          "role " + role,
+          "ALTER ROLE " + role + (database.isEmpty() ? "" : " IN DATABASE " + database) + reset);
+    } else if (!database.isEmpty()) {
+      return commitRisk(
+          DurabilityExceptions.entry("database", row.text(1)),
+          value,
+          "database " + database,
+          "ALTER DATABASE " + database + reset);
+    }
+    return commitRisk("server", value, "all roles", "ALTER ROLE ALL" + reset);
+  }
+
+  private static Risk commitRisk(String entry, String value, String scope, String remedy) {
+    return new Risk(
+        entry,
+        "synchronous_commit is %s for %s, so a failover can lose acknowledged commits"
+            .formatted(value, scope),
+        remedy);
+  }
+
+  private static String alterSystem(String name) {
+    return "ALTER SYSTEM SET " + name + " = on; SELECT pg_reload_conf();";
+  }
+
+  /** Returns a short list of all risks, including the intended ones; empty if there are none. */
+  String summary() {
+    List<String> entries = risks.stream().map(Risk::entry).distinct().toList();
+    return entries.size() <= MAX_REPORTED
+        ? String.join(", ", entries)
+        : String.join(", ", entries.subList(0, MAX_REPORTED))
+            + " and "
+            + (entries.size() - MAX_REPORTED)
+            + " more";
+  }
+
+  /** Returns warnings for the first few risks that are not declared as intended. */
+  List<String> warnings(Settings settings) {
+    return risks.stream()
+        .filter(risk -> !settings.durabilityExceptions().entries().contains(risk.entry()))
+        .limit(MAX_REPORTED)
+        .map(
+            risk ->
+                "%s: run %s or, if that is intended, add %s to %s in rale-pg.conf"
+                    .formatted(
+                        risk.description(), risk.remedy(), risk.entry(), DurabilityExceptions.KEY))
+        .toList();
+  }
+}
