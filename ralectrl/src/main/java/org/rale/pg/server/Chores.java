@@ -54,13 +54,17 @@ final class Chores {
     filesInterval.reset();
   }
 
-  /** Starts what is due. */
-  void run(Server server, @Nullable Monitor monitor) {
+  /**
+   * Starts what is due.
+   *
+   * @param complete see {@link Upkeep#hasAllTablespaces}
+   */
+  void run(Server server, @Nullable Monitor monitor, boolean complete) {
     if (filesInterval.due()) {
       if (log.isFull()) {
         start("rotate PostgreSQL's log", log::rotate);
       }
-      if (confirmed && replacement.isRemovable()) {
+      if (confirmed && complete && replacement.isRemovable()) {
         start("remove the replaced data", replacement::removeReplaced);
       }
       listKept();

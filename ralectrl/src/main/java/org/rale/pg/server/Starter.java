@@ -19,6 +19,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.jobs.UserFiles;
 
 /** Starts PostgreSQL below a new guard, whatever its configuration files say about recovery. */
 final class Starter {
@@ -97,6 +98,7 @@ final class Starter {
     if (guard.isRunning() || !Processes.killPostgres(data.path())) {
       throw new Problem("PostgreSQL can't be started while its previous processes are running");
     }
+    new UserFiles(data.path()).putBack();
     ControlFile control = requireStartable();
     // After a reboot another process may have the ID in this file, and PostgreSQL would not start.
     // Otherwise the file stays, since PostgreSQL uses it to check for old shared memory.
@@ -131,7 +133,7 @@ final class Starter {
               .formatted(data.version(), host.version(), settings.file()));
     }
     if (Files.exists(data.beside(".rewinding"))) {
-      throw new Problem("pg_rewind was interrupted: the data must be cloned from a primary");
+      throw new Problem("a rewind or clone is incomplete: the data must be cloned from a primary");
     }
     String configured = host.configured("data_directory");
     if (!Disk.real(Path.of(configured)).equals(Disk.real(data.path()))) {

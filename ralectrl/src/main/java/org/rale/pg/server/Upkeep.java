@@ -69,6 +69,7 @@ final class Upkeep {
   private final Interval reportInterval = new Interval(20_000);
   private final Map<String, String> warnings = new TreeMap<>();
   private boolean hasRole;
+  private boolean hasAllTablespaces;
   private String reportedLoad = "";
   private String settings = "";
   private String durabilityRisks = "";
@@ -101,6 +102,11 @@ final class Upkeep {
         List.copyOf(all),
         durabilityRisks,
         slots.kept());
+  }
+
+  /** Returns whether the last check found the directory of each tablespace in the catalog. */
+  boolean hasAllTablespaces() {
+    return hasAllTablespaces;
   }
 
   /** Does what is due. */
@@ -138,6 +144,7 @@ final class Upkeep {
     if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       attempt("check the replication slots", session -> checkSlots(session, primary));
       attempt("check the archive", session -> checkArchive(session, configuration, primary));
+      attempt("check the tablespaces", session -> checkTablespaces(session, primary));
       attempt("check the settings for durability", session -> checkDurability(session, primary));
     }
     if (reportInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
@@ -200,6 +207,24 @@ final class Upkeep {
       }
     }
     warnings.keySet().removeIf(topic -> topic.startsWith("slot ") && !idle.contains(topic));
+  }
+
+  /** A standby streams without a tablespace for as long as nothing is written to it. */
+  private void checkTablespaces(Session session, boolean primary) throws IOException, SQLException {
+    List<String> missing = new ArrayList<>();
+    for (Session.Row row :
+        session.queryCatalogs("select oid, spcname from pg_tablespace where oid >= 16384")) {
+      if (!host.data().layout().hasTablespace(row.text(0))) {
+        missing.add(row.text(1));
+      }
+    }
+    hasAllTablespaces = missing.isEmpty();
+    warn(
+        "tablespaces",
+        missing.isEmpty()
+            ? ""
+            : "the files of tablespace %s are missing: mount or restore them, or run rale-pg %s"
+                .formatted(String.join(", ", missing), primary ? "switchover" : "reinit here"));
   }
 
   private void checkDurability(Session session, boolean primary) throws SQLException {

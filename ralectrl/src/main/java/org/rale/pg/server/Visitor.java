@@ -101,7 +101,7 @@ final class Visitor {
     if (upkeep != null) {
       upkeep.run(report, cluster);
     }
-    chores.run(report.server(), monitor);
+    chores.run(report.server(), monitor, upkeep != null && upkeep.hasAllTablespaces());
   }
 
   /** Returns the data as last reported. */

@@ -45,6 +45,10 @@ public final class DataDirectory {
     return Disk.withSuffix(path, suffix);
   }
 
+  public Layout layout() {
+    return new Layout(path);
+  }
+
   public AutoConf autoConf() {
     return autoConf;
   }
@@ -197,6 +201,11 @@ public final class DataDirectory {
     }
     markStandby();
     Disk.unmark(beside(".rewinding"));
+  }
+
+  /** Records that the data must not be started, until {@link #markCopied}. */
+  public void markIncomplete() throws IOException {
+    Disk.mark(beside(".rewinding"));
   }
 
   /** Makes the next start yield a standby, no matter who starts PostgreSQL. */

@@ -114,6 +114,13 @@ public final class Disk {
     sync(parent(to));
   }
 
+  /** Changes the target of a symbolic link atomically and durably. */
+  public static void relink(Path link, Path target) throws IOException {
+    Path next = withSuffix(link, ".new");
+    Files.deleteIfExists(next);
+    rename(Files.createSymbolicLink(next, target), link);
+  }
+
   /** Flushes a file or a directory to the disk. */
   public static void sync(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path)) {
@@ -145,7 +152,7 @@ public final class Disk {
 
   /** Copies a file or a tree into a directory, durably and with its permissions. */
   public static void copyInto(Path source, Path directory) throws IOException {
-    Path copy = directory.resolve(name(source));
+    Path copy = directory.resolve(source.getFileName());
     Files.copy(source, copy, StandardCopyOption.COPY_ATTRIBUTES, LinkOption.NOFOLLOW_LINKS);
     if (Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS)) {
       for (Path entry : list(source)) {
@@ -170,6 +177,11 @@ public final class Disk {
   /** Returns whether something has this name, even a dangling link. */
   public static boolean exists(Path path) {
     return Files.exists(path, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** Returns whether both paths exist, and lead to the same file. */
+  public static boolean isSame(Path one, Path other) throws IOException {
+    return Files.exists(one) && Files.exists(other) && Files.isSameFile(one, other);
   }
 
   /** Returns the path without symbolic links, or unchanged if it does not exist. */

@@ -12,6 +12,7 @@ import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.Runner;
 
@@ -24,12 +25,14 @@ final class Clone {
   private final Replacement replacement;
   private final Job.Clone job;
   private final Source source;
+  private final Locations locations;
 
   Clone(Host host, Runner runner, Replacement replacement, Job.Clone job) {
     this.host = host;
     this.runner = runner;
     this.replacement = replacement;
     this.job = job;
+    this.locations = new Locations(host);
     this.source = new Source(host, runner, job.source());
   }
 
@@ -44,16 +47,58 @@ final class Clone {
     own.save();
     String failure =
         host.settings().cloneCommand().isEmpty() ? baseBackup(target) : byCommand(target, system);
+    if (failure.isEmpty()) {
+      failure = verify(new Layout(target));
+    }
     if (!failure.isEmpty()) {
       return new Job.Result.Failed(failure);
     }
     own.restore(target);
-    replacement.finish(job.keep());
-    host.data().markCopied();
+    UserFiles userFiles = new UserFiles(host.data().path());
+    try {
+      userFiles.putBack();
+      if (!job.keep()) {
+        userFiles.setAside();
+      }
+      replacement.finish(job.keep());
+      host.data().markCopied();
+    } finally {
+      userFiles.putBack();
+    }
     own.discard();
+    String missing = host.data().layout().missingPart();
+    if (!missing.isEmpty()) {
+      host.data().markIncomplete();
+      return new Job.Result.Failed(incomplete(missing));
+    }
     Files.deleteIfExists(host.state("reinit"));
     host.log("cloned from the primary");
     return new Job.Result.Done();
+  }
+
+  /** Makes the copy independent of its path, and returns why it can't be used; empty if it can. */
+  private String verify(Layout copy) throws IOException, Problem {
+    String missing = copy.missingPart();
+    if (!missing.isEmpty()) {
+      return incomplete(missing);
+    }
+    for (Path doomed : List.of(host.data().path(), host.data().beside(".replaced"))) {
+      List<Layout.Link> links = copy.linksInto(new Layout(doomed));
+      if (!links.isEmpty()) {
+        return "the copy has a tablespace or WAL in %s, which would be removed: let clone_command put it outside %s"
+            .formatted(links.get(0).target(), doomed);
+      }
+    }
+    for (Path location : locations.moveOutOf(copy)) {
+      replacement.claim(location);
+    }
+    return "";
+  }
+
+  private static String incomplete(String missing) {
+    return "the copy lacks "
+        + missing
+        + ": check that location here and on the primary, and any clone_command";
   }
 
   /** Returns why the copy failed; empty if it did not. */
@@ -64,14 +109,20 @@ final class Clone {
     Path wal = host.data().file("pg_wal");
     if (Files.isSymbolicLink(wal)) {
       Path linked = wal.resolveSibling(Files.readSymbolicLink(wal)).normalize();
-      command.add("--waldir=" + replacement.claimNear(Disk.real(linked)));
+      command.add("--waldir=" + replacement.claim(locations.choose("pg_wal", Disk.real(linked))));
     }
     List<String> tablespaces =
         source.values(
-            "pg_tablespace_location(oid)",
+            "oid, ' ', pg_tablespace_location(oid)",
             "from pg_tablespace where pg_tablespace_location(oid) like '/%'");
-    for (String tablespace : tablespaces) {
-      String mapped = replacement.claimNear(Path.of(tablespace)).toString();
+    for (String row : tablespaces) {
+      String[] columns = row.split(" ", 2);
+      if (columns.length != 2 || Text.number(columns[0]) < 0) {
+        throw source.unexpected();
+      }
+      String tablespace = columns[1];
+      String mapped =
+          replacement.claim(locations.choose(columns[0], Path.of(tablespace))).toString();
       command.add(
           "--tablespace-mapping="
               + tablespace.replace("=", "\\=")

@@ -70,7 +70,11 @@ final class OwnFiles {
     Disk.delete(saved);
   }
 
+  static boolean includes(Path entry) {
+    return NAME.matcher(Disk.name(entry)).matches();
+  }
+
   private static List<Path> in(Path directory) throws IOException {
-    return Disk.list(directory).stream().filter(f -> NAME.matcher(Disk.name(f)).matches()).toList();
+    return Disk.list(directory).stream().filter(OwnFiles::includes).toList();
   }
 }

@@ -8,15 +8,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.Problem;
-import org.rale.pg.server.host.Runner;
 
 /**
  * Replaces the data directory in a way that survives a crash.
@@ -29,9 +27,6 @@ import org.rale.pg.server.host.Runner;
 public final class Replacement {
   /** Marks a kept directory until the new one has taken its name. */
   private static final String SWAPPING_MARK = "rale-pg.swapping";
-
-  private static final Pattern WAL_ENTRY =
-      Pattern.compile("[0-9A-F]{8}.*|archive_status|summaries|xlogtemp\\..*");
 
   private final Host host;
   private final DataDirectory data;
@@ -80,16 +75,22 @@ public final class Replacement {
     if (!isRemovable()) {
       return;
     }
+    if (!data.layout().linksInto(new Layout(replaced)).isEmpty()) {
+      throw new IOException("the database still links to a directory in " + replaced);
+    }
     Path mark = replaced.resolve(DataDirectory.REPLACED_MARK);
     String recorded = Disk.read(mark).strip();
     String version = Text.number(recorded) > 0 ? recorded : Integer.toString(host.version());
     // Without this file, recover() does not take the remainder for a database.
     Disk.unmark(replaced.resolve("PG_VERSION"));
-    Set<Path> unused = linkedFrom(replaced);
-    unused.removeAll(linkedFrom(data.path()));
-    unused.removeAll(linkedFrom(fresh));
-    for (Path directory : unused) {
-      clear(directory, version);
+    Set<Path> inUse = targetsInUse();
+    for (Layout.Link link : new Layout(replaced).links()) {
+      // A link to a place inside the old directory now leads into the new one.
+      if (!isAmong(link.target(), inUse) && !data.layout().contains(link.target())) {
+        clear(
+            link.target(),
+            entry -> link.isWal() ? link.owns(entry) : Layout.isTablespace(entry, version));
+      }
     }
     for (Path entry : Disk.list(replaced)) {
       if (!entry.equals(mark)) {
@@ -107,45 +108,20 @@ public final class Replacement {
     }
     Disk.delete(fresh);
     // Since that attempt, replay may have created a tablespace in a directory that it had claimed.
-    Set<Path> inUse = linkedFrom(data.path());
-    for (Path kept : data.kept()) {
-      inUse.addAll(linkedFrom(kept));
-    }
+    Set<Path> inUse = targetsInUse();
     for (String claimed : Disk.read(making).lines().filter(l -> l.startsWith("/")).toList()) {
-      if (!inUse.contains(Disk.real(Path.of(claimed)))) {
-        clear(Path.of(claimed), "\\d+");
+      if (!isAmong(Path.of(claimed), inUse)) {
+        clear(Path.of(claimed), entry -> Layout.isWalEntry(entry) || Layout.isTablespace(entry));
       }
     }
     Disk.replace(making, "");
     return fresh;
   }
 
-  /**
-   * Claims an empty directory for pg_wal or a tablespace: this one, or one beside it. For a mount
-   * point it is one below, which is on the same disk.
-   */
-  Path claimNear(Path wanted) throws IOException, Problem {
-    Path other =
-        isMountPoint(wanted)
-            ? wanted.resolve("rale-pg")
-            : Path.of(wanted.toString().replaceFirst("\\.clone$", ""));
-    List<Path> candidates =
-        Stream.of(wanted, other, Disk.withSuffix(other, ".clone")).distinct().toList();
-    for (Path candidate : candidates) {
-      String[] names = Disk.exists(candidate) ? candidate.toFile().list() : new String[0];
-      if (names != null && Set.of("lost+found").containsAll(List.of(names))) {
-        if (!candidate.toFile().mkdirs() && !Files.isWritable(candidate)) {
-          throw new Problem(
-              "the clone needs the directory %s: create it, and let %s write there"
-                  .formatted(candidate, Host.user()));
-        }
-        Disk.replace(making, Disk.read(making) + candidate + "\n");
-        return candidate;
-      }
-    }
-    throw new Problem(
-        "the clone needs one of these directories empty; move away what no database uses: "
-            + candidates.stream().map(Path::toString).collect(Collectors.joining(", ")));
+  /** Records a directory as part of DATA.new, so that it is cleared after a failed attempt. */
+  Path claim(Path location) throws IOException {
+    Disk.replace(making, Disk.read(making) + location + "\n");
+    return location;
   }
 
   /** Makes DATA.new the data directory. */
@@ -153,6 +129,8 @@ public final class Replacement {
     requireSwappable(keep);
     Path kept = keep && data.hasDatabase() ? data.beside(".kept-" + Divergence.timestamp()) : null;
     data.leaveStandbySignal();
+    List<Layout.Link> inner = data.layout().linksInto(data.layout());
+    Path real = Disk.real(data.path());
     if (kept != null) {
       Disk.mark(data.file(SWAPPING_MARK));
       Disk.rename(data.path(), kept);
@@ -172,6 +150,12 @@ public final class Replacement {
       recover();
     }
     if (kept != null) {
+      for (Layout.Link link : inner) {
+        Path target = link.target();
+        Disk.relink(
+            kept.resolve(data.path().relativize(link.path())),
+            target.startsWith(real) ? kept.resolve(real.relativize(target)) : target);
+      }
       host.log("the previous data are kept in " + kept);
     }
   }
@@ -184,10 +168,14 @@ public final class Replacement {
           "%s is a link, which a clone would replace: set data_directory to %s in %s"
               .formatted(path, Disk.real(path), file));
     }
-    if (isMountPoint(path)) {
+    if (Locations.isMountPoint(host, path)) {
       throw new Problem(
           "%s is a mount point, which can't be renamed: set data_directory to %s/data in %s"
               .formatted(path, path, file));
+    }
+    List<Path> mounts = data.layout().mounts();
+    if (!mounts.isEmpty()) {
+      throw mountedInside(mounts.get(0));
     }
     data.requireDatabaseOrEmpty();
     if (!keep && Disk.exists(replaced) && !isRemovable()) {
@@ -200,32 +188,41 @@ public final class Replacement {
     }
   }
 
-  private boolean isMountPoint(Path path) throws IOException {
-    return Files.isDirectory(path)
-        && new Runner(host).run(30, "mountpoint", "-q", path.toString()).succeeded();
+  static Problem mountedInside(Path mount) {
+    return new Problem(
+        mount
+            + " is a mount point inside the data directory, whose files would be deleted: mount it"
+            + " elsewhere, and leave a symbolic link if it holds WAL, a tablespace or logs");
   }
 
   private static Problem inTheWay(Path path) {
     return new Problem(path + " is in the way, and rale-pg did not create it: move it away");
   }
 
-  private static Set<Path> linkedFrom(Path directory) throws IOException {
-    List<Path> links = new ArrayList<>(Disk.list(directory.resolve("pg_tblspc")));
-    links.add(directory.resolve("pg_wal"));
+  /** Returns the directories that any database other than DATA.replaced links to. */
+  private Set<Path> targetsInUse() throws IOException {
+    List<Path> directories = new ArrayList<>(data.kept());
+    directories.addAll(List.of(data.path(), fresh));
     Set<Path> targets = new HashSet<>();
-    for (Path link : links) {
-      if (Files.isSymbolicLink(link) && Files.exists(link)) {
-        targets.add(link.toRealPath());
-      }
+    for (Path directory : directories) {
+      new Layout(directory).links().forEach(link -> targets.add(link.target()));
     }
     return targets;
   }
 
-  /** Removes WAL, and tablespaces whose version matches a pattern. Everything else stays. */
-  private static void clear(Path directory, String version) throws IOException {
+  private static boolean isAmong(Path directory, Set<Path> others) throws IOException {
+    for (Path other : others) {
+      if (Disk.isSame(directory, other)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Removes some entries of a directory, and the directory itself if nothing else is in it. */
+  private static void clear(Path directory, Predicate<Path> removable) throws IOException {
     for (Path entry : Disk.list(directory)) {
-      String name = Disk.name(entry);
-      if (WAL_ENTRY.matcher(name).matches() || name.matches("PG_" + version + "_\\d+")) {
+      if (removable.test(entry)) {
         Disk.delete(entry);
       }
     }

@@ -43,7 +43,14 @@ final class Rewind {
     OwnFiles own = new OwnFiles(host);
     own.save();
     host.log("rewind of " + job.source() + " begins");
-    Runner.Output output = rewind();
+    UserFiles userFiles = new UserFiles(data.path());
+    Runner.Output output;
+    try {
+      userFiles.setAside();
+      output = rewind();
+    } finally {
+      userFiles.putBack();
+    }
 
     if (!output.succeeded()) {
       if (!changing) {
@@ -51,6 +58,11 @@ final class Rewind {
         source.inspect();
       }
       return new Job.Result.Failed("pg_rewind failed: " + output.error());
+    }
+    String missing = data.layout().missingPart();
+    if (!missing.isEmpty()) {
+      return new Job.Result.Failed(
+          "after pg_rewind, " + missing + " is missing: the data need a clone");
     }
     own.restore(data.path());
     data.markCopied();
@@ -74,7 +86,9 @@ final class Rewind {
       // The checkpoint of that recovery must not look like a promotion by hand.
       data.markPrimary();
     }
-    Disk.mark(data.beside(".rewinding"));
+    data.markIncomplete();
+    // pg_rewind deletes each file that the primary lacks at that path, even one of a tablespace.
+    new Locations(host).moveOutOf(data.layout());
     // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
     try (PrintStream log =
         new PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {

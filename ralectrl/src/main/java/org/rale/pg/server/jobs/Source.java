@@ -162,7 +162,7 @@ public final class Source {
     throw new Problem("%s can't connect to %s: %s (%s)".formatted(user, address, advice, error));
   }
 
-  private Problem unexpected() {
+  Problem unexpected() {
     return new Problem(address + " gave an unexpected answer: check that it is PostgreSQL");
   }
 }

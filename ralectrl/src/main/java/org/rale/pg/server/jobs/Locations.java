@@ -1,0 +1,105 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Layout;
+import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.Runner;
+
+/**
+ * Chooses the directories for the tablespaces and the WAL of one copy. None lies inside a data
+ * directory, where a clone or pg_rewind would delete it.
+ */
+final class Locations {
+  private final Host host;
+  private final Set<Path> chosen = new HashSet<>();
+
+  Locations(Host host) {
+    this.host = host;
+  }
+
+  /**
+   * Creates or finds an empty directory: the wanted one, or one beside it. For a mount point it is
+   * one below, which is on the same disk.
+   *
+   * @param link pg_wal, or the OID of a tablespace
+   */
+  Path choose(String link, Path location) throws IOException, Problem {
+    Path wanted = location;
+    if (isInDataDirectory(Disk.real(location))) {
+      wanted = host.data().beside(link.equals("pg_wal") ? ".wal" : ".tablespace-" + link);
+    } else if (isInDataDirectory(location)) {
+      wanted = Disk.real(location);
+    }
+    Path other =
+        isMountPoint(host, wanted)
+            ? wanted.resolve("rale-pg")
+            : Path.of(wanted.toString().replaceFirst("\\.clone$", ""));
+    List<Path> candidates =
+        Stream.of(wanted, other, Disk.withSuffix(other, ".clone")).distinct().toList();
+    for (Path candidate : candidates) {
+      String[] names = Disk.exists(candidate) ? candidate.toFile().list() : new String[0];
+      if (names != null
+          && Set.of("lost+found").containsAll(List.of(names))
+          && chosen.add(candidate)) {
+        if (!candidate.toFile().mkdirs() && !Files.isWritable(candidate)) {
+          throw new Problem(
+              "the clone needs the directory %s: create it, and let %s write there"
+                  .formatted(candidate, Host.user()));
+        }
+        Disk.sync(Disk.parent(candidate));
+        return candidate;
+      }
+    }
+    throw new Problem(
+        "the clone needs one of these directories empty; move away what no database uses: "
+            + candidates.stream().map(Path::toString).collect(Collectors.joining(", ")));
+  }
+
+  /**
+   * Moves what a stopped database links to out of its own directory, and returns the new locations.
+   * A crash meanwhile leaves that database unusable.
+   */
+  List<Path> moveOutOf(Layout layout) throws IOException, Problem {
+    List<Path> locations = new ArrayList<>();
+    for (Layout.Link link : layout.linksInto(layout)) {
+      Path location = link.target();
+      if (layout.contains(location)) {
+        location = choose(Disk.name(link.path()), location);
+        Disk.createPrivate(location);
+        locations.add(location);
+        for (Path entry : Disk.list(link.target())) {
+          if (link.owns(entry)) {
+            Disk.rename(entry, location.resolve(entry.getFileName()));
+          }
+        }
+        host.log(link.target() + " lies inside the data directory, and is moved to " + location);
+      }
+      Disk.relink(link.path(), location);
+    }
+    return locations;
+  }
+
+  private boolean isInDataDirectory(Path path) throws IOException {
+    for (Path above = path; above != null; above = above.getParent()) {
+      if (Files.exists(above.resolve("global/pg_control"))) {
+        return true;
+      }
+    }
+    return host.data().layout().contains(path);
+  }
+
+  static boolean isMountPoint(Host host, Path path) throws IOException {
+    return Files.isDirectory(path)
+        && new Runner(host).run(30, "mountpoint", "-q", path.toString()).succeeded();
+  }
+}
