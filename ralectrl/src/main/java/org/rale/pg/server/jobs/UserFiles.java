@@ -44,6 +44,11 @@ public final class UserFiles {
   /** Saves the files of a stopped server. Call {@link #putBack} afterwards, even if this fails. */
   void setAside() throws IOException, Problem {
     putBack();
+    if (!Files.exists(data.resolve("PG_VERSION"))) {
+      return;
+    }
+    create(aside);
+    create(saved);
     List<Layout.Link> links = layout.links();
     List<Path> mounts = layout.mounts();
     for (Path entry : Disk.list(data)) {
@@ -63,13 +68,8 @@ public final class UserFiles {
       return;
     }
     Path place = into.resolve(entry.getFileName());
-    if (!Files.isDirectory(into)) {
-      Disk.createPrivate(into);
-      for (Path created = into; created.startsWith(aside); created = Disk.parent(created)) {
-        Disk.sync(Disk.parent(created));
-      }
-    }
     if (holdsDatabase(entry, links)) {
+      create(place);
       for (Path child : Disk.list(entry)) {
         save(child, place, links);
       }
@@ -82,6 +82,11 @@ public final class UserFiles {
     } else {
       Disk.rename(entry, place);
     }
+  }
+
+  private static void create(Path directory) throws IOException {
+    Disk.createPrivate(directory);
+    Disk.sync(Disk.parent(directory));
   }
 
   /**
