@@ -41,6 +41,11 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>
+    <!-- To give up root's privileges. -->
+    <dependency>
+      <groupId>net.java.dev.jna</groupId>
+      <artifactId>jna</artifactId>
+    </dependency>
     <!-- The annotations of pgjdbc, which only the compiler needs. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

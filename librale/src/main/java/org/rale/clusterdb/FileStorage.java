@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import org.rale.owner.Root;
 
 /**
  * A real directory. Only one process at a time can use it: it locks {@value #LOCK_FILE}, and the
@@ -161,7 +162,7 @@ public final class FileStorage implements Storage {
         throw new FileSystemException(
             path.toString(), null, found.isDirectory() ? "Is a directory" : "Not a regular file");
       }
-      return new File(path, FileChannel.open(path, StandardOpenOption.READ));
+      return new File(path, Root.open(path));
     } catch (IOException e) {
       throw failed("open file", path, e);
     }

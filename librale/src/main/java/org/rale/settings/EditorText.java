@@ -7,11 +7,11 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.rale.owner.Root;
 
 /**
  * A configuration file as editors save it: in UTF-8 or UTF-16, with the line ends of Unix, of
@@ -46,7 +46,7 @@ public final class EditorText {
   /** Returns the content, but at most one byte more than {@link #text} accepts. */
   static Optional<byte[]> bytes(Path file, String ifMissing, List<Problem> problems) {
     Place place = new Place(file.toString(), 0);
-    try (InputStream in = Files.newInputStream(file)) {
+    try (InputStream in = Root.read(file)) {
       return Optional.of(in.readNBytes(MAX_FILE_BYTES + 1));
     } catch (NoSuchFileException e) {
       problems.add(Problem.error(place, "no such file", null, ifMissing));

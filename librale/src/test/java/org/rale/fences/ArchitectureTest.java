@@ -86,7 +86,8 @@ final class ArchitectureTest {
   private static final List<Room> ROOMS =
       List.of(
           new Room("org.rale.bytes", Set.of(), PURE),
-          new Room("org.rale.settings", Set.of(), PURE_AND_FILES_AND_PATTERNS),
+          new Room("org.rale.owner", Set.of(), ANYTHING),
+          new Room("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
           new Room("org.rale.tls", Set.of(), ANYTHING),
           new Room("org.rale.typo", Set.of(), PURE),
           new Room("org.rale.dstore", Set.of("bytes"), PURE),
@@ -95,7 +96,7 @@ final class ArchitectureTest {
           new Room("org.rale.wire", Set.of("raft", "dstore", "request", "bytes"), PURE),
           new Room(
               "org.rale.clusterdb",
-              Set.of("wire", "raft", "dstore", "bytes"),
+              Set.of("wire", "raft", "dstore", "owner", "bytes"),
               PURE_AND_FILES.or(resideInAnyPackage("java.security"))),
           new Room(
               "org.rale.replica",

@@ -1,15 +1,15 @@
 package org.rale.raled;
 
 import java.io.BufferedReader;
-import java.io.FileDescriptor;
-import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Security;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,8 +18,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
 import org.rale.InstalledFiles;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
 import org.rale.raled.config.ConfigReader;
 import org.rale.raled.config.Loaded;
+import org.rale.raled.config.LogConfig;
+import org.rale.raled.config.LogDestination;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.NativeCode;
 import org.rale.raled.log.Logs;
@@ -30,7 +34,6 @@ import org.rale.raled.process.RuntimePreloader;
 import org.rale.raled.process.StartException;
 import org.rale.raled.process.UncaughtErrors;
 import org.rale.raled.startup.ConfigSearch;
-import org.rale.raled.startup.DataOwner;
 import org.rale.raled.startup.FreshStart;
 import org.rale.raled.startup.Preflight;
 import org.rale.raled.startup.rejoin.Rejoin;
@@ -64,16 +67,6 @@ public record Main(
    * terminal.
    */
   static final String TERMINAL_PROPERTY = "rale.terminal";
-
-  /**
-   * The system property with which scripts/raled, run as root, asks whom to become for a repair.
-   * The answer is three lines that begin with "owner: ": {@code UID:GID}, the configuration file,
-   * and the backup, if any.
-   */
-  static final String ASK_OWNER_PROPERTY = "rale.askOwner";
-
-  /** The system property that scripts/raled sets if it has opened the backup as standard input. */
-  static final String BACKUP_OPENED_PROPERTY = "rale.backupOpened";
 
   /** Runs the daemon and exits with one of {@link ExitCode}. */
   public static void main(String[] args) {
@@ -185,22 +178,27 @@ public record Main(
     Path pidFile =
         Optional.ofNullable(options.pidFile)
             .orElseGet(() -> PidFile.defaultPath(config.ralePort()));
+    FileChannel backup;
+    try {
+      // Often only root may read a backup.
+      backup =
+          Root.isCurrentUser() && options.restore != null && Files.isRegularFile(options.restore)
+              ? Root.open(options.restore)
+              : null;
+      dropRoot(options, file.get(), config);
+    } catch (IOException e) {
+      err.println("raled: " + e.getMessage());
+      return ExitCode.FAILED;
+    }
     if (options.check) {
       out.println("ok      configuration " + file.get());
       // The exit code of a start that fails for this reason: the configuration is correct, but the
       // machine is not ready.
       return Preflight.check(config, pidFile, out) ? ExitCode.OK : ExitCode.FAILED;
     }
-    if (Boolean.getBoolean(ASK_OWNER_PROPERTY)) {
-      return printOwner(options, file.get(), config);
-    }
     try {
       if (options.restore != null) {
-        FileChannel opened =
-            Boolean.getBoolean(BACKUP_OPENED_PROPERTY)
-                ? new FileInputStream(FileDescriptor.in).getChannel()
-                : null;
-        new FreshStart(config, terminal, err).restore(options.restore, opened, options.replace);
+        new FreshStart(config, terminal, err).restore(options.restore, backup, options.replace);
       } else if (options.forceNewCluster) {
         new FreshStart(config, terminal, err).force(options.confirm);
       }
@@ -214,16 +212,29 @@ public record Main(
     return serve(options, servers, file.get(), loaded, pidFile);
   }
 
-  private int printOwner(Options options, Path file, NodeConfig config) {
-    try {
-      out.println("owner: " + DataOwner.of(config.dataDirectory()));
-    } catch (IOException e) {
-      err.println("raled: could not examine " + config.dataDirectory() + ": " + e);
-      return ExitCode.FAILED;
+  /**
+   * Becomes the service user who owns the node's files. A repair runs as the owner of the data,
+   * whoever that is, so that the node can open them afterwards.
+   */
+  private void dropRoot(Options options, Path file, NodeConfig config) throws IOException {
+    boolean repairs = options.rejoin || options.restore != null || options.forceNewCluster;
+    Optional<Owner> owner = repairs ? Owner.of(config.dataDirectory()) : Optional.empty();
+    List<Path> paths = new ArrayList<>(List.of(config.dataDirectory(), file));
+    for (LogConfig log : config.logging().all()) {
+      if (options.daemon || log.destination() == LogDestination.FILE) {
+        paths.add(config.logging().directory().resolve(log.file()));
+      }
     }
-    out.println("owner: " + file);
-    out.println("owner: " + (options.restore == null ? "" : options.restore));
-    return ExitCode.OK;
+    for (Path path : paths) {
+      if (owner.isEmpty()) {
+        owner = Owner.serviceOf(path);
+      }
+    }
+    if (owner.isPresent()) {
+      Root.become(owner.get());
+      err.println(
+          "raled: running as user " + owner.get().name() + ", who owns " + owner.get().entry());
+    }
   }
 
   private int serve(

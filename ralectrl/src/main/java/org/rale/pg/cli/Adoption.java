@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.rale.owner.Root;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
@@ -89,7 +89,7 @@ final class Adoption {
   /** In every release of PostgreSQL, the control file begins with this number. */
   private static String systemIdentifier(Path data) throws Failure {
     Path control = data.resolve("global/pg_control");
-    try (InputStream in = Files.newInputStream(control)) {
+    try (InputStream in = Root.read(control)) {
       ByteBuffer bytes = ByteBuffer.wrap(in.readNBytes(Long.BYTES)).order(ByteOrder.nativeOrder());
       if (bytes.remaining() == Long.BYTES && bytes.getLong(0) != 0) {
         return Long.toUnsignedString(bytes.getLong());

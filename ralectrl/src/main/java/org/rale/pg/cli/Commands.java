@@ -3,10 +3,11 @@ package org.rale.pg.cli;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.Map;
+import java.util.Optional;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.KnownServer;
@@ -89,15 +90,21 @@ public final class Commands {
     }
     Path marker = settings.stateDirectory().resolve("reinit");
     try {
+      Optional<Owner> owner = Owner.along(settings.stateDirectory());
+      if (owner.isPresent()) {
+        Root.become(owner.get());
+      }
+    } catch (IOException e) {
+      throw Session.failure(String.valueOf(e.getMessage()));
+    }
+    try {
       Files.createFile(marker);
-      // Root may run this command, and must not follow a link in the agent's directory.
-      Files.getFileAttributeView(marker, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
-          .setOwner(Files.getOwner(settings.stateDirectory()));
     } catch (FileAlreadyExistsException ignored) {
       // The clone was requested before.
     } catch (IOException e) {
       throw Session.failure(
-          "could not create " + marker + ": start the agent, and run this as its user or as root");
+          "could not create %s as user %s: start the agent, check that state_directory belongs to its user, and run this as that user or as root"
+              .formatted(marker, System.getProperty("user.name")));
     }
     String when =
         state.member(settings.node()) == null

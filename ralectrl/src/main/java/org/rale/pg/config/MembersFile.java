@@ -3,11 +3,10 @@ package org.rale.pg.config;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.rale.owner.Root;
 import org.rale.request.NodeInfo;
 
 /**
@@ -19,8 +18,7 @@ public record MembersFile(Path path) {
 
   /** Returns the addresses; none if the file can't be read. */
   public List<String> read() {
-    // Root runs commands too, and the agent's user owns the directory.
-    try (InputStream in = Files.newInputStream(path, LinkOption.NOFOLLOW_LINKS)) {
+    try (InputStream in = Root.read(path)) {
       return addresses(new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8).lines());
     } catch (IOException e) {
       return List.of();

@@ -1,6 +1,7 @@
 package org.rale.pg.config;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
 import org.rale.pg.cluster.Text;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -120,12 +123,12 @@ public final class SettingsFile {
     if (text.isPresent()) {
       return text.get();
     }
-    try {
+    try (InputStream in = Root.read(file)) {
       if (Files.size(file) > MAX_BYTES) {
         throw invalid(problems.get(0).message());
       }
       // A comment in a legacy encoding, such as Latin-1, must not keep the agent from starting.
-      return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
           .replace("\r\n", "\n")
           .replace('\r', '\n');
     } catch (IOException e) {
@@ -206,7 +209,24 @@ public final class SettingsFile {
               + path
               + (Files.notExists(path) ? "" : "; grant that user access, or run commands as root"));
     }
+    if (path != null) {
+      requireReadableByAuthor(key, path);
+    }
     return path;
+  }
+
+  /** A service that can edit this file must not make root send it one of root's secrets. */
+  private void requireReadableByAuthor(String key, Path path) throws Failure {
+    try {
+      Optional<Owner> author = Owner.serviceOf(file);
+      if (author.isPresent() && !author.get().canRead(path)) {
+        throw invalid(
+            "%s: user %s owns these settings, but can't read %s; grant that user access, or give the settings to root"
+                .formatted(key, author.get().name(), path));
+      }
+    } catch (IOException e) {
+      throw invalid(key + ": " + e.getMessage());
+    }
   }
 
   Failure wrong(String key, String expected) {

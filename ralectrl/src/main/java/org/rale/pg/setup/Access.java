@@ -1,9 +1,9 @@
 package org.rale.pg.setup;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -13,6 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.owner.Root;
 import org.rale.pg.cluster.ClusterStore;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.server.host.Disk;
@@ -181,12 +182,11 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
     journal.changed("issued " + certificate);
   }
 
-  /** A file that the user has named is read as its owner, who could have made it a link. */
   private static String readSupplied(Path file) throws Failure {
-    try {
-      return Account.named(Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).getName()).read(file);
+    try (InputStream in = Root.read(file)) {
+      return new String(in.readNBytes(Account.MAX_BYTES), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      throw Journal.failure("could not read " + file, "Check its name and permissions.");
+      throw Journal.failure("could not read " + e.getMessage(), "Check its name and permissions.");
     }
   }
 

@@ -7,13 +7,13 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.rale.owner.Owner;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.ralectrl.output.Failure;
@@ -33,7 +33,7 @@ record Account(String name, String group, String home) {
   /** Comes first, because the caller's PATH may lack usermod, or have another "install". */
   private static final String SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 
-  private static final int MAX_BYTES = 16 << 20;
+  static final int MAX_BYTES = 16 << 20;
 
   private static final Set<String> INHERITED =
       Set.of("LD_LIBRARY_PATH", "RALE_PG_JAVA_OPTS", "RALE_CERTIFICATE_DAYS", "TZ");
@@ -63,6 +63,15 @@ record Account(String name, String group, String home) {
       throw Journal.failure("there is no user " + name, "Install PostgreSQL, then run this again.");
     }
     return new Account(entry[0], entry[3], entry[5]);
+  }
+
+  /** Returns the service user who owns a path, and otherwise {@link #SELF}. */
+  static Account owning(Path path) throws Failure {
+    try {
+      return named(Owner.serviceOf(path).map(Owner::name).orElse(SELF.name));
+    } catch (IOException e) {
+      throw Journal.failure("could not examine " + path + ": " + e, "Run this again.");
+    }
   }
 
   /** Prepares a process without a terminal, and without the caller's settings for libpq. */
@@ -177,16 +186,10 @@ record Account(String name, String group, String home) {
   }
 
   private static boolean onlyRootControls(Path directory) {
-    for (Path each = directory; each != null; each = each.getParent()) {
-      try {
-        if (Disk.exists(each)
-            && !Files.getAttribute(each, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(0)) {
-          return false;
-        }
-      } catch (IOException e) {
-        return false;
-      }
+    try {
+      return Owner.along(directory).isEmpty();
+    } catch (IOException e) {
+      return false;
     }
-    return true;
   }
 }

@@ -113,7 +113,7 @@ record Adoption(Database database) {
     if (!source.equals(data)) {
       // include_dir fails without its directory, even if that is empty.
       for (String directory : below(source, "d")) {
-        postgres.createDirectory(data.resolve(directory));
+        postgres.require("mkdir", "-p", "-m", "700", data.resolve(directory).toString());
       }
       for (String file : below(source, "f")) {
         if (!NOT_COPIED.contains(file)) {

@@ -159,10 +159,11 @@ final class Draft {
       var unused = settings();
       StringBuilder text = new StringBuilder(HEADER);
       values.forEach((key, value) -> text.append(key + " = " + value + "\n"));
+      Account owner = Account.owning(Disk.parent(file));
       if (!Files.isDirectory(Disk.parent(file))) {
-        Account.SELF.require("install", "-d", Disk.parent(file).toString());
+        owner.require("install", "-d", Disk.parent(file).toString());
       }
-      Account.SELF.write(file, text.toString(), /* secret= */ false);
+      owner.write(file, text.toString(), /* secret= */ false);
       journal.changed("wrote " + file);
     }
   }

@@ -249,6 +249,10 @@ public final class Setup {
   private void provideFiles(Plan plan) throws Failure {
     Draft draft = plan.draft();
     Path parent = Disk.parent(draft.path("data_directory"));
+    if (!draft.fresh && !Account.owning(draft.file).equals(Account.SELF)) {
+      // Root must not hand out a directory that a service has named.
+      postgres.require("mkdir", "-p", "-m", "700", parent.toString());
+    }
     for (Path directory : draft.fresh ? List.of(draft.home, parent) : List.of(parent)) {
       if (postgres.createDirectory(directory)) {
         journal.changed("created " + directory);

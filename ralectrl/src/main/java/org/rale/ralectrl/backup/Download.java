@@ -11,6 +11,7 @@ import org.rale.bytes.MalformedException;
 import org.rale.clusterdb.BackupFile;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
+import org.rale.owner.Root;
 import org.rale.raft.SnapshotMeta;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.ExitCode;
@@ -143,6 +144,8 @@ public final class Download {
       throw malformedReply("index " + meta.index() + " in a backup at " + backup.index());
     }
     try {
+      // Only now, because the owner may have no access to the server.
+      Root.dropToWrite(file.toAbsolutePath().resolveSibling(""));
       long salt = new SecureRandom().nextLong();
       return BackupFile.begin(file, replace, backup.clusterId(), meta, backup.term(), salt);
     } catch (IOException e) {

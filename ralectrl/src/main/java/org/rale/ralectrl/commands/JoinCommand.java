@@ -170,11 +170,13 @@ final class JoinCommand implements Command {
       setup.context().output().note("no member is named " + replace + ", so none was removed");
     }
     if (setup.hasData()) {
-      // The node has just said that this file is in no cluster. It holds only the former node id.
-      machine.run("", "rm", setup.dataFile().toString());
+      // The node has said that it is in no cluster, but it may have been added before it stopped.
+      machine.setAside(setup.dataFile());
     }
     machine.makeDirectories(node.data());
     if (Files.notExists(machine.tls("ca.crt"))) {
+      // Without its certificate, nothing shows that this key is the cluster's.
+      machine.setAside(machine.tls("ca.key"));
       machine.writeTls("ca.crt", "644", admitted.authority());
     }
     machine.writeTls("ca.key", "600", admitted.authorityKey().text());

@@ -6,6 +6,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.owner.Root;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.ExitCode;
@@ -69,12 +70,11 @@ final class StartCommand implements Command {
     ProcessBuilder builder =
         new ProcessBuilder(raled.toString(), "--daemon", "--config", config)
             .redirectInput(new File("/dev/null"))
-            .redirectOutput(output(stdout))
             .redirectError(Redirect.INHERIT);
     // The daemon has no use for this password, and would pass it on to its hooks.
     builder.environment().remove("RALE_API_KEY");
     try {
-      return builder.start();
+      return builder.redirectOutput(output(stdout)).start();
     } catch (IOException e) {
       String message = e.getMessage();
       throw Failure.of(
@@ -86,10 +86,13 @@ final class StartCommand implements Command {
     }
   }
 
-  private static Redirect output(@Nullable String stdout) throws Failure {
-    return stdout == null
-        ? Redirect.DISCARD
-        : Redirect.appendTo(ServerSelection.path("--stdout", stdout).toFile());
+  private static Redirect output(@Nullable String stdout) throws Failure, IOException {
+    if (stdout == null) {
+      return Redirect.DISCARD;
+    }
+    Path file = ServerSelection.path("--stdout", stdout);
+    Root.dropToWrite(file);
+    return Redirect.appendTo(file.toFile());
   }
 
   /**

@@ -11,11 +11,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.owner.Root;
 import org.rale.protocol.CommandParser;
 import org.rale.protocol.ParsedLine;
 import org.rale.ralectrl.output.ExitCode;
@@ -72,7 +72,7 @@ final class TxnDocument {
       return standardInput.readNBytes(Limits.MAX_LINE_BYTES + 1);
     }
     Path file = ServerSelection.path("DOCUMENT", argument);
-    try (InputStream in = Files.newInputStream(file)) {
+    try (InputStream in = Root.read(file)) {
       return in.readNBytes(Limits.MAX_LINE_BYTES + 1);
     } catch (IOException e) {
       throw Failure.of(

@@ -1,11 +1,13 @@
 package org.rale.ralectrl.db;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import org.rale.clusterdb.FileStorage;
+import org.rale.owner.Root;
 
 /**
  * Finds the raled process that has a cluster.db open.
@@ -67,8 +69,8 @@ final class RaledProcess {
    * may not read it.
    */
   private static String owner(Path lockFile) {
-    try {
-      return Files.readString(lockFile, StandardCharsets.US_ASCII).strip();
+    try (InputStream in = Root.read(lockFile)) {
+      return new String(in.readNBytes(32), StandardCharsets.US_ASCII).strip();
     } catch (IOException e) {
       return "";
     }

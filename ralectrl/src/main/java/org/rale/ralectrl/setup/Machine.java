@@ -24,6 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -54,6 +56,8 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
           + " \"$1.new\" && mv \"$1.new\" \"$1\"";
 
   /**
+   * Root becomes postgres or rale if it names a configuration in a directory of that user.
+   *
    * @param named the value of {@code --config}, or null
    */
   public static Machine of(@Nullable Path named, Path raled, Duration timeout)
@@ -63,15 +67,14 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
     if (!config.equals(PACKAGE_CONFIG)) {
       String name = String.valueOf(config.getFileName());
       int dot = name.lastIndexOf('.');
-      return new Machine(
-          config,
-          config.resolveSibling(dot > 0 ? name.substring(0, dot) : name + ".d"),
-          false,
-          launcher,
-          timeout);
+      Path home = config.resolveSibling(dot > 0 ? name.substring(0, dot) : name + ".d");
+      for (Path path : List.of(config.resolveSibling(""), config, home)) {
+        Root.dropToWrite(path);
+      }
+      return new Machine(config, home, false, launcher, timeout);
     }
     String otherwise = "or specify --config FILE for a node that runs as you.";
-    if (!System.getProperty("user.name").equals("root")) {
+    if (!Root.isCurrentUser()) {
       throw Failure.usage(
           "only root can set up the node of " + config, "Run this as root, " + otherwise);
     }
@@ -127,6 +130,13 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
 
   /** Creates the directories, and lets the service write to that of the data. */
   public void makeDirectories(Path data) throws Failure, IOException {
+    Optional<Owner> owner = packaged ? Optional.empty() : Owner.serviceOf(data);
+    if (owner.isPresent()) {
+      throw Failure.usage(
+          "%s belongs to user %s, but this node would run as root"
+              .formatted(owner.get().entry(), owner.get().name()),
+          "Run the command as that user, or choose another --data-directory.");
+    }
     if (packaged) {
       Files.createDirectories(home);
       giveToUser(home);
@@ -134,7 +144,9 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
       if (Files.isDirectory(tls(""), LinkOption.NOFOLLOW_LINKS)) {
         giveToUser(tls(""));
       }
-      if (!data.startsWith(home) && Files.notExists(data, LinkOption.NOFOLLOW_LINKS)) {
+      if (!data.startsWith(home)
+          && Files.notExists(data, LinkOption.NOFOLLOW_LINKS)
+          && Owner.serviceOf(data).isEmpty()) {
         Files.createDirectories(data);
         giveToUser(data);
         run("", "chmod", "700", data.toString());
@@ -175,8 +187,17 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
     }
   }
 
+  /** Replaces the configuration in one step. */
+  void writeConfig(String text) throws Failure, IOException {
+    if (packaged && Owner.serviceOf(config.resolveSibling("")).isPresent()) {
+      run(text, "sh", "-c", WRITE, "sh", config.toString(), "644");
+    } else {
+      replace(config, text);
+    }
+  }
+
   /** Replaces a world-readable file of the caller in one step. */
-  static void replace(Path named, String text) throws IOException {
+  private static void replace(Path named, String text) throws IOException {
     Path file = Files.exists(named) ? named.toRealPath() : named;
     Path directory = Files.createDirectories(file.resolveSibling(""));
     Path next = Files.createTempFile(directory, ".", ".new");
@@ -207,6 +228,13 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
    */
   public void writeTls(String name, String mode, String text) throws Failure, IOException {
     run(text, "sh", "-c", WRITE, "sh", tls(name).toString(), mode);
+  }
+
+  /** Renames a file of the node to NAME.old, if it exists. */
+  public void setAside(Path file) throws Failure, IOException {
+    if (Files.exists(file)) {
+      run("", "mv", "-T", "--backup=numbered", file.toString(), file + ".old");
+    }
   }
 
   /** Creates the authority, unless there is one. */
@@ -261,7 +289,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
   public String run(String input, String... command) throws Failure, IOException {
     List<String> asUser =
         packaged
-            ? List.of("setpriv", "--reuid=" + USER, "--regid=" + USER, "--init-groups")
+            ? List.of("setsid", "setpriv", "--reuid=" + USER, "--regid=" + USER, "--init-groups")
             : List.of();
     return execute(
         asUser,

@@ -1,6 +1,7 @@
 package org.rale.ralectrl.setup;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,8 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
+import org.rale.owner.Root;
+import org.rale.ralectrl.output.Failure;
 import org.rale.request.Request;
 
 /**
@@ -53,7 +56,9 @@ public record NodeFile(
   }
 
   private static String read(Path file) throws IOException {
-    return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    try (InputStream in = Root.read(file)) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   public NodeFile withIdentity(int newId, String newName) {
@@ -65,7 +70,7 @@ public record NodeFile(
     return new Request.Add(id, name, address, ralePort, dstorePort);
   }
 
-  public void write(Machine machine) throws IOException {
+  public void write(Machine machine) throws Failure, IOException {
     String socket =
         machine.socket().map(path -> "communication_socket = " + quoted(path) + "\n").orElse("");
     String text =
@@ -112,7 +117,7 @@ public record NodeFile(
                 quoted(machine.tls("node.key")),
                 quoted(machine.tls("ca.key")),
                 quoted(machine.tls("secret")));
-    Machine.replace(machine.config(), withHeader(text));
+    machine.writeConfig(withHeader(text));
   }
 
   private static String quoted(Path path) {

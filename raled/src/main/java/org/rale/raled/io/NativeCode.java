@@ -1,13 +1,12 @@
 package org.rale.raled.io;
 
 import io.netty.channel.epoll.Epoll;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.rale.owner.NativeDirectory;
 
 /**
  * The native libraries of Netty and JNA, which are unpacked to a file and loaded from there.
@@ -22,9 +21,6 @@ public final class NativeCode {
   private static final String NO_NATIVE = "io.netty.transport.noNative";
 
   private static final Path MEMORY = Path.of("/dev/shm");
-
-  /** The libraries take a fifth of it. */
-  private static final long ROOM_BYTES = 1 << 20;
 
   /** The values of {@code os.arch} for which the jars have an epoll library. */
   private static final Set<String> ARCHITECTURES = Set.of("amd64", "aarch64");
@@ -45,7 +41,7 @@ public final class NativeCode {
       existing = existing.getParent();
     }
     Path temporary = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
-    find(List.of(temporary, existing, MEMORY))
+    NativeDirectory.find(List.of(temporary, existing, MEMORY))
         .ifPresent(directory -> setIfAbsent(NETTY_DIRECTORY, directory));
     String chosen = System.getProperty(NETTY_DIRECTORY);
     if (chosen != null) {
@@ -56,30 +52,6 @@ public final class NativeCode {
   private static void setIfAbsent(String property, Path directory) {
     if (System.getProperty(property) == null) {
       System.setProperty(property, directory.toAbsolutePath().toString());
-    }
-  }
-
-  /** Returns the first of these directories from which a library can be loaded. */
-  static Optional<Path> find(List<Path> directories) {
-    return directories.stream().filter(NativeCode::permits).findFirst();
-  }
-
-  private static boolean permits(Path directory) {
-    try {
-      Path probe =
-          Files.createTempFile(
-              directory,
-              "rale",
-              ".so",
-              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      try {
-        // access(2) denies execution of any file on a file system that is mounted with noexec.
-        return Files.isExecutable(probe) && directory.toFile().getUsableSpace() >= ROOM_BYTES;
-      } finally {
-        Files.delete(probe);
-      }
-    } catch (IOException e) {
-      return false;
     }
   }
 
@@ -95,7 +67,7 @@ public final class NativeCode {
     }
     String directory =
         System.getProperty(NETTY_DIRECTORY, System.getProperty("java.io.tmpdir", "/tmp"));
-    if (permits(Path.of(directory))) {
+    if (NativeDirectory.permits(Path.of(directory))) {
       // A system without glibc, such as Alpine, can load it from no directory.
       return Optional.empty();
     }

@@ -1,4 +1,4 @@
-package org.rale.raled.io;
+package org.rale.owner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,17 +9,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class NativeCodeTest {
+class NativeDirectoryTest {
   @TempDir Path dir;
 
   @Test
   void theFirstDirectoryThatTakesALibraryIsChosen() throws IOException {
     Path missing = dir.resolve("missing");
     Path file = Files.createFile(dir.resolve("file"));
-    assertThat(NativeCode.find(List.of(missing, file, dir))).contains(dir);
-    assertThat(NativeCode.find(List.of(missing, file))).isEmpty();
+    assertThat(NativeDirectory.find(List.of(missing, file, dir))).contains(dir);
+    assertThat(NativeDirectory.find(List.of(missing, file))).isEmpty();
     // On Linux, files of this system never run.
-    assertThat(NativeCode.find(List.of(Path.of("/proc"), dir))).contains(dir);
+    assertThat(NativeDirectory.find(List.of(Path.of("/proc"), dir))).contains(dir);
     try (var left = Files.list(dir)) {
       assertThat(left).containsExactly(file);
     }

@@ -1,0 +1,144 @@
+package org.rale.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
+
+/** Commands that root runs on the directories of a service, which has planted a link there. */
+class RootIT {
+  @TempDir Path home;
+  @TempDir Path forbidden;
+  private Path service;
+  private Path link;
+  private int postgres;
+
+  @BeforeEach
+  void plantLink() throws Exception {
+    assumeTrue(Root.isCurrentUser(), "needs root");
+    Process id = new ProcessBuilder("id", "-u", "postgres").start();
+    assumeTrue(id.waitFor() == 0, "needs the user postgres");
+    postgres = Integer.parseInt(new String(id.getInputStream().readAllBytes(), UTF_8).strip());
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
+    service = give(Files.createDirectory(home.resolve("service")));
+    link = give(Files.createSymbolicLink(service.resolve("link"), forbidden));
+  }
+
+  @AfterEach
+  void nothingWasWrittenThroughTheLink() {
+    assertThat(forbidden).isEmptyDirectory();
+  }
+
+  private Path give(Path path) throws IOException {
+    return Files.setAttribute(path, "unix:uid", postgres, NOFOLLOW_LINKS);
+  }
+
+  private void assertGiven(Path path) throws IOException {
+    assertThat(Files.getAttribute(path, "unix:uid")).isEqualTo(postgres);
+  }
+
+  private static void found(Daemon raled) throws Exception {
+    raled.set("cluster_members", raled.founder()).start();
+    Until.holds("a leader", () -> raled.says("role", "leader"));
+  }
+
+  @Test
+  void onlyRootsLinksChooseTheOwner() throws Exception {
+    Path trusted = Files.createSymbolicLink(home.resolve("trusted"), Path.of("service"));
+
+    assertThat(Owner.of(home.resolve("missing"))).isEmpty();
+    assertThat(Owner.of(trusted.resolve("a/b")).map(Owner::entry)).contains(service);
+    assertThat(Owner.of(trusted.resolve("link/../a")).map(Owner::entry)).contains(link);
+  }
+
+  @Test
+  void reinitAndBackupWriteAsTheOwner() throws Exception {
+    try (Daemon raled = new Daemon(home, 1)) {
+      found(raled);
+      String settings =
+          "node = a\ndata_directory = /none\nrale = unix:"
+              + raled.socket()
+              + "\nstate_directory = ";
+
+      assertThat(RalePg.start(home, settings + link, "", "reinit").end().err())
+          .contains("as user postgres");
+      assertThat(Cli.to(raled, "BACKUP", link + "/backup").err()).contains("root acts as");
+      assertThat(RalePg.start(home, settings + service, "", "reinit").end().exitCode()).isZero();
+      assertThat(Cli.to(raled, "BACKUP", service + "/backup").exitCode()).isZero();
+
+      assertGiven(service.resolve("reinit"));
+      assertGiven(service.resolve("backup"));
+    }
+  }
+
+  @Test
+  void raledRestoresRootsBackupAndRunsAsTheOwner() throws Exception {
+    Path backup = home.resolve("backup");
+    try (Daemon raled = new Daemon(home, 1)) {
+      found(raled);
+      Cli.to(raled, "PUT", "key", "kept");
+      Cli.to(raled, "BACKUP", backup.toString());
+    }
+    try (Daemon raled = new Daemon(service, 1)) {
+      give(raled.config().getParent());
+      assertThat(raled.launch("--restore", backup.toString(), "--exit-when-done").exitCode())
+          .as(raled.log())
+          .isZero();
+      raled.start();
+
+      assertThat(Cli.to(raled, "GET", "key").out()).contains("kept");
+      assertGiven(raled.clusterDb());
+      assertGiven(Path.of("/proc/" + raled.pid()));
+    }
+  }
+
+  @Test
+  void aNodeIsNotSetUpThroughTheLink() throws Exception {
+    try (Daemon raled = new Daemon(home, 1).set("path", link + "/data")) {
+      assertThat(raled.launch().exitCode()).isOne();
+      assertThat(
+              Cli.run("START", "--config", raled.config().toString(), "--stdout", link + "/out")
+                  .err())
+          .contains("root acts as");
+    }
+    assertThat(Cli.run("INIT", "--config", link + "/raled.conf").err()).contains("root acts as");
+  }
+
+  @Test
+  void certificatesAreWrittenAsTheOwner() throws Exception {
+    assertThat(
+            new ProcessBuilder("../scripts/certificates", "secret", link + "/secret")
+                .start()
+                .waitFor())
+        .isNotZero();
+    Certificates.run("authority", service + "/tls");
+    assertGiven(service.resolve("tls/ca.key"));
+  }
+
+  @Test
+  void rootsFilesAreNotReadThroughTheLink() throws Exception {
+    Path secret = Files.writeString(forbidden.resolve("secret"), "root:password\n");
+    Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
+    String settings = "rale = unix:%s/none\nrale_login_file = %s/secret\n".formatted(home, link);
+
+    assertThat(RalePg.start(home, settings, "", "status").end().err())
+        .contains("postgres can change this path");
+    assertThat(Cli.run("DB", "check", link + "/secret").err())
+        .contains("postgres can change this path");
+
+    try (var own = Root.read(Files.move(secret, service.resolve("own")))) {
+      assertThat(own).hasContent("root:password\n");
+    }
+  }
+}
