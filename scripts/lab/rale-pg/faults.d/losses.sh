@@ -4,13 +4,14 @@
 
 check_says() { lab_pg "$1" check >"$lab_work/check"; grep -qF -- "$2" "$lab_work/check"; }
 check_omits() { ! check_says "$@"; }
-returns() { [[ $(lab_sql "$1" "$2") == "$3" ]]; }
+sql_yields() { [[ $(lab_sql "$1" "$2") == "$3" ]]; }
 off_record() { raled_says "$1" 'GET pg/lab/sync' && [[ $said != *pg-$2* ]]; }
 
 # A backup of the synchronous standby is started: first as it is, and then under the standby's name.
 fault_impostor() {
   local copy=$lab_work/n$1/impostor failed=0 s=${sync:-$(($1 % servers + 1))}
   (lab_as "$1" "$lab_bin/pg_basebackup" -N -D "$copy" -c fast -h "${lab_host[s]}" -p "$((lab_base + 20 + s))" -U replicator) || return 1
+  ! grep cluster_name "$lab_work/n$s/pg/data/postmaster.opts" || { echo 'a snapshot would have the name'; return 1; }
   no_target "$copy"
   echo "primary_slot_name = ''" >>"$copy/postgresql.auto.conf"
   (lab_as "$1" "$lab_bin/pg_ctl" start -D "$copy" -l "$copy.log" -o "-h '' -k $copy -c max_connections=200") || return 1
@@ -23,14 +24,14 @@ fault_impostor() {
 
 impersonate() {
   local n=$1 s=$2 copy=$3 sender senders='select pid from pg_stat_replication where application_name ='
-  within_s 30 returns "$n" "select exists ($senders 'walreceiver')" t || { echo 'the copy does not stream without a name'; return 1; }
+  within_s 30 sql_yields "$n" "select exists ($senders 'walreceiver')" t || { echo 'the copy does not stream without a name'; return 1; }
   sender=$(lab_sql "$n" "$senders 'pg-$s'")
   echo "primary_conninfo = 'host=${lab_host[n]} port=$((lab_base + 20 + n)) user=replicator application_name=PG-$s'" >>"$copy/postgresql.auto.conf"
   (lab_as "$n" "$lab_bin/pg_ctl" reload -D "$copy") || return 1
   within_s 30 check_says "$n" "under the name pg-$s" || { echo 'check does not report the impostor'; return 1; }
   within_s 10 grep -q 'due to administrator command' "$copy.log" || { echo 'the impostor is not disconnected'; return 1; }
   [[ $lab_sync == off ]] || within_s 10 off_record "$n" "$s" || { echo "the key sync still names pg-$s"; return 1; }
-  returns "$n" "$senders 'pg-$s'" "$sender" || { echo 'the real standby was disconnected'; return 1; }
+  sql_yields "$n" "$senders 'pg-$s'" "$sender" || { echo 'the real standby was disconnected'; return 1; }
 }
 
 statements() { "$lab_bin/psql" -Xq -v ON_ERROR_STOP=1 -h "$lab_work/n$1/run" -p $((lab_base + 20 + $1)) -U postgres; }
@@ -60,7 +61,7 @@ SQL
   lab_pg "$n" reload || return 1
 
   for m in "$n" "$s"; do
-    sed -n "s/.*pg-$m: .*: run \(ALTER .*;\) or, if.*/\1/p" "$lab_work/remedies" | statements "$m" || return 1
+    sed -n "s/.*pg-$m: .*: run \(ALTER .*;\) .*/\1/p" "$lab_work/remedies" | statements "$m" && lab_pg "$m" reload || return 1
   done
   within_s 30 check_omits "$n" durability || { echo 'the remedies leave warnings:'; cat "$lab_work/check"; return 1; }
   statements "$n" <<<'alter subscription feed disable; alter subscription feed set (slot_name = none); drop subscription feed;
@@ -71,7 +72,7 @@ SQL
 inner_files_survive() {
   within_s 60 settled || { echo "not all stream after the $2"; return 1; }
   within_s 40 test ! -e "$lab_work/n$1/pg/data.replaced" || { echo 'the replaced data are not removed'; return 1; }
-  returns "$1" 'select count(*) from spaced' 1000 || { echo "the $2 has lost the tablespace"; return 1; }
+  sql_yields "$1" 'select count(*) from spaced' 1000 || { echo "the $2 has lost the tablespace"; return 1; }
   grep -q 'last words' "$lab_work/n$1/pg/data/log/crash.log" || { echo "the $2 has lost the log"; return 1; }
 }
 

@@ -153,7 +153,10 @@ final class Receivers {
     } else if (!surplus && c.now - connection.unconfirmedSince < GRACE_MS) {
       c.hurry();
     } else if (own == null && member != null && fitsReport(connection, member)) {
-      confirm(connection, member);
+      // A server that is still starting needs WAL, but its position proves nothing yet.
+      if (member.state() == Member.State.REPLICA) {
+        confirm(connection, member);
+      }
     } else {
       // A connection that the standby has abandoned is no impostor, but would count in a quorum.
       if (!connection.wasConfirmed && impostors.put(name, new Impostor(client, c.now)) == null) {
@@ -189,6 +192,6 @@ final class Receivers {
         + client.host()
         + " was disconnected, because it could acknowledge synchronous commits under the name "
         + name
-        + ": stop it, or change its application_name";
+        + ": stop it, or change its application_name. If it is that server, check that its agent runs and reaches raled";
   }
 }

@@ -228,7 +228,9 @@ final class SyncStandby {
       // A standby whose agent is silent still gives a second copy.
       for (String name : recorded.standbys()) {
         Member member = c.cluster.member(name);
-        if (sender(primary, name) != null && (member == null || member.mayLead())) {
+        if (sender(primary, name) != null
+            && c.receivers.isConnected(name)
+            && (member == null || member.mayLead())) {
           return Quorum.of(List.of(name));
         }
       }

@@ -116,7 +116,7 @@ record Durability(List<Risk> risks) {
   }
 
   private static String alterSystem(String name) {
-    return "ALTER SYSTEM SET " + name + " = on; SELECT pg_reload_conf();";
+    return "ALTER SYSTEM SET " + name + " = on; there, followed by rale-pg reload,";
   }
 
   /** Returns a short list of all risks, including the intended ones; empty if there are none. */

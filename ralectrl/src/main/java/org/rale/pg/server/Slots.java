@@ -166,7 +166,7 @@ final class Slots {
     List<String> usable = new ArrayList<>();
     for (Session.Row row : rows) {
       String node = nodes.get(row.text(0));
-      boolean occupied = row.isTrue(3) && !row.text(5).equals(node);
+      boolean occupied = row.isTrue(3) && !row.text(5).equalsIgnoreCase(node);
       if (node != null && row.isTrue(1) && row.number(2) > 0 && !occupied) {
         usable.add(row.text(0));
       }

@@ -2,6 +2,7 @@ package org.rale.pg.server;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -14,6 +15,7 @@ import org.rale.pg.cluster.Key;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.WalDirectory;
@@ -144,6 +146,7 @@ final class Upkeep {
     if (checkInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       attempt("check the replication slots", session -> checkSlots(session, primary));
       attempt("check the archive", session -> checkArchive(session, configuration, primary));
+      attempt("remove the name from postmaster.opts", session -> removeRecordedName());
       attempt("check the tablespaces", session -> checkTablespaces(session, primary));
       attempt("check the settings for durability", session -> checkDurability(session, primary));
     }
@@ -166,6 +169,18 @@ final class Upkeep {
       warn("primary_slot_name", "");
     } catch (IOException e) {
       warn("primary_slot_name", "rale-pg can't set primary_slot_name: " + Problem.of(e).text());
+    }
+  }
+
+  /**
+   * On a snapshot of the data directory, pg_ctl restart would start a second server of this name.
+   */
+  private void removeRecordedName() throws IOException {
+    Path file = host.data().file("postmaster.opts");
+    String options = Disk.read(file);
+    String name = " \"-c\" \"cluster_name=" + host.settings().node() + "\"";
+    if (options.contains(name)) {
+      Disk.overwrite(file, options.replace(name, ""));
     }
   }
 

@@ -35,6 +35,11 @@ public record Layout(Path directory) {
       return Disk.parent(entry).equals(target)
           && (isWal() ? isWalEntry(entry) : isTablespace(entry));
     }
+
+    /** Like {@link #owns(Path)}, but false for the tablespace of another major version. */
+    public boolean owns(Path entry, String version) {
+      return owns(entry) && (isWal() || isTablespace(entry, version));
+    }
   }
 
   /** Returns whether this is the name of a tablespace's directory for some major version. */
@@ -42,8 +47,7 @@ public record Layout(Path directory) {
     return TABLESPACE.matcher(Disk.name(entry)).matches();
   }
 
-  /** Like {@link #isTablespace(Path)}, for one major version. */
-  public static boolean isTablespace(Path entry, String version) {
+  private static boolean isTablespace(Path entry, String version) {
     return isTablespace(entry) && Disk.name(entry).startsWith("PG_" + version + "_");
   }
 

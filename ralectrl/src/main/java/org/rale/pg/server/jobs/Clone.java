@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.rale.pg.cluster.Position;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Job;
@@ -43,6 +44,10 @@ final class Clone {
     if (fork != null && !job.keep()) {
       divergence.keepCommits(fork);
     }
+    UserFiles userFiles = new UserFiles(host.data().path());
+    if (!job.keep()) {
+      userFiles.requireMovable();
+    }
     OwnFiles own = new OwnFiles(host);
     own.save();
     String failure =
@@ -54,23 +59,24 @@ final class Clone {
       return new Job.Result.Failed(failure);
     }
     own.restore(target);
-    UserFiles userFiles = new UserFiles(host.data().path());
+
     try {
       userFiles.putBack();
       if (!job.keep()) {
-        userFiles.setAside();
+        userFiles.setAside(0);
       }
       replacement.finish(job.keep());
       host.data().markCopied();
     } finally {
       userFiles.putBack();
     }
-    own.discard();
+
     String missing = host.data().layout().missingPart();
     if (!missing.isEmpty()) {
       host.data().markIncomplete();
       return new Job.Result.Failed(incomplete(missing));
     }
+    own.discard();
     Files.deleteIfExists(host.state("reinit"));
     host.log("cloned from the primary");
     return new Job.Result.Done();
@@ -89,9 +95,11 @@ final class Clone {
             .formatted(links.get(0).target(), doomed);
       }
     }
-    for (Path location : locations.moveOutOf(copy)) {
+    Map<Layout.Link, Path> outside = locations.outsideOf(copy);
+    for (Path location : outside.values()) {
       replacement.claim(location);
     }
+    locations.move(outside);
     return "";
   }
 

@@ -3,9 +3,10 @@ package org.rale.pg.server.jobs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -66,17 +67,24 @@ final class Locations {
   }
 
   /**
-   * Moves what a stopped database links to out of its own directory, and returns the new locations.
-   * A crash meanwhile leaves that database unusable.
+   * Chooses a new target for each link of a database that leads into or through its own directory.
    */
-  List<Path> moveOutOf(Layout layout) throws IOException, Problem {
-    List<Path> locations = new ArrayList<>();
+  Map<Layout.Link, Path> outsideOf(Layout layout) throws IOException, Problem {
+    Map<Layout.Link, Path> targets = new LinkedHashMap<>();
     for (Layout.Link link : layout.linksInto(layout)) {
-      Path location = link.target();
-      if (layout.contains(location)) {
-        location = choose(Disk.name(link.path()), location);
+      Path target = link.target();
+      targets.put(link, layout.contains(target) ? choose(Disk.name(link.path()), target) : target);
+    }
+    return targets;
+  }
+
+  /** Moves the files behind links of a stopped database. A crash meanwhile leaves it unusable. */
+  void move(Map<Layout.Link, Path> targets) throws IOException {
+    for (Map.Entry<Layout.Link, Path> each : targets.entrySet()) {
+      Layout.Link link = each.getKey();
+      Path location = each.getValue();
+      if (!location.equals(link.target())) {
         Disk.createPrivate(location);
-        locations.add(location);
         for (Path entry : Disk.list(link.target())) {
           if (link.owns(entry)) {
             Disk.rename(entry, location.resolve(entry.getFileName()));
@@ -86,7 +94,6 @@ final class Locations {
       }
       Disk.relink(link.path(), location);
     }
-    return locations;
   }
 
   private boolean isInDataDirectory(Path path) throws IOException {

@@ -87,9 +87,7 @@ public final class Replacement {
     for (Layout.Link link : new Layout(replaced).links()) {
       // A link to a place inside the old directory now leads into the new one.
       if (!isAmong(link.target(), inUse) && !data.layout().contains(link.target())) {
-        clear(
-            link.target(),
-            entry -> link.isWal() ? link.owns(entry) : Layout.isTablespace(entry, version));
+        clear(link.target(), entry -> link.owns(entry, version));
       }
     }
     for (Path entry : Disk.list(replaced)) {
@@ -160,8 +158,9 @@ public final class Replacement {
     }
   }
 
-  private void requireSwappable(boolean keep) throws IOException, Problem {
-    Path path = data.path();
+  /** Fails unless the data directory and its contents can be renamed to a path beside it. */
+  static void requireRenamable(Host host) throws IOException, Problem {
+    Path path = host.data().path();
     Path file = host.settings().file();
     if (Files.isSymbolicLink(path)) {
       throw new Problem(
@@ -173,10 +172,15 @@ public final class Replacement {
           "%s is a mount point, which can't be renamed: set data_directory to %s/data in %s"
               .formatted(path, path, file));
     }
-    List<Path> mounts = data.layout().mounts();
+    List<Path> mounts = host.data().layout().mounts();
     if (!mounts.isEmpty()) {
       throw mountedInside(mounts.get(0));
     }
+  }
+
+  private void requireSwappable(boolean keep) throws IOException, Problem {
+    Path path = data.path();
+    requireRenamable(host);
     data.requireDatabaseOrEmpty();
     if (!keep && Disk.exists(replaced) && !isRemovable()) {
       throw inTheWay(replaced);

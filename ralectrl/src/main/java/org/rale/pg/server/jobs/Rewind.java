@@ -4,14 +4,17 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.Problem;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
@@ -19,6 +22,9 @@ import org.rale.pg.server.host.Runner;
 /** Carries out a {@link Job.Rewind}. */
 final class Rewind {
   private static final int LIMIT_SECONDS = 3600;
+
+  /** Smaller files stay in place, because pg_rewind may need a key or an included file. */
+  private static final long MAX_COPIED_BYTES = 1 << 20;
 
   private final Host host;
   private final Runner runner;
@@ -39,14 +45,23 @@ final class Rewind {
       return new Job.Result.Failed("an earlier pg_rewind was interrupted: the data need a clone");
     }
     source.inspectForCopy();
+    UserFiles userFiles = new UserFiles(data.path());
+    userFiles.requireMovable();
+    List<Path> endangered = userFiles.besideLinkedFiles();
+    if (!endangered.isEmpty()) {
+      return new Job.Result.Failed(
+          "pg_rewind would delete "
+              + endangered.get(0)
+              + ": move it away, or wait for a clone, which keeps it");
+    }
     divergence.keepCommits(job.fork());
     OwnFiles own = new OwnFiles(host);
     own.save();
     host.log("rewind of " + job.source() + " begins");
-    UserFiles userFiles = new UserFiles(data.path());
+    moveInnerTablespaces();
     Runner.Output output;
     try {
-      userFiles.setAside();
+      userFiles.setAside(MAX_COPIED_BYTES);
       output = rewind();
     } finally {
       userFiles.putBack();
@@ -71,6 +86,19 @@ final class Rewind {
     return new Job.Result.Done();
   }
 
+  /** pg_rewind deletes each file that the primary lacks at that path, even one of a tablespace. */
+  private void moveInnerTablespaces() throws IOException, Problem {
+    DataDirectory data = host.data();
+    Locations locations = new Locations(host);
+    Map<Layout.Link, Path> outside = locations.outsideOf(data.layout());
+    if (!outside.isEmpty()) {
+      Replacement.requireRenamable(host);
+      data.markIncomplete();
+      locations.move(outside);
+      Disk.unmark(data.beside(".rewinding"));
+    }
+  }
+
   private Runner.Output rewind() throws IOException, Problem {
     DataDirectory data = host.data();
     List<String> command = new ArrayList<>();
@@ -87,8 +115,7 @@ final class Rewind {
       data.markPrimary();
     }
     data.markIncomplete();
-    // pg_rewind deletes each file that the primary lacks at that path, even one of a tablespace.
-    new Locations(host).moveOutOf(data.layout());
+
     // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
     try (PrintStream log =
         new PrintStream(host.state("rewind.log").toFile(), StandardCharsets.UTF_8)) {

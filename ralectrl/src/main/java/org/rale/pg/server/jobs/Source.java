@@ -10,6 +10,7 @@ import org.rale.pg.cluster.Position;
 import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
+import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Problem;
@@ -103,7 +104,28 @@ public final class Source {
           "%s runs PostgreSQL %s, but bin_directory has %s: correct it in %s, and restart rale-pg"
               .formatted(address, facts.version(), host.version(), host.settings().file()));
     }
+    requireTablespaces();
     return facts;
+  }
+
+  /** A copy of a primary that has lost a tablespace would replace the last copy of its files. */
+  private void requireTablespaces() throws IOException, Problem {
+    for (Path link : Disk.list(host.data().file("pg_tblspc"))) {
+      long oid = Text.number(Disk.name(link));
+      if (oid > 0 && host.data().layout().hasTablespace(Disk.name(link))) {
+        List<String> lost =
+            values(
+                "spcname",
+                ("from pg_tablespace where oid = %s and not exists (select from"
+                        + " pg_ls_dir('pg_tblspc/' || oid, true, false) f where f ~ '^PG_%s_')")
+                    .formatted(oid, host.version()));
+        if (!lost.isEmpty()) {
+          throw new Problem(
+              "the primary lacks the files of tablespace %s, which this server has in %s: restore or drop it on the primary"
+                  .formatted(lost.get(0), Disk.real(link)));
+        }
+      }
+    }
   }
 
   /** Returns the value of an SQL expression; empty for null. */

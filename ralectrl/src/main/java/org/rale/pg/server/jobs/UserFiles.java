@@ -1,12 +1,15 @@
 package org.rale.pg.server.jobs;
 
 import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.Problem;
 
@@ -21,49 +24,89 @@ public final class UserFiles {
           "PG_VERSION|base|global|pg_(commit_ts|dynshmem|logical|multixact|notify|replslot"
               + "|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
               + "|(backup_label|tablespace_map)(\\.old)?|backup_manifest|current_logfiles(\\.tmp)?"
-              + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate"
+              + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate|lost\\+found"
               + "|rale-pg\\.(replaced|swapping)|pg_tde|orioledb_(data|undo)");
 
-  /**
-   * Up to this size an entry is copied, because pg_rewind may need it: a key, or an included file.
-   */
-  private static final long MAX_COPIED_BYTES = 1 << 20;
+  /** What the file system and WAL-G keep beside WAL and tablespaces, and can do without. */
+  private static final Pattern DISPOSABLE = Pattern.compile("lost\\+found|\\.wal-g|walg_data");
 
   private final Path data;
   private final Layout layout;
   private final Path aside;
   private final Path saved;
 
+  /** Holds what is being copied or deleted, so that a part never replaces the whole. */
+  private final Path partial;
+
   public UserFiles(Path dataDirectory) {
     this.data = Disk.real(dataDirectory);
     this.layout = new Layout(data);
-    this.aside = Disk.withSuffix(dataDirectory, ".aside");
+    this.aside = Disk.withSuffix(data, ".aside");
     this.saved = aside.resolve("saved");
+    this.partial = aside.resolve("partial");
   }
 
-  /** Saves the files of a stopped server. Call {@link #putBack} afterwards, even if this fails. */
-  void setAside() throws IOException, Problem {
-    putBack();
-    if (!Files.exists(data.resolve("PG_VERSION"))) {
-      return;
-    }
-    create(aside);
-    create(saved);
-    List<Layout.Link> links = layout.links();
+  /** Fails if {@link #setAside} could not move an entry. */
+  void requireMovable() throws IOException, Problem {
     List<Path> mounts = layout.mounts();
-    for (Path entry : Disk.list(data)) {
-      if (!OF_DATABASE.matcher(Disk.name(entry)).matches() && !OwnFiles.includes(entry)) {
-        for (Path mount : mounts) {
-          if (mount.startsWith(entry)) {
-            throw Replacement.mountedInside(mount);
-          }
+    for (Path entry : entries()) {
+      for (Path mount : mounts) {
+        if (mount.startsWith(entry)) {
+          throw Replacement.mountedInside(mount);
         }
-        save(entry, saved, links);
+      }
+      if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) && !Files.isWritable(entry)) {
+        throw new Problem(
+            "%s can't be preserved through a rewind or clone: move it away, or let %s write there"
+                .formatted(entry, Host.user()));
       }
     }
   }
 
-  private void save(Path entry, Path into, List<Layout.Link> links) throws IOException {
+  /** Returns the files that share a directory outside DATA with a tablespace or the WAL. */
+  List<Path> besideLinkedFiles() throws IOException {
+    String version = Disk.read(data.resolve("PG_VERSION")).strip();
+    List<Path> found = new ArrayList<>();
+    for (Layout.Link link : layout.links()) {
+      for (Path entry : Disk.list(link.target())) {
+        if (!entry.startsWith(data)
+            && !link.owns(entry, version)
+            && !DISPOSABLE.matcher(Disk.name(entry)).matches()) {
+          found.add(entry);
+        }
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Saves the files of a stopped server. Call {@link #putBack} afterwards, even if this fails.
+   *
+   * @param maxCopiedBytes the size below which an entry is copied instead of moved
+   */
+  void setAside(long maxCopiedBytes) throws IOException {
+    putBack();
+    List<Path> entries = entries();
+    if (!entries.isEmpty()) {
+      create(aside);
+      create(saved);
+      create(partial);
+      List<Layout.Link> links = layout.links();
+      for (Path entry : entries) {
+        save(entry, saved, links, maxCopiedBytes);
+      }
+    }
+  }
+
+  private List<Path> entries() throws IOException {
+    return Disk.list(data).stream()
+        .filter(
+            entry -> !OF_DATABASE.matcher(Disk.name(entry)).matches() && !OwnFiles.includes(entry))
+        .toList();
+  }
+
+  private void save(Path entry, Path into, List<Layout.Link> links, long maxCopiedBytes)
+      throws IOException {
     if (links.stream().anyMatch(link -> link.owns(entry))) {
       return;
     }
@@ -71,16 +114,21 @@ public final class UserFiles {
     if (holdsDatabase(entry, links)) {
       create(place);
       for (Path child : Disk.list(entry)) {
-        save(child, place, links);
+        save(child, place, links, maxCopiedBytes);
       }
-    } else if (roomAfterCopying(entry, MAX_COPIED_BYTES) >= 0) {
-      // A partial copy must never replace the original.
-      Path partial = aside.resolve("partial");
-      Disk.createPrivate(partial);
+    } else if (roomAfterCopying(entry, maxCopiedBytes) > 0 || !tryRename(entry, place)) {
       Disk.copyInto(entry, partial);
       Disk.rename(partial.resolve(entry.getFileName()), place);
-    } else {
-      Disk.rename(entry, place);
+    }
+  }
+
+  /** Returns false if the paths are on different file systems, as when DATA is a mount point. */
+  private static boolean tryRename(Path from, Path to) throws IOException {
+    try {
+      Disk.rename(from, to);
+      return true;
+    } catch (AtomicMoveNotSupportedException e) {
+      return false;
     }
   }
 
@@ -92,10 +140,12 @@ public final class UserFiles {
   /**
    * Returns what is left of a number of bytes; negative if the entry is larger, or can't be copied.
    */
-  private static long roomAfterCopying(Path entry, long room) throws IOException {
+  private long roomAfterCopying(Path entry, long room) throws IOException {
     if (Files.isSymbolicLink(entry)) {
-      return room;
+      // pg_rewind fails on a link where the primary shows a directory.
+      return Files.isDirectory(entry) ? -1 : room;
     } else if (!Files.isReadable(entry)
+        || !Files.getOwner(entry).equals(Files.getOwner(data))
         || !(Files.isDirectory(entry) || Files.isRegularFile(entry))) {
       return -1;
     } else if (Files.isRegularFile(entry)) {
@@ -118,7 +168,7 @@ public final class UserFiles {
       return;
     }
     restore(saved, data, layout.links());
-    Disk.delete(aside.resolve("partial"));
+    Disk.delete(partial);
     Files.delete(saved);
     Disk.sync(aside);
     if (Disk.list(aside).isEmpty()) {
@@ -126,7 +176,7 @@ public final class UserFiles {
     }
   }
 
-  private static void restore(Path from, Path into, List<Layout.Link> links) throws IOException {
+  private void restore(Path from, Path into, List<Layout.Link> links) throws IOException {
     for (Path entry : Disk.list(from)) {
       Path place = into.resolve(entry.getFileName());
       if (links.stream().anyMatch(link -> link.owns(place))) {
@@ -140,7 +190,11 @@ public final class UserFiles {
         Disk.rename(entry, Disk.withSuffix(place, ".kept-" + Divergence.timestamp()));
       } else {
         Disk.delete(place);
-        Disk.rename(entry, place);
+        if (!tryRename(entry, place)) {
+          Disk.copyInto(entry, into);
+          Disk.delete(partial);
+          Disk.rename(entry, partial);
+        }
       }
     }
   }

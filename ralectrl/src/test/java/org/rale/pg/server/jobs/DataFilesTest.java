@@ -65,7 +65,8 @@ class DataFilesTest {
   void aTablespaceIsMovedOutOfTheDataDirectory() throws Exception {
     Path link = tablespace(data, data.resolve("space"));
 
-    new Locations(host).moveOutOf(new Layout(data));
+    Locations locations = new Locations(host);
+    locations.move(locations.outsideOf(new Layout(data)));
     Disk.delete(data.resolve("space"));
 
     assertThat(link.resolve(TABLE)).hasContent("rows");
@@ -91,6 +92,7 @@ class DataFilesTest {
             write(space.resolve("20260101-dump.sql"), ""),
             write(space.resolve(SEGMENT), ""),
             write(space.resolve("PG_14_1/table"), ""));
+    assertThat(new UserFiles(data).besideLinkedFiles()).hasSameSizeAs(others);
 
     swap(false);
     replacement.removeReplaced();
@@ -128,7 +130,7 @@ class DataFilesTest {
     Path link = Files.createSymbolicLink(data.resolve("backups"), home.resolve("bin"));
     Path label = write(data.resolve("backup_label"), "of the old data");
 
-    new UserFiles(data).setAside();
+    new UserFiles(data).setAside(1 << 20);
     swap(false);
     write(log, "of the primary");
     new UserFiles(data).putBack();
@@ -145,7 +147,7 @@ class DataFilesTest {
   @Test
   void userFilesDoNotReplaceATablespaceThatARewindHasBrought() throws Exception {
     write(data.resolve("space/" + TABLE), "stale");
-    new UserFiles(data).setAside();
+    new UserFiles(data).setAside(0);
     Path link = tablespace(data, data.resolve("space"));
 
     new UserFiles(data).putBack();
