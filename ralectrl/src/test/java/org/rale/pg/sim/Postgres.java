@@ -133,15 +133,17 @@ final class Postgres {
   }
 
   private void serve() {
-    if (impostor != null) {
-      impostor.tick();
-    }
+
     if (world.clientsAreBusy || world.dice.chance(world.plan.writeChance())) {
       write(world.dice.between(1, 200));
       if (world.dice.chance(0.9)) {
         stint.commit();
         disk.unloggedRows = true;
       }
+    }
+    if (impostor != null) {
+      // It is quicker than any standby.
+      impostor.tick();
     }
     long safe = stint.lastCommit(syncCommit.released());
     if (safe > stint.acknowledged) {

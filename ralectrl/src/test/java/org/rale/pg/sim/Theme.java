@@ -54,7 +54,7 @@ enum Theme {
       Fault.POWER_LOST,
       Fault.NETWORK_CUT,
       Fault.POSTGRES_KILLED),
-  IMPOSTORS(Policy.Mode.STRICT, false, Fault.IMPOSTOR, Fault.NETWORK_CUT, Fault.SERVICE_STOPPED),
+  IMPOSTORS(Policy.Mode.STRICT, false, Fault.IMPOSTOR, Fault.SLOW_LINK),
   QUORUM_IMPOSTORS(Policy.Mode.ON, false, Fault.IMPOSTOR, Fault.SLOW_LINK, Fault.SLOW_SIGNALS);
 
   final Policy.Mode mode;
