@@ -92,6 +92,21 @@ class RestartScriptTest {
   }
 
   @Test
+  void anotherNodesFileDoesNotRestartTheService() throws Exception {
+    Files.writeString(dir.resolve("service.conf"), "node_id = 2");
+    script(
+        "systemctl",
+        """
+        case $* in
+          *ExecStart*) echo "{ path=raled ; argv[]=raled --config $PWD/service.conf ; pid=7 }" ;;
+          show*) echo 7 ;;
+          restart*) cp now restarted ;;
+        esac
+        """);
+    givesUpBecause("service.conf, which differs from raled.conf");
+  }
+
+  @Test
   void itShowsWhyANodeDoesNotAnswer() throws Exception {
     script(
         "node3",

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
@@ -110,8 +111,28 @@ public record CommandContext(
     show(request, AccessResponse.Done.class, done -> output.line(done.message()));
   }
 
-  /** A control socket ignores a login, so it is avoided if the user has given one. */
+  /**
+   * Returns the servers to ask.
+   *
+   * @throws Failure if {@code --config} leads to another node than it describes
+   */
   List<ServerAddress> servers() throws Failure {
+    List<ServerAddress> servers = chooseServers();
+    NodeIdentity expected = expectedNode();
+    if (expected != null) {
+      expected.requireAt(servers.get(0), access, timeout(REQUEST_TIMEOUT));
+    }
+    return servers;
+  }
+
+  /** Returns the node that {@code --config} describes; null without that option. */
+  @Nullable NodeIdentity expectedNode() throws Failure {
+    String config = options.config();
+    return config == null ? null : NodeIdentity.of(Path.of(config), environment);
+  }
+
+  /** A control socket ignores a login, so it is avoided if the user has given one. */
+  private List<ServerAddress> chooseServers() throws Failure {
     List<ServerAddress> servers = ServerSelection.servers(options, environment);
     if (servers.size() > 1 || !(servers.get(0) instanceof ServerAddress.Unix)) {
       return servers;

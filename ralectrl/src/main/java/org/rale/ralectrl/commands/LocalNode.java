@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
@@ -28,11 +30,27 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
   private static final long PAUSE_MS = 20;
 
   /**
+   * Finds the node of a configuration file.
+   *
+   * @throws Failure if it does not run, or another node has its control socket
+   */
+  static LocalNode of(Path config, Map<String, String> environment, Deadline deadline)
+      throws Failure {
+    return find(
+        NodeAddresses.of(config, environment).socket(),
+        NodeIdentity.of(config, environment),
+        deadline);
+  }
+
+  /**
    * Finds the node that answers on the control socket.
    *
-   * @throws Failure if none does
+   * @param expected null if any node will do
+   * @throws Failure if none answers, or another than the expected one
    */
-  static LocalNode find(ServerAddress.Unix socket, Deadline deadline) throws Failure {
+  static LocalNode find(
+      ServerAddress.Unix socket, @Nullable NodeIdentity expected, Deadline deadline)
+      throws Failure {
     ServerReply reply;
     try {
       reply = client(socket, deadline).ask(new Request.Status());
@@ -56,6 +74,9 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
           "Start it with ralectrl START.");
     }
     Response.StatusReport status = reply.as(Response.StatusReport.class);
+    if (expected != null) {
+      expected.require(socket, status);
+    }
     return new LocalNode(socket, (int) number(status, "node_id"), number(status, "pid"));
   }
 
@@ -129,12 +150,18 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
         Duration.ofMillis(Math.max(1, deadline.leftMs())));
   }
 
-  private static long number(Response.StatusReport status, String name) {
+  /** Returns a field of STATUS; 0 if it is missing or no number. */
+  static long number(Response.StatusReport status, String name) {
+    String text = text(status, name);
+    return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
+  }
+
+  static @Nullable String text(Response.StatusReport status, String name) {
     for (Response.Field field : status.fields()) {
-      if (field.name().equals(name) && field.value().matches("[0-9]{1,18}")) {
-        return Long.parseLong(field.value());
+      if (field.name().equals(name)) {
+        return field.value();
       }
     }
-    return 0;
+    return null;
   }
 }

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
 
@@ -21,7 +22,8 @@ public record NodeConfiguration(
    * Reads a node's configuration.
    *
    * @param given null for the first one in raled's search path
-   * @throws Failure with exit code 2 if there is none, or it is invalid
+   * @throws Failure with exit code 2 if there is none, or it is invalid; with 1 if another node
+   *     answers on its socket
    */
   public static NodeConfiguration read(@Nullable Path given, Map<String, String> environment)
       throws Failure {
@@ -34,9 +36,11 @@ public record NodeConfiguration(
     ConfigFile file = ConfigFile.read(found.toPath(), environment);
     String enabled = text(file, ClientSettings.ENABLE_TLS);
     boolean tls = !enabled.isEmpty() && ValueParser.isTrue(ClientSettings.ENABLE_TLS, enabled);
+    ServerAddress.Unix socket = NodeAddresses.of(file.file(), environment).socket();
+    new NodeIdentity(file).requireAt(socket, ConnectionSecurity.OPEN, CommandContext.LONG_TIMEOUT);
     return new NodeConfiguration(
         file.file(),
-        NodeAddresses.of(file.file(), environment).socket(),
+        socket,
         tls,
         tls ? text(file, ClientSettings.CA_FILE) : "",
         tls ? text(file, "tls_ca_key_file") : "");

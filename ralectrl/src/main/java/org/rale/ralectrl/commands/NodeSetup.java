@@ -208,7 +208,8 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
 
   private Optional<LocalNode> running() throws Failure {
     try {
-      return Optional.of(LocalNode.find(socket(), Deadline.in(machine.timeout())));
+      return Optional.of(
+          LocalNode.of(machine.config(), context.environment(), Deadline.in(machine.timeout())));
     } catch (Failure e) {
       if (e.code() == ErrorCode.NODE_UNREACHABLE) {
         return Optional.empty();

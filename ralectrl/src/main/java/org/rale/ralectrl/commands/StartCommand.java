@@ -35,8 +35,9 @@ final class StartCommand implements Command {
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     String config = context.config("START");
     ServerAddress.Unix socket = ServerSelection.controlSocket(config, context.environment());
+    NodeIdentity identity = NodeIdentity.of(Path.of(config), context.environment());
     Deadline deadline = Deadline.in(context.timeout(CommandContext.LONG_TIMEOUT));
-    if (isRunning(socket, deadline)) {
+    if (isRunning(socket, identity, deadline)) {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.BAD_REQUEST,
@@ -45,7 +46,7 @@ final class StartCommand implements Command {
           "Check it with STATUS --config " + config + ".");
     }
     Process process = launch(Launcher.raled(context.environment()), config, arguments.text(STDOUT));
-    LocalNode node = await(process, socket, deadline);
+    LocalNode node = await(process, socket, identity, deadline);
     context
         .output()
         .line(
@@ -54,9 +55,10 @@ final class StartCommand implements Command {
                 : "node %d started".formatted(node.id()));
   }
 
-  private static boolean isRunning(ServerAddress.Unix socket, Deadline deadline) throws Failure {
+  private static boolean isRunning(
+      ServerAddress.Unix socket, NodeIdentity identity, Deadline deadline) throws Failure {
     try {
-      LocalNode.find(socket, deadline);
+      LocalNode.find(socket, identity, deadline);
       return true;
     } catch (Failure e) {
       if (e.code() == ErrorCode.NODE_UNREACHABLE) {
@@ -99,7 +101,8 @@ final class StartCommand implements Command {
    * Waits until the node is ready. The first process of {@code raled --daemon} exits with 0 when
    * the node is ready, and with another code if it fails.
    */
-  private static LocalNode await(Process process, ServerAddress.Unix socket, Deadline deadline)
+  private static LocalNode await(
+      Process process, ServerAddress.Unix socket, NodeIdentity identity, Deadline deadline)
       throws Failure {
     boolean ended = false;
     while (!deadline.isOver()) {
@@ -114,8 +117,8 @@ final class StartCommand implements Command {
               "See its messages above or in its log.");
         }
       }
-      if (ended && isRunning(socket, deadline)) {
-        return LocalNode.find(socket, deadline);
+      if (ended && isRunning(socket, identity, deadline)) {
+        return LocalNode.find(socket, identity, deadline);
       }
       LocalNode.pause();
     }

@@ -24,9 +24,8 @@ final class StopCommand implements Command {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    ServerAddress.Unix socket = socket(context);
     Deadline deadline = Deadline.in(context.timeout(CommandContext.LONG_TIMEOUT));
-    LocalNode node = LocalNode.find(socket, deadline);
+    LocalNode node = find(context, deadline);
     node.stop(deadline);
     context
         .output()
@@ -37,18 +36,19 @@ final class StopCommand implements Command {
   }
 
   /**
-   * Returns the node's control socket. No other way to name the node is allowed, because only local
-   * users may stop it.
+   * Finds the node by its control socket. No other way to name the node is allowed, because only
+   * local users may stop it.
    */
-  private static ServerAddress.Unix socket(CommandContext context) throws Failure {
+  private static LocalNode find(CommandContext context, Deadline deadline) throws Failure {
     if (context.options().config() != null || context.options().socket() != null) {
-      return (ServerAddress.Unix)
+      ServerAddress socket =
           ServerSelection.servers(context.options(), context.environment()).get(0);
+      return LocalNode.find((ServerAddress.Unix) socket, context.expectedNode(), deadline);
     }
     Path found = DefaultNode.find(context.environment()).configuration();
     if (context.options().hasServer() || found == null) {
       throw CommandValues.usageError("STOP", "--config FILE is missing");
     }
-    return NodeAddresses.of(found, context.environment()).socket();
+    return LocalNode.of(found, context.environment(), deadline);
   }
 }

@@ -58,6 +58,7 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
         if (!replace) {
           NewCluster.requireNoFile(storage);
         }
+        Preflight.requireOwnData(config);
         writeNewCluster(storage, source, "backup " + backup);
       }
     } catch (ClusterDbException | IOException e) {

@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
 import org.rale.raled.config.LogConfig;
 import org.rale.raled.config.LogDestination;
@@ -78,6 +80,22 @@ public final class Preflight {
           "the node could not start, so nothing was changed: "
               + preflight.firstProblem
               + ". If raled is still running, stop it first; otherwise correct the configuration");
+    }
+  }
+
+  /** Refuses a data directory whose {@code cluster.db} names another node. */
+  static void requireOwnData(NodeConfig config) throws StartException {
+    Path path = config.dataDirectory().resolve("cluster.db");
+    try (ClusterDbFile file = ClusterDbFile.open(path)) {
+      int owner = file.identity().nodeId();
+      if (!file.isBackup() && owner != config.nodeId()) {
+        throw new StartException(
+            ExitCode.BAD_DATA,
+            "file \"%s\" belongs to node %d, not to node %d: correct node_id or path, or move the file away"
+                .formatted(path, owner, config.nodeId()));
+      }
+    } catch (IOException | ClusterDbException ignored) {
+      // A missing or damaged file names no node, and a restore is the remedy for it.
     }
   }
 
@@ -155,7 +173,8 @@ public final class Preflight {
     }
   }
 
-  private @Nullable String dataDirectory() {
+  private @Nullable String dataDirectory() throws StartException {
+    requireOwnData(config);
     return DirectoryCheck.problem(
         config.dataDirectory(), List.of("cluster.db", "cluster.db.new", FileStorage.LOCK_FILE));
   }

@@ -1,0 +1,83 @@
+package org.rale.ralectrl.commands;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What Linux shows of a running raled, of any release.
+ *
+ * @param directory its entry in /proc
+ * @param arguments raled's arguments, without Java's
+ */
+record NodeProcess(Path directory, List<String> arguments) {
+
+  /** Returns null if no raled is visible under this ID, as when it runs in a container. */
+  static @Nullable NodeProcess find(long pid) {
+    Path directory = Path.of("/proc/" + pid);
+    try {
+      byte[] line = Files.readAllBytes(directory.resolve("cmdline"));
+      List<String> words = List.of(new String(line, StandardCharsets.UTF_8).split("\0"));
+      int main = words.indexOf("org.rale.raled.Main");
+      return main < 0 ? null : new NodeProcess(directory, words.subList(main + 1, words.size()));
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /** Returns the file that it was started with; null if this user can't reach that. */
+  @Nullable Path configuration(Map<String, String> environment) {
+    try {
+      Path file = directory.resolve("cwd").resolve(configurationName(environment));
+      return Files.isRegularFile(file) ? file.toRealPath() : null;
+    } catch (IOException | InvalidPathException e) {
+      return null;
+    }
+  }
+
+  private String configurationName(Map<String, String> environment) {
+    for (int i = 0; i < arguments.size(); i++) {
+      String word = arguments.get(i);
+      // Short flags may precede -c in the same word.
+      String value = word.replaceFirst("^(--config|-[dfv]*c)=?", "");
+      if (!value.equals(word)) {
+        return value.isEmpty() && i + 1 < arguments.size() ? arguments.get(i + 1) : value;
+      }
+    }
+    File searched = DefaultNode.file(environment);
+    return searched == null ? "raled.conf" : searched.getPath();
+  }
+
+  /**
+   * Returns whether it is known not to have this file open. A relative path that does not exist
+   * here is taken from the process's working directory.
+   */
+  boolean lacks(Path file) {
+    Path wanted = Files.exists(file) ? file : directory.resolve("cwd").resolve(file);
+    File[] descriptors = directory.resolve("fd").toFile().listFiles();
+    if (descriptors == null || !Files.exists(directory.resolve("cwd"))) {
+      return Files.notExists(wanted);
+    }
+    for (File descriptor : descriptors) {
+      if (isSameFile(descriptor.toPath(), wanted)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns false if either file is missing. */
+  static boolean isSameFile(Path one, Path other) {
+    try {
+      return Files.isSameFile(one, other);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}
