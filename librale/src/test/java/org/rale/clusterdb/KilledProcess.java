@@ -80,7 +80,7 @@ final class KilledProcess {
     private void count() throws IOException {
       left--;
       if (left == 0) {
-        new ProcessBuilder("kill", "-KILL", Long.toString(ProcessHandle.current().pid())).start();
+        new ProcessBuilder("sh", "-c", "kill -KILL " + ProcessHandle.current().pid()).start();
         while (true) {
           LockSupport.park();
         }

@@ -185,7 +185,7 @@ class BackupIT {
         forward(back, front, (long) KEYS * VALUE_BYTES / 2);
         Path partial = backup.resolveSibling(backup.getFileName() + ".partial");
         Until.holds("the backup is under way", () -> Files.size(partial) > VALUE_BYTES);
-        new ProcessBuilder("kill", "-" + signal, "" + ralectrl.pid()).start().waitFor();
+        Signal.send(signal, ralectrl.pid());
         return ralectrl.waitFor();
       } finally {
         ralectrl.destroyForcibly();

@@ -68,7 +68,7 @@ class BenchIT {
   }
 
   private static void interrupt(Process process) throws Exception {
-    new ProcessBuilder("sh", "-c", "kill -INT " + process.pid()).start().waitFor();
+    Signal.send("INT", process.pid());
   }
 
   @Test

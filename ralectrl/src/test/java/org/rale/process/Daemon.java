@@ -297,9 +297,7 @@ public final class Daemon implements AutoCloseable {
   }
 
   public void signal(String name) throws IOException, InterruptedException {
-    if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid()).start().waitFor() != 0) {
-      throw new AssertionError("node " + id + " can't be sent " + name);
-    }
+    Signal.send(name, pid());
   }
 
   /** As a power failure of the process: nothing of its own runs any more. */

@@ -12,11 +12,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
@@ -102,31 +100,11 @@ class HttpPortIT {
       String secure = "https://" + node.httpAddress();
 
       assertThat(post(node, MEMBERS, "{}").body()).contains("http://" + node.httpAddress());
-      assertThat(curl("--cacert", ca + "/ca.crt", "--http1.1", "-d", "{}", secure + MEMBERS))
+      Https https = new Https(node, ca);
+      assertThat(https.send("POST " + MEMBERS, "{}", "Host: " + node.httpAddress()))
           .contains(secure);
-      Path emptyMessage = Files.write(home.resolve("message"), new byte[5]);
-      assertThat(
-              curl(
-                  "--cacert",
-                  ca + "/ca.crt",
-                  "--http2-prior-knowledge",
-                  "--no-alpn",
-                  "-H",
-                  "content-type: application/grpc",
-                  "-H",
-                  "te: trailers",
-                  "--data-binary",
-                  "@" + emptyMessage,
-                  secure + "/etcdserverpb.Cluster/MemberList"))
-          .contains(secure);
+      assertThat(https.call("/etcdserverpb.Cluster/MemberList")).contains(secure);
     }
-  }
-
-  private static String curl(String... arguments) throws Exception {
-    List<String> command = new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*"));
-    command.addAll(List.of(arguments));
-    Process curl = new ProcessBuilder(command).redirectErrorStream(true).start();
-    return new String(curl.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,23 +32,8 @@ class IdentityIT {
     return onNode(words.toArray(String[]::new));
   }
 
-  private String curl(Daemon node, Path ca, String... options) throws Exception {
-    List<String> words =
-        new ArrayList<>(
-            List.of(
-                "curl",
-                "-sS",
-                "--noproxy",
-                "*",
-                "--cacert",
-                ca + "/ca.crt",
-                "--cert",
-                ca + "/node1.crt",
-                "--key",
-                ca + "/node1.key",
-                "https://" + node.httpAddress() + "/metrics"));
-    words.addAll(List.of(options));
-    return onNode(words.toArray(String[]::new));
+  private static String metrics(Daemon node, Path ca, String... headers) throws Exception {
+    return new Https(node, ca).send("GET /metrics", "", headers);
   }
 
   @Test
@@ -74,7 +60,8 @@ class IdentityIT {
                   "--tls-cert-file=" + ca + "/node1.crt",
                   "--tls-key-file=" + ca + "/node1.key"))
           .contains("there is no user node1");
-      assertThat(curl(node, ca)).contains("there is no user node1");
+      assertThat(metrics(node, ca, "Host: " + node.httpAddress()))
+          .contains("there is no user node1");
 
       Files.copy(
           node.config(),
@@ -84,11 +71,12 @@ class IdentityIT {
       assertThat(get("--config=" + node.config(), bob)).contains("user bob may not read");
       assertThat(get("--socket=" + node.socket(), bob)).contains("--api-key is ignored", "hidden");
 
+      String login =
+          "Authorization: Basic "
+              + Base64.getEncoder().encodeToString("bob:his-password".getBytes(UTF_8));
       String browser = "Sec-Fetch-Site: none";
-      assertThat(curl(node, ca, "-ubob:his-password", "-H", browser, "-H", "Host: other.test"))
-          .contains("http_host_names");
-      assertThat(curl(node, ca, "-ubob:his-password", "-H", browser, "-H", "Host: proxy.test"))
-          .contains("rale_voters");
+      assertThat(metrics(node, ca, login, browser, "Host: other.test")).contains("http_host_names");
+      assertThat(metrics(node, ca, login, browser, "Host: proxy.test")).contains("rale_voters");
     }
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -154,6 +155,8 @@ class LifeIT {
         Cli.runAsNobody("--version").exitCode() == 0,
         "the user nobody may not read this checkout, so ralectrl can't be tried as another user");
     node.start();
+    // Only root can become another user, so the socket must shut out its owner too.
+    Files.setPosixFilePermissions(node.socket(), Set.of());
     Cli.Ended stop = Cli.runAsNobody("STOP", "--socket", node.socket().toString());
     assertThat(stop.exitCode()).isEqualTo(3);
     assertThat(stop.err()).contains("permission denied for the node's control socket");

@@ -71,10 +71,6 @@ class LockIT {
     Until.holds("there is " + name, () -> !read(name).isEmpty());
   }
 
-  private static void signal(String name, long pid) throws Exception {
-    assertThat(new ProcessBuilder("kill", "-" + name, "" + pid).start().waitFor()).isZero();
-  }
-
   private static boolean runs(String pid) {
     return ProcessHandle.of(Long.parseLong(pid.strip())).isPresent();
   }
@@ -127,7 +123,7 @@ class LockIT {
   void theNextOneHasItWhenTheHolderIsKilledAndNothingOfThatRunsThen() throws Exception {
     Process holder = lock("--ttl 6", "echo $$ >pid; sleep 1000 & echo $! >child; wait");
     awaitFile("child");
-    signal("KILL", holder.pid());
+    Signal.send("KILL", holder.pid());
     Process next =
         lock(
             LONG_TTL + " --wait 100",
@@ -172,10 +168,10 @@ class LockIT {
   void oneWhoStoodStillKillsWhenHeGoesOn() throws Exception {
     Process holder = lock("--ttl 6", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
     awaitFile("pid");
-    signal("STOP", holder.pid());
+    Signal.send("STOP", holder.pid());
     assertThat(lock(LONG_TTL + " --wait 100", "echo $RALE_LOCK_TOKEN >next").waitFor()).isZero();
     assertThat(runs(read("pid"))).as("what fencing tokens are for").isTrue();
-    signal("CONT", holder.pid());
+    Signal.send("CONT", holder.pid());
     assertThat(holder.waitFor()).isEqualTo(122);
     assertThat(runs(read("pid"))).isFalse();
   }
@@ -185,14 +181,14 @@ class LockIT {
   void anEndThatIsSeenTooLateIsNoSuccess() throws Exception {
     Process holder = lock("--ttl 6", "echo $$ >pid; while [ ! -e go ]; do sleep 0.05; done");
     awaitFile("pid");
-    signal("STOP", holder.pid());
+    Signal.send("STOP", holder.pid());
     assertThat(lock(LONG_TTL + " --wait 100", "true").waitFor()).isZero();
     Files.writeString(file("go"), "");
     Path stat = Path.of("/proc/" + read("pid").strip() + "/stat");
     Until.holds(
         "it has ended, and its parent stands still",
         () -> Files.readString(stat).replaceAll(".*\\) ", "").startsWith("Z"));
-    signal("CONT", holder.pid());
+    Signal.send("CONT", holder.pid());
     assertThat(holder.waitFor()).isEqualTo(122);
   }
 
@@ -213,7 +209,7 @@ class LockIT {
               LONG_TTL,
               "trap 'exit 5' " + name + "; echo >up" + name + "; while :; do sleep 0.1; done");
       awaitFile("up" + name);
-      signal(name, holder.pid());
+      Signal.send(name, holder.pid());
       assertThat(holder.waitFor()).as(name).isEqualTo(5);
       assertThat(node.ask("LEASE LIST")).isEqualTo("{\"leases\":[],\"count\":0}");
     }
@@ -235,7 +231,7 @@ class LockIT {
                 .anyMatch(
                     line ->
                         (Long.parseUnsignedLong(line.substring(7).strip(), 16) & 0x80000) != 0));
-    signal("INT", waiting.pid());
+    Signal.send("INT", waiting.pid());
     assertThat(waiting.waitFor()).isEqualTo(130);
     assertThat(read("never")).isEmpty();
     assertThat(holder.isAlive()).isTrue();

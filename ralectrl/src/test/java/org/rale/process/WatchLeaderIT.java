@@ -53,7 +53,7 @@ class WatchLeaderIT {
           line = lines.readLine();
         }
         assertThat(line).startsWith("leader ").doesNotStartWith("leader " + old.id + " ");
-        new ProcessBuilder("kill", "-INT", "" + watch.pid()).start().waitFor();
+        Signal.send("INT", watch.pid());
         assertThat(watch.waitFor()).isZero();
         assertThat(lines.readLine()).isNull();
       } finally {

@@ -126,7 +126,8 @@ class DaemonTest {
   /** Runs ExecReload for a process that turns SIGHUP into a line, and passes the signal on. */
   private Process systemctlReload() throws Exception {
     String relay = "trap 'echo HUP' HUP; echo ready; while :; do sleep 0.05; done";
-    Process standIn = new ProcessBuilder("sh", "-c", relay).start();
+    // A shell can't trap a signal that it inherits as ignored, as under nohup.
+    Process standIn = new ProcessBuilder("env", "--default-signal=HUP", "sh", "-c", relay).start();
     try {
       assertThat(standIn.inputReader().readLine()).isEqualTo("ready");
       Process reload =
