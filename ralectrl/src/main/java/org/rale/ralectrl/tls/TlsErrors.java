@@ -19,10 +19,12 @@ final class TlsErrors {
     if (message.contains("nrecognized SSL message")) {
       return "the server does not use TLS on this port";
     }
-    if (!message.startsWith(ALERT)) {
+    // Java has no code for the alert, and some updates put its name before these words too.
+    int start = message.indexOf(ALERT);
+    if (start < 0) {
       return "TLS failed: " + message;
     }
-    String alert = message.substring(ALERT.length());
+    String alert = message.substring(start + ALERT.length());
     return switch (alert) {
       case "bad_certificate", "certificate_unknown", "unsupported_certificate", "access_denied" ->
           "the server rejected the client certificate ("
