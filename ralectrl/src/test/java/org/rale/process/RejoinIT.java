@@ -108,10 +108,14 @@ class RejoinIT {
   @Test
   void withTwoOfThreeDownRejoinExitsWith1AndLeavesTheFileAsItWas() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
+      Daemon node = cluster.node(3);
       for (int i = 0; i < 20; i++) {
         cluster.put("w0/" + i, "v".repeat(100));
+        // A node that lags writes one last batch, in which damage looks like a torn write.
+        Until.holds(
+            "node 3 has synced the write",
+            () -> node.says("durable_index", cluster.leader().status().get("last_log_index")));
       }
-      Daemon node = cluster.node(3);
       cluster.node(1).kill9();
       node.kill9();
       flipInTheMiddle(node.clusterDb());
