@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -13,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,8 +32,8 @@ class PgSetupIT {
   @TempDir Path home;
   private final Map<String, Integer> ports = Map.of("a", Ports.free(), "b", Ports.free());
 
-  @Test
-  void twoServersAtOnceBecomePrimaryAndStandby() throws Exception {
+  @BeforeEach
+  void needsPostgres() throws Exception {
     assumeTrue(Files.isExecutable(BIN.resolve("initdb")), "no PostgreSQL; set RALE_PG_BIN");
     assumeTrue(
         !System.getProperty("user.name").equals("root")
@@ -38,6 +42,10 @@ class PgSetupIT {
                     .waitFor()
                 == 0,
         "the user postgres can't read this checkout");
+  }
+
+  @Test
+  void twoServersAtOnceBecomePrimaryAndStandby() throws Exception {
     Path tls = home.resolve("tls");
     Certificates.run("new", tls.toString(), "node1=127.0.0.1");
     Files.setPosixFilePermissions(tls, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -68,6 +76,72 @@ class PgSetupIT {
     }
   }
 
+  @Test
+  void aManagedServerIsLeftRunning() throws Exception {
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Path data = home.resolve("a/data");
+    assertThat(asOwner("%s/initdb --no-sync -D %s".formatted(BIN, data)).waitFor()).isZero();
+    Process supervisor =
+        asOwner("%s/postgres -D %s -k %s -h '' >/dev/null 2>&1 & wait".formatted(BIN, data, home));
+    try (Daemon raled = new Daemon(home, 1)) {
+      raled.set("cluster_members", raled.founder()).start();
+      Until.holds("a leader", () -> raled.says("role", "leader"));
+      Until.holds(
+          "PostgreSQL", () -> Files.readString(data.resolve("postmaster.pid")).contains("ready"));
+      assertThat(setUp(raled, "a").end().err())
+          .contains("(process " + supervisor.pid() + ") supervises");
+      supervisor.destroyForcibly().waitFor();
+
+      Files.writeString(home.resolve("patroni"), "echo; read -r line\n");
+      Files.writeString(home.resolve("patroni.yml"), "postgresql: {data_dir: a/data}\n");
+      Files.writeString(
+          home.resolve("hand.conf"),
+          "node = a\ndata_directory = %s\nbin_directory = %s\nrale = unix:%s\n"
+              .formatted(data, BIN, raled.socket()));
+      Process patroni = asOwner("exec sh patroni patroni.yml");
+      try {
+        assertThat(patroni.getInputStream().read()).isEqualTo('\n');
+        assertThat(setUp(raled, "a").end().err()).contains("Patroni (process");
+        assertThat(output(asOwner("'" + LAUNCHER + "' --config hand.conf run")))
+            .contains("Patroni (process");
+      } finally {
+        patroni.destroyForcibly().waitFor();
+      }
+
+      Files.createFile(data.resolve("patroni.dynamic.json"));
+      String system =
+          output(
+              asOwner(
+                  "%s/psql -XAt -h %s -c 'select system_identifier from pg_control_system()' postgres"
+                      .formatted(BIN, home)));
+      try (ServerSocket api = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        Cli.to(raled, "PUT", "/service/old/initialize", system);
+        Cli.to(
+            raled,
+            "PUT",
+            "/service/old/members/b",
+            "{\"api_url\":\"https://127.0.0.1:" + api.getLocalPort() + "/patroni\"}");
+        assertThat(setUp(raled, "a").end().err()).contains("Patroni still manages");
+      }
+      assertThat(setUp(raled, "a").end().err()).as("only leftovers").contains("Type yes");
+      assertThat(data.resolve("postmaster.pid")).content().contains("ready");
+      assertThat(home.resolve("a.conf")).doesNotExist();
+    }
+  }
+
+  private Process asOwner(String script) throws IOException {
+    List<String> command = new ArrayList<>(List.of("sh", "-c", script));
+    if (System.getProperty("user.name").equals("root")) {
+      command.addAll(
+          0, List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"));
+    }
+    return new ProcessBuilder(command).directory(home.toFile()).start();
+  }
+
+  private static String output(Process process) throws IOException {
+    return new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+  }
+
   private RalePg setUp(Daemon raled, String node) throws IOException {
     List<String> command = new ArrayList<>(List.of(LAUNCHER, "setup", "--output", "json"));
     command.addAll(List.of("--config", home + "/" + node + ".conf", "--node", node));
@@ -78,7 +152,7 @@ class PgSetupIT {
     Path err = home.resolve(node + ".err");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
-    return new RalePg(builder.start(), out, err);
+    return new RalePg(builder.redirectInput(new File("/dev/null")).start(), out, err);
   }
 
   private String succeeded(RalePg setup) throws Exception {

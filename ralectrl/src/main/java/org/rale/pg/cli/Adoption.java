@@ -16,7 +16,7 @@ import org.rale.pg.config.Settings;
 import org.rale.ralectrl.output.Failure;
 
 /** The command adopt: makes the local data the cluster's database, as pg_upgrade requires. */
-final class Adoption {
+public final class Adoption {
   /** These keys describe the WAL of the previous database. */
   private static final List<Key> OBSOLETE =
       List.of(
@@ -71,7 +71,8 @@ final class Adoption {
             settings.node(), state.has(Key.PAUSE) ? ", and run rale-pg resume" : "");
   }
 
-  static Update update(ClusterState state, String system) {
+  /** Returns the change that gives the cluster the database with this system identifier. */
+  public static Update update(ClusterState state, String system) {
     Update update =
         Update.NONE.ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYSTEM).put(Key.SYSTEM, system);
     for (Key key : OBSOLETE) {

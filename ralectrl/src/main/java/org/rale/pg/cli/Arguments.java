@@ -73,6 +73,9 @@ public record Arguments(
                                  for setup: certificates to use if raled lacks its authority's key
         --passfile FILE          for setup: replication uses the password in this file, in libpq's
                                  format, and not certificates
+        --replace                for setup --adopt: that database replaces the one that the cluster has
+        --ignore-local           for setup: stops a local database that has data, and uses its port for
+                                 the cluster's. Its files are kept
         --version                prints the version
 
       docs/POSTGRESQL.md describes the guarantees and each setting. The exit code is 0 on success, 1 on
@@ -113,6 +116,8 @@ public record Arguments(
   private static final Set<String> SETUP_OPTIONS =
       Set.of(
           "--adopt",
+          "--replace",
+          "--ignore-local",
           "--raled-config",
           "--cluster",
           "--host",
@@ -122,7 +127,8 @@ public record Arguments(
           "--certificates",
           "--passfile");
 
-  private static final Set<String> FLAGS = Set.of("--all", "--force", "--yes");
+  private static final Set<String> FLAGS =
+      Set.of("--all", "--force", "--yes", "--replace", "--ignore-local");
 
   /**
    * Parses the words after the program's name. A verb that begins with {@code _} is an internal
@@ -192,6 +198,9 @@ public record Arguments(
     }
     if (!given.getOrDefault("--output", "json").equals("json")) {
       throw wrong("--output is text or json, not \"" + given.get("--output") + "\"");
+    }
+    if (given.containsKey("--replace") && given.getOrDefault("--adopt", "").isEmpty()) {
+      throw wrong("--replace needs --adopt DIRECTORY");
     }
     if (verb.equals("failover") && !given.containsKey("--to")) {
       throw wrong("failover needs --to NODE");

@@ -1,6 +1,7 @@
 package org.rale.pg.server;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +29,9 @@ final class Chores {
   private final Interval filesInterval = new Interval(10_000);
   private final Interval certificateInterval = new Interval(5000);
   private final Interval slotInterval = new Interval(3000);
+  private final Interval managersInterval = new Interval(60_000);
+  private volatile List<String> managerWarnings = List.of();
+  private volatile List<String> debianWarnings = List.of();
   private List<String> warnings = List.of();
   private List<FileStamp> certificates = List.of();
   private boolean confirmed;
@@ -45,7 +49,10 @@ final class Chores {
   }
 
   List<String> warnings() {
-    return warnings;
+    List<String> all = new ArrayList<>(managerWarnings);
+    all.addAll(debianWarnings);
+    all.addAll(warnings);
+    return all;
   }
 
   /** Sets whether the data have proved good, so that the directory they replaced may be removed. */
@@ -60,7 +67,15 @@ final class Chores {
    * @param complete see {@link Upkeep#hasAllTablespaces}
    */
   void run(Server server, @Nullable Monitor monitor, boolean complete) {
+    if (managersInterval.due()) {
+      start(
+          "look for other managers",
+          () -> managerWarnings = new OtherStarters(host).managerWarnings());
+    }
     if (filesInterval.due()) {
+      start(
+          "check Debian's clusters",
+          () -> debianWarnings = new OtherStarters(host).withdrawFromDebian());
       if (log.isFull()) {
         start("rotate PostgreSQL's log", log::rotate);
       }

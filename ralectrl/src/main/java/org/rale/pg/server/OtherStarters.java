@@ -5,9 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Key;
+import org.rale.pg.others.DebianCluster;
+import org.rale.pg.others.Managers;
+import org.rale.pg.others.Program;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -26,17 +26,7 @@ import org.rale.pg.server.host.Runner;
  * Finds anything else that starts PostgreSQL on the data directory. Such a server would accept
  * writes beside the primary, at the next boot if not now.
  */
-public final class OtherStarters {
-  private static final List<Path> UNIT_DIRECTORIES =
-      Stream.of("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
-          .map(prefix -> Path.of(prefix, "systemd/system"))
-          .toList();
-
-  private static final Pattern UNIT_DATA =
-      Pattern.compile(
-          "(?m)^(?:Environment=.*PGDATA=([^\" \\n]*)"
-              + "|Exec.*(?:postgres|postmaster|pg_ctl) (?:.* )?-D *[\"']*(/[^\"' \\n]*))");
-
+final class OtherStarters {
   private final Host host;
   private final Path data;
 
@@ -50,20 +40,10 @@ public final class OtherStarters {
    * stopping that would help only until the next boot.
    */
   void requireNone(Supplier<@Nullable ClusterState> cluster) throws IOException, Problem {
+    // First, because a manager would only restart what is stopped.
+    requireNone(problems(managers().running()));
     stopSecondPrimary(cluster);
-    Set<String> enabled = enabledUnits();
-    for (Path version : list(Path.of("/etc/postgresql"))) {
-      for (Path directory : list(version)) {
-        checkDebianCluster(directory, enabled);
-      }
-    }
-    List<String> units = unitsStarting(data);
-    if (!units.isEmpty()) {
-      throw new Problem(
-          ("%s starts PostgreSQL on %s at boot, and it would accept writes beside the primary."
-                  + " Run as root: systemctl disable --now %s")
-              .formatted(units.get(0), data, units.get(0)));
-    }
+    requireNone(atBoot());
     long pid = otherPostmaster();
     if (pid > 0) {
       Matcher unit =
@@ -79,9 +59,90 @@ public final class OtherStarters {
     }
   }
 
-  /** Returns the enabled units of systemd that start PostgreSQL on this data directory. */
-  public static List<String> unitsStarting(Path data) {
-    return enabledUnits().stream().filter(unit -> isData(dataOf(unit), data)).toList();
+  private static void requireNone(List<String> problems) throws Problem {
+    if (!problems.isEmpty()) {
+      throw new Problem(problems.get(0));
+    }
+  }
+
+  private Managers managers() {
+    return new Managers(data, host.settings().file());
+  }
+
+  /** {@link Locks} keeps other agents away, and waits for one that is about to end. */
+  private static List<String> problems(List<Managers.Manager> managers) {
+    return managers.stream()
+        .filter(each -> each.program() != Program.RALE_PG)
+        .map(each -> each.problem() + ". " + each.remedy())
+        .toList();
+  }
+
+  private List<String> atBoot() {
+    List<String> found = new ArrayList<>(problems(managers().atBoot()));
+    for (DebianCluster each : DebianCluster.all()) {
+      if (each.has(data) && each.startsAtBoot()) {
+        found.add(
+            "Debian starts its cluster %1$s/%2$s on %3$s at boot (%4$s says %5$s), and it would accept writes beside the primary. Run as root: pg_ctlcluster %1$s %2$s stop; echo disabled >%4$s"
+                .formatted(
+                    each.version(),
+                    each.name(),
+                    data,
+                    each.directory().resolve("start.conf"),
+                    each.start()));
+      }
+    }
+    return found;
+  }
+
+  /** Returns warnings about managers that have appeared since the agent's start. */
+  List<String> managerWarnings() {
+    return Stream.concat(problems(managers().running()).stream(), atBoot().stream()).toList();
+  }
+
+  /**
+   * Keeps Debian's tools from deleting the data. They still know a database that was configured by
+   * hand, or adopted by release 0.3.
+   *
+   * @return warnings about what is left to do, and about edits that have no effect
+   */
+  List<String> withdrawFromDebian() throws IOException {
+    List<String> warnings = new ArrayList<>();
+    for (DebianCluster each : DebianCluster.all()) {
+      boolean ours = each.has(data);
+      if (ours && each.isKnown()) {
+        withdraw(each);
+      }
+      if (ours && each.isKnown()) {
+        each.warning().ifPresent(warnings::add);
+      } else if (ours || each.port().equals(Integer.toString(host.settings().address().port()))) {
+        each.ignoredEdit(data)
+            .ifPresent(
+                file ->
+                    warnings.add(
+                        "the edit of %s has no effect: repeat it in %s, then touch %s/start.conf"
+                            .formatted(file, data, each.directory())));
+      }
+    }
+    return warnings;
+  }
+
+  private void withdraw(DebianCluster cluster) throws IOException {
+    String edit =
+        cluster
+            .ignoredEdit(data)
+            .map(file -> ", and the last edit of " + file + " had no effect")
+            .orElse("");
+    for (DebianCluster.Step step : cluster.withdrawal()) {
+      if (!Files.isWritable(step.directory())
+          || !new Runner(host).run(30, step.command().toArray(String[]::new)).succeeded()) {
+        break;
+      }
+    }
+    if (!cluster.isKnown()) {
+      host.log(
+          "%s is withdrawn from Debian's tools, which could delete it. Its configuration is in %s%s"
+              .formatted(cluster, data, edit));
+    }
   }
 
   /** Returns the ID of a running postmaster that no rale-pg has started; 0 if there is none. */
@@ -108,91 +169,6 @@ public final class OtherStarters {
                   + " primary, %s: it is stopped")
               .formatted(pid, data, state.holder()));
       Processes.killPostgres(data);
-    }
-  }
-
-  private void checkDebianCluster(Path directory, Set<String> enabled) throws IOException, Problem {
-    if (!Files.exists(directory.resolve("postgresql.conf"))) {
-      return;
-    }
-    String version = Disk.name(Disk.parent(directory));
-    String name = Disk.name(directory);
-    Path startConf = directory.resolve("start.conf");
-    String start =
-        Files.exists(startConf) ? Disk.read(startConf).replaceAll("#.*|\\s", "") : "auto";
-    if (start.equals("disabled")) {
-      return;
-    }
-    String postgres = "/usr/lib/postgresql/" + version + "/bin/postgres";
-    Runner.Output output =
-        new Runner(host).run(30, postgres, "-C", "data_directory", "-D", directory.toString());
-    // PostgreSQL can't start with a configuration that it can't read.
-    if (!output.succeeded() || !isData(output.last(), data)) {
-      return;
-    }
-    if (start.equals("manual")
-        && !enabled.contains("postgresql@" + version + "-" + name + ".service")) {
-      host.log(
-          ("Debian's cluster %s/%s can be started by hand on %s, beside the primary:"
-                  + " echo disabled >%s")
-              .formatted(version, name, data, startConf));
-      return;
-    }
-    throw new Problem(
-        ("Debian starts its cluster %s/%s on %s at boot (%s says %s), and it would accept writes"
-                + " beside the primary. Run as root: pg_ctlcluster %s %s stop; echo disabled >%s")
-            .formatted(version, name, data, startConf, start, version, name, startConf));
-  }
-
-  private static boolean isData(String path, Path data) {
-    return path.startsWith("/") && Disk.real(Path.of(path)).equals(Disk.real(data));
-  }
-
-  private static Set<String> enabledUnits() {
-    Set<String> units = new TreeSet<>();
-    for (Path directory : UNIT_DIRECTORIES) {
-      for (Path entry : list(directory)) {
-        if (Disk.name(entry).endsWith(".wants") || Disk.name(entry).endsWith(".requires")) {
-          list(entry).forEach(link -> units.add(Disk.name(link)));
-        }
-      }
-    }
-    units.removeIf(unit -> !unit.endsWith(".service"));
-    return units;
-  }
-
-  /** Returns the directory that a unit has in PGDATA or after -D; empty if it has none. */
-  private static String dataOf(String unit) {
-    String template = unit.replaceFirst("@.*", "@.service");
-    String instance = unit.replaceFirst("^[^@]*@?", "").replaceFirst("\\.service$", "");
-    List<Path> files = new ArrayList<>();
-    UNIT_DIRECTORIES.stream()
-        .flatMap(directory -> Stream.of(directory.resolve(unit), directory.resolve(template)))
-        .filter(Files::exists)
-        .findFirst()
-        .ifPresent(files::add);
-    // The last assignment wins, and /etc takes precedence.
-    for (int index = UNIT_DIRECTORIES.size() - 1; index >= 0 && !files.isEmpty(); index--) {
-      for (String name : List.of(template, unit)) {
-        list(UNIT_DIRECTORIES.get(index).resolve(name + ".d")).stream()
-            .filter(file -> Disk.name(file).endsWith(".conf"))
-            .forEach(files::add);
-      }
-    }
-    String found = "";
-    for (Path file : files) {
-      for (Matcher line = UNIT_DATA.matcher(Disk.read(file)); line.find(); ) {
-        found = Objects.requireNonNullElse(line.group(1), line.group(2));
-      }
-    }
-    return found.replace("%i", instance).replace("%I", instance);
-  }
-
-  private static List<Path> list(Path directory) {
-    try {
-      return Disk.list(directory);
-    } catch (IOException e) {
-      return List.of();
     }
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.rale.pg.cluster.Text;
+import org.rale.pg.others.DebianCluster;
 import org.rale.pg.server.host.Disk;
 import org.rale.ralectrl.output.Failure;
 
@@ -89,7 +90,8 @@ record Adoption(Database database) {
     if (!libraries.isEmpty()) {
       needed.add("the libraries " + libraries);
     }
-    String text = database.postgres().read(database.configuration().resolve("postgresql.conf"));
+    Path main = database.configuration().resolve("postgresql.conf");
+    String text = relocated(database.postgres().read(main), main);
     Pattern.compile("(?im)^[ \\t]*include\\w*[ \\t=]*'(/[^']*)'")
         .matcher(text)
         .results()
@@ -118,7 +120,10 @@ record Adoption(Database database) {
       for (String file : below(source, "f")) {
         if (!NOT_COPIED.contains(file)) {
           String text = postgres.read(source.resolve(file));
-          put(data.resolve(file), file.endsWith(".conf") ? withoutPlaces(text) : text, journal);
+          put(
+              data.resolve(file),
+              file.endsWith(".conf") ? relocated(text, source.resolve(file)) : text,
+              journal);
         }
       }
     }
@@ -131,7 +136,8 @@ record Adoption(Database database) {
         data.resolve("pg_ident.conf"),
         postgres.readIfPresent(Path.of(database.setting("ident_file"))),
         journal);
-    String settings = withoutPlaces(postgres.read(source.resolve("postgresql.conf")));
+    Path main = source.resolve("postgresql.conf");
+    String settings = relocated(postgres.read(main), main);
     String keep = "\nwal_keep_size = '256MB'\n";
     boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
     put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, journal);
@@ -149,6 +155,30 @@ record Adoption(Database database) {
     database.retire(journal);
   }
 
+  /** Takes a cluster away from Debian's tools, which would show it as down, and could delete it. */
+  static void withdraw(DebianCluster cluster, Journal journal) throws Failure {
+    List<DebianCluster.Step> steps = cluster.withdrawal();
+    for (DebianCluster.Step step : steps) {
+      Account.owning(step.directory()).require(step.command().toArray(String[]::new));
+    }
+    if (!steps.isEmpty()) {
+      journal.changed(
+          "withdrew %s from Debian's tools; its configuration is now in %s"
+              .formatted(cluster, cluster.data()));
+    }
+    cluster.warning().ifPresent(journal::warn);
+    for (String unit : cluster.backupUnits()) {
+      journal.warn(unit + " no longer works: disable it, and back up as OPERATIONS.md describes");
+    }
+    // Debian protects a version from "apt autoremove" only while it has a cluster.
+    String server = "postgresql-" + cluster.version();
+    if (Account.isRoot()
+        && Account.SELF.run("apt-mark", "showauto", server).out().strip().equals(server)
+        && Account.SELF.run("apt-mark", "manual", server).succeeded()) {
+      journal.changed("marked " + server + " as manually installed");
+    }
+  }
+
   /** Returns the relative paths of the entries that have a type of find(1), parents first. */
   private List<String> below(Path directory, String type) throws Failure {
     return database
@@ -157,6 +187,15 @@ record Adoption(Database database) {
             "find", "-L", directory.toString(), "-mindepth", "1", "-type", type, "-printf", "%P\\n")
         .lines()
         .toList();
+  }
+
+  /** Adapts the text of a file to the data directory, where it is to include the copies. */
+  private String relocated(String text, Path file) {
+    Path source = database.configuration();
+    return withoutPlaces(text)
+        .replaceAll(
+            "(?im)^([ \\t]*include\\w*[ \\t=]*')" + Pattern.quote(source + "/"),
+            "$1" + "../".repeat(source.relativize(file).getNameCount() - 1));
   }
 
   static String withoutPlaces(String configuration) {
@@ -172,6 +211,7 @@ record Adoption(Database database) {
     }
     if (exists) {
       postgres.require("cp", "--force", "--backup=numbered", file.toString(), file.toString());
+      postgres.require("sh", "-c", "sync \"$1\".~*~", "sh", file.toString());
     }
     postgres.write(file, text, /* secret= */ true);
     journal.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);

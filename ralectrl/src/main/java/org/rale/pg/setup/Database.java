@@ -7,8 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.cli.Arguments;
 import org.rale.pg.cluster.Text;
-import org.rale.pg.server.OtherStarters;
+import org.rale.pg.others.DebianCluster;
+import org.rale.pg.others.Managers;
 import org.rale.pg.server.host.Disk;
 import org.rale.ralectrl.output.Failure;
 
@@ -16,10 +18,14 @@ import org.rale.ralectrl.output.Failure;
  * A database that was on this machine before rale-pg.
  *
  * @param configuration the directory with its postgresql.conf
- * @param debian its directory below /etc/postgresql; null if Debian's tools don't know it
+ * @param debian null unless it is, or was, one of Debian's clusters
  */
 record Database(
-    Account postgres, Installation programs, Path data, Path configuration, @Nullable Path debian) {
+    Account postgres,
+    Installation programs,
+    Path data,
+    Path configuration,
+    @Nullable DebianCluster debian) {
   /** PostgreSQL's FirstNormalObjectId. The objects of initdb have lower OIDs. */
   private static final long FIRST_USER_OID = 16384;
 
@@ -35,23 +41,16 @@ record Database(
   static List<Database> packaged(Account postgres) throws Failure {
     List<Installation> installations = Installation.all(postgres);
     List<Database> found = new ArrayList<>();
-    for (Path version : Installation.entries("/etc/postgresql", "")) {
-      for (Path directory : Installation.entries(version.toString(), "")) {
-        Installation programs = matching(installations, Disk.name(version));
-        if (programs == null) {
-          continue;
-        }
-        Account.Result place =
-            postgres.run(
-                programs.program("postgres"), "-C", "data_directory", "-D", directory.toString());
-        Path data = Disk.real(Path.of(place.out().strip()));
-        if (place.succeeded() && postgres.test("-O", data.resolve("PG_VERSION"))) {
-          // The configuration is copied into the data directory before the cluster is disabled.
-          boolean moved =
-              startOf(postgres, directory).equals("disabled")
-                  && Files.exists(data.resolve("postgresql.conf"));
-          found.add(new Database(postgres, programs, data, moved ? data : directory, directory));
-        }
+    for (DebianCluster cluster : DebianCluster.all()) {
+      Path data = cluster.data();
+      Installation programs =
+          matching(installations, postgres.readIfPresent(data.resolve("PG_VERSION")).strip());
+      if (programs != null && postgres.test("-O", data.resolve("PG_VERSION"))) {
+        // The configuration is copied into the data directory before the cluster is disabled.
+        boolean moved =
+            cluster.start().equals("disabled") && Files.exists(data.resolve("postgresql.conf"));
+        found.add(
+            new Database(postgres, programs, data, moved ? data : cluster.directory(), cluster));
       }
     }
     List<Path> homes = new ArrayList<>(List.of(Path.of("/var/lib/pgsql")));
@@ -74,9 +73,14 @@ record Database(
         .orElse(null);
   }
 
-  private static String startOf(Account postgres, Path debian) throws Failure {
-    String start = postgres.readIfPresent(debian.resolve("start.conf")).replaceAll("#.*|\\s", "");
-    return start.isEmpty() ? "auto" : start;
+  /** A mistake in the configuration of one of Debian's clusters must not hide its port. */
+  String port() throws Failure {
+    return debian != null && !configuration.equals(data) ? debian.port() : setting("port");
+  }
+
+  /** Returns PostgreSQL's system identifier. */
+  String system() throws Failure {
+    return control().getOrDefault("Database system identifier", "unknown");
   }
 
   /** Returns a setting as the configuration files have it. */
@@ -92,13 +96,15 @@ record Database(
 
   /** Returns whether it runs, or will after the next boot. */
   boolean isActive() throws Failure {
-    return (debian != null && startOf(postgres, debian).equals("auto"))
-        || !units().isEmpty()
-        || isRunning();
+    return (debian != null && debian.startsAtBoot()) || !units().isEmpty() || isRunning();
   }
 
   private List<String> units() {
-    return OtherStarters.unitsStarting(data);
+    return new Managers(data, Path.of(Arguments.DEFAULT_CONFIG))
+        .atBoot().stream()
+            .filter(Managers.Manager::isPackagedUnit)
+            .map(Managers.Manager::source)
+            .toList();
   }
 
   /** Runs SQL in the running server, as the agent would: over its socket, without a password. */
@@ -143,24 +149,28 @@ record Database(
 
   /** Keeps it from starting at boot, and then stops it. It deletes nothing. */
   void retire(Journal journal) throws Failure {
-    if (debian != null && !startOf(postgres, debian).equals("disabled")) {
-      Path file = debian.resolve("start.conf");
+    if (debian != null && !debian.start().equals("disabled")) {
+      Path file = debian.directory().resolve("start.conf");
       String comments =
           postgres.readIfPresent(file).replaceAll("(?m)^[ \\t]*[^#\\s].*\\n?", "").stripTrailing();
       postgres.write(file, (comments + "\ndisabled\n").stripLeading(), /* secret= */ false);
       journal.changed("disabled " + this + " in " + file);
     }
-    for (String unit : units()) {
+    List<String> units = new ArrayList<>(units());
+    if (debian != null && debian.isUnitEnabled()) {
+      units.add(debian.unit());
+    }
+    for (String unit : units) {
       Account.SELF.require("systemctl", "disable", unit);
       journal.changed("disabled " + unit);
     }
     if (isRunning()) {
       journal.waiting("stopping " + this);
-      if (debian != null && Account.isRoot()) {
-        // It stops the unit too, which systemd would otherwise show as failed.
-        var unused =
-            Account.SELF.run(
-                "pg_ctlcluster", Disk.name(Disk.parent(debian)), Disk.name(debian), "stop");
+      if (Account.isRoot()) {
+        // Otherwise systemd would restart the unit, or show it as failed.
+        for (String unit : debian == null ? units : List.of(debian.unit())) {
+          var unused = Account.SELF.run("systemctl", "stop", unit);
+        }
       }
       if (isRunning()) {
         postgres.require(
@@ -170,22 +180,8 @@ record Database(
     }
   }
 
-  /** Returns the shell commands that do what {@link #retire} does. */
-  String retirement() {
-    if (debian != null) {
-      return "pg_ctlcluster %s %s stop; echo disabled >%s/start.conf"
-          .formatted(Disk.name(Disk.parent(debian)), Disk.name(debian), debian);
-    }
-    return units().isEmpty()
-        ? "runuser -u %s -- %s stop -D %s"
-            .formatted(postgres.name(), programs.program("pg_ctl"), data)
-        : "systemctl disable --now " + String.join(" ", units());
-  }
-
   @Override
   public String toString() {
-    return debian == null
-        ? "the PostgreSQL in " + data
-        : "Debian's cluster " + Disk.name(Disk.parent(debian)) + "/" + Disk.name(debian);
+    return debian == null ? "the PostgreSQL in " + data : debian.toString();
   }
 }

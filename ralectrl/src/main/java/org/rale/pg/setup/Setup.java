@@ -14,6 +14,7 @@ import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.ClusterStore;
 import org.rale.pg.cluster.Key;
 import org.rale.pg.config.MembersFile;
+import org.rale.pg.others.DebianCluster;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.store.StoreChannel;
 import org.rale.ralectrl.commands.NodeConfiguration;
@@ -121,19 +122,42 @@ public final class Setup {
       Founder founder = Founder.read(raled, cluster);
       boolean founds = founder.admits(draft.get("node"), state);
       List<Installation> installations = installations(draft);
-      Survey survey =
-          new Service(draft, postgres, journal).isRunning()
-              ? Survey.ofRunning(draft, postgres)
-              : Survey.of(
-                  draft, options, postgres, installations, founds, state.get(Key.SYSTEM).value());
+      Rivals rivals = new Rivals(draft, raled, journal);
+      Survey survey;
+      if (new Service(draft, postgres, journal).isRunning()) {
+        rivals.requireNone(draft.path("data_directory"));
+        survey = Survey.ofRunning(draft, postgres);
+      } else {
+        survey =
+            Survey.of(
+                draft,
+                options,
+                postgres,
+                installations,
+                founds,
+                state.get(Key.SYSTEM).value(),
+                rivals);
+      }
+      Adoption adoption = survey.adoption();
+      Substitution substitution =
+          founds || adoption == null ? null : Substitution.of(adoption.database(), state);
       var unused = draft.settings();
       boolean certificates = choosesCertificates(draft, survey, founder, founds);
       if (draft.fresh && certificates) {
         access(draft).checkCertificates(path(options, "--certificates"));
       }
-      String question = survey.question();
+      String question = (substitution == null ? "" : substitution.question()) + survey.question();
       if (!question.isEmpty() && !arguments.yes() && agreed.add(question)) {
         terminal.confirm(question);
+        // The answer may have taken long, so everything is checked again.
+        continue;
+      }
+      if (substitution != null) {
+        if (!store.write(substitution.update())) {
+          continue;
+        }
+        journal.changed("made " + draft.get("data_directory") + " the cluster's database");
+        journal.warn(Substitution.NEXT_STEPS);
       }
       // If another set-up was faster, this server is to clone, which needs another plan.
       if (!founds || founder.claim(store, draft.get("node"), certificates)) {
@@ -226,7 +250,19 @@ public final class Setup {
     Adoption adoption = plan.survey().adoption();
     if (adoption != null) {
       adoption.warn(journal);
+      if (plan.certificates() && adoption.hasOwnTls()) {
+        journal.warn(
+            "the cluster's certificate replaces the database's own: give your clients "
+                + raled.caFile());
+      }
       adoption.carryOut(access(draft).replicationRules(), journal);
+    }
+    for (DebianCluster each : DebianCluster.all()) {
+      // If Debian has taken the database back, the agent refuses it, and says what to do.
+      if (each.has(draft.path("data_directory"))
+          && (each.start().equals("disabled") || service.isRunning())) {
+        Adoption.withdraw(each, journal);
+      }
     }
     for (Database each : plan.survey().inTheWay()) {
       each.retire(journal);

@@ -18,10 +18,12 @@ import org.rale.ralectrl.output.Failure;
  * What a set-up has to do about the databases on this machine. Making it changes only the draft.
  *
  * @param adoption null if no database is adopted
- * @param inTheWay the empty databases that hold the port
+ * @param inTheWay the databases that hold the port, and are empty or given up
  * @param version the major version of the local data; {@link Installation#NEWEST} if there are none
  */
 record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version) {
+  static final String IGNORE_LOCAL = "--ignore-local";
+  static final String REPLACE = "--replace";
 
   /**
    * @param founds whether this server makes the cluster's database
@@ -33,21 +35,28 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
       Account postgres,
       List<Installation> installations,
       boolean founds,
-      String system)
+      String system,
+      Rivals rivals)
       throws Failure {
     boolean named = options.containsKey("--adopt");
-    boolean mayOffer = draft.fresh && founds && !named && !hasDatabase(draft);
+    boolean ignoresLocal = options.containsKey(IGNORE_LOCAL);
+    boolean undecided = draft.fresh && !named && !ignoresLocal && !hasDatabase(draft);
     List<Database> packaged = Database.packaged(postgres);
     List<Database> inTheWay = new ArrayList<>();
     List<Database> used = new ArrayList<>();
+    List<Database> displaced = new ArrayList<>();
     for (Database each : packaged) {
-      if (!each.data().equals(Disk.real(draft.path("data_directory"))) && each.isActive()) {
-        boolean offered = mayOffer && (!options.containsKey("--port") || holdsPort(each, draft));
-        if (offered && !each.isEmpty()) {
-          used.add(each);
-        } else {
-          inTheWay.add(each);
-        }
+      if (each.data().equals(Disk.real(draft.path("data_directory")))) {
+        continue;
+      }
+      boolean candidate = undecided && (!options.containsKey("--port") || holdsPort(each, draft));
+      if (candidate
+          && (founds ? each.isActive() && !each.isEmpty() : each.system().equals(system))) {
+        used.add(each);
+      } else if (each.isActive()) {
+        inTheWay.add(each);
+      } else if (candidate && holdsPort(each, draft) && !each.isEmpty()) {
+        displaced.add(each);
       }
     }
     if (used.size() > 1) {
@@ -57,7 +66,11 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
           "Choose one with --adopt DIRECTORY, or make a new one with --port and a free port.");
     } else if (used.size() == 1) {
       draft.set("data_directory", used.get(0).data());
+    } else if (!displaced.isEmpty()) {
+      // Although it is stopped, its clients would take the new database for it.
+      throw hasData(displaced.get(0), draft, founds);
     }
+    rivals.requireNone(draft.path("data_directory"));
 
     Adoption adoption = null;
     int version = Installation.NEWEST;
@@ -70,10 +83,14 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
               .filter(each -> each.data().equals(data))
               .findFirst()
               .orElse(new Database(postgres, programs, data, data, null));
-      adoption = adoptionOf(local, draft, founds, system);
+      adoption = adoptionOf(local, draft, founds, system, options.containsKey(REPLACE));
       if (adoption != null) {
+        rivals.requireNone(local);
         draft.set("data_directory", data);
         draft.set("port", options.getOrDefault("--port", local.setting("port")));
+      } else if (local.debian() != null) {
+        // The settings of an adopted database are lost, for example after a purge.
+        draft.set("port", options.getOrDefault("--port", local.port()));
       }
     } else if (named) {
       throw Journal.failure(
@@ -81,7 +98,32 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
               .formatted(draft.get("data_directory"), Account.SELF.name()),
           "--adopt takes the directory that contains PG_VERSION.");
     }
-    return new Survey(adoption, holders(inTheWay, draft, adoption), version);
+    List<Database> holders = holders(inTheWay, draft, adoption);
+    for (Database each : holders) {
+      rivals.requireNone(each);
+      if (!ignoresLocal && !each.isEmpty()) {
+        throw hasData(each, draft, founds);
+      }
+    }
+    return new Survey(adoption, holders, version);
+  }
+
+  private static Failure hasData(Database database, Draft draft, boolean founds) {
+    return Journal.failure(
+        "%s uses port %s and may have data, so it is left as it is"
+            .formatted(database, draft.get("port")),
+        howToAdopt(database, founds)
+            + " To keep both, choose another --port. If you no longer need it, add "
+            + IGNORE_LOCAL
+            + ".");
+  }
+
+  private static String howToAdopt(Database database, boolean founds) {
+    return (founds
+            ? "To make it the cluster's database, run: rale-pg setup --adopt %s."
+            : "To make it the cluster's database, run \"systemctl stop rale-pg\" on the other"
+                + " servers, and then \"rale-pg setup --adopt %s --replace\" here.")
+        .formatted(database.data());
   }
 
   /** Returns the survey of a server whose agent runs, so that nothing is in its way. */
@@ -99,7 +141,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
   }
 
   private static boolean holdsPort(Database database, Draft draft) throws Failure {
-    return database.setting("port").equals(draft.get("port"));
+    return database.port().equals(draft.get("port"));
   }
 
   private static int versionOf(Path data, Account postgres) throws Failure {
@@ -118,18 +160,17 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
 
   /** Returns null if an agent has run these data for this cluster. */
   private static @Nullable Adoption adoptionOf(
-      Database local, Draft draft, boolean founds, String system) throws Failure {
+      Database local, Draft draft, boolean founds, String system, boolean replaces) throws Failure {
     boolean hadAgent = Files.exists(Service.lockFile(draft.path("data_directory")));
-    boolean belongs = system.equals(local.control().get("Database system identifier"));
-    if (hadAgent && (belongs || !draft.fresh)) {
+    boolean belongs = system.equals(local.system());
+    if (hadAgent && (belongs || (!draft.fresh && !replaces))) {
       return null;
     }
-    if (!founds && !belongs) {
+    if (!founds && !belongs && !replaces) {
       throw Journal.failure(
           "%s has a database, but another server provides that of the cluster %s"
               .formatted(local.data(), draft.get("cluster")),
-          "To clone the cluster's, leave out --adopt, or move that directory away. To keep both,"
-              + " give this one another name with --cluster.");
+          howToAdopt(local, founds) + " To keep both, give this one another name with --cluster.");
     }
     Adoption adoption = new Adoption(local);
     adoption.check(hadAgent || belongs);
@@ -142,13 +183,6 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
     List<Database> holders = new ArrayList<>();
     for (Database each : others) {
       if (holdsPort(each, draft)) {
-        if (!each.isEmpty()) {
-          throw Journal.failure(
-              "%s uses port %s and may have data, so it is left as it is"
-                  .formatted(each, draft.get("port")),
-              "Choose another port with --port, or stop it, which deletes nothing: "
-                  + each.retirement());
-        }
         holders.add(each);
       }
     }
@@ -167,18 +201,18 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
     } catch (IOException e) {
       throw Journal.failure(
           "port %d can't be used: %s".formatted(port, e.getMessage()),
-          "Stop the program that listens there, or choose another port with --port. If it is the"
-              + " PostgreSQL that you want to keep, use --adopt DIRECTORY.");
+          "If a PostgreSQL with your data listens there, leave it running, and use --adopt"
+              + " DIRECTORY. Otherwise free the port, or choose another with --port.");
     }
   }
 
   /** Returns what the user has to agree to; empty if nothing is stopped. */
-  String question() {
+  String question() throws Failure {
     StringBuilder text = new StringBuilder();
     for (Database each : inTheWay) {
       text.append(
-          "The port is held by %s, which is empty. It will be stopped and disabled.%n"
-              .formatted(each));
+          "The port is held by %s, which %s. It will be stopped and disabled.%n"
+              .formatted(each, each.isEmpty() ? "is empty" : "may have data"));
     }
     if (adoption != null) {
       text.append(

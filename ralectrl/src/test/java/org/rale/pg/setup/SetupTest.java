@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.cli.Terminal;
 import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.cluster.Entry;
+import org.rale.pg.others.DebianCluster;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 
@@ -135,7 +136,8 @@ class SetupTest {
   void adoptionMovesDebiansConfigurationOnce() throws Exception {
     Path etc = Files.createDirectories(home.resolve("etc/conf.d")).getParent();
     Path data = Files.createDirectory(home.toRealPath().resolve("data"));
-    Files.writeString(etc.resolve("postgresql.conf"), "hba_file = 'x'\n");
+    Files.writeString(
+        etc.resolve("postgresql.conf"), "hba_file = 'x'\ninclude_dir '" + etc + "/conf.d'\n");
     Files.writeString(etc.resolve("pg_hba.conf"), "clients\n");
     Files.writeString(etc.resolve("start.conf"), "# how\nauto\n");
     Files.writeString(data.resolve("pg_hba.conf"), "older\n");
@@ -144,7 +146,9 @@ class SetupTest {
         Files.writeString(home.resolve("postgres"), "#!/bin/sh\necho \"$4/pg_${2%_file}.conf\"\n");
     assertThat(program.toFile().setExecutable(true)).isTrue();
     Adoption adoption =
-        new Adoption(new Database(Account.SELF, new Installation(home, 15), data, etc, etc));
+        new Adoption(
+            new Database(
+                Account.SELF, new Installation(home, 15), data, etc, new DebianCluster(home, etc)));
 
     adoption.carryOut("standbys\n", journal);
     adoption.carryOut("standbys\n", journal);
@@ -152,7 +156,8 @@ class SetupTest {
     assertThat(data.toFile().list())
         .containsExactlyInAnyOrder(
             "conf.d", "postgresql.conf", "pg_ident.conf", "pg_hba.conf", "pg_hba.conf.~1~");
-    assertThat(data.resolve("postgresql.conf")).hasContent("#hba_file = 'x'\n");
+    assertThat(data.resolve("postgresql.conf"))
+        .hasContent("#hba_file = 'x'\ninclude_dir 'conf.d'\n");
     assertThat(data.resolve("pg_hba.conf")).hasContent("standbys\n\nclients\n");
     assertThat(data.resolve("pg_hba.conf.~1~")).hasContent("older\n");
     assertThat(etc.resolve("start.conf")).hasContent("# how\ndisabled\n");

@@ -1,0 +1,59 @@
+package org.rale.pg.others;
+
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.pg.server.host.Disk;
+
+/**
+ * A postgresql.conf with its includes. Unlike {@code postgres -C}, this also reads one that has an
+ * invalid setting, as Debian's tools do.
+ *
+ * @param files the files and directories that it consists of
+ */
+record ServerConfiguration(Set<Path> files, Map<String, String> settings) {
+  private static final int MAX_FILES = 1000;
+  private static final Pattern SETTING =
+      Pattern.compile("(?m)^[ \\t]*([\\w.]+)[ \\t=]+(?:'((?:[^'\\\\\\n]|''|\\\\.)*+)'|([^\\s#]+))");
+
+  static ServerConfiguration ofData(Path data) {
+    return of(List.of(data.resolve("postgresql.conf"), data.resolve("postgresql.auto.conf")));
+  }
+
+  static ServerConfiguration of(List<Path> files) {
+    ServerConfiguration configuration =
+        new ServerConfiguration(new LinkedHashSet<>(), new HashMap<>());
+    files.forEach(configuration::include);
+    return configuration;
+  }
+
+  private void include(Path file) {
+    if (files.size() >= MAX_FILES || !files.add(file.normalize())) {
+      return;
+    }
+    for (Matcher line = SETTING.matcher(ForeignFiles.text(file)); line.find(); ) {
+      String name = line.group(1).toLowerCase(Locale.ROOT);
+      String value = line.group(line.group(2) == null ? 3 : 2);
+      Path named = ForeignFiles.resolve(Disk.parent(file), value);
+      switch (name) {
+        case "include", "include_if_exists" -> include(named);
+        case "include_dir" -> {
+          files.add(named.normalize());
+          ForeignFiles.list(named, "[!.]*.conf").forEach(this::include);
+        }
+        default -> settings.put(name, value);
+      }
+    }
+  }
+
+  /** Returns a setting; empty if no file has it. */
+  String value(String name) {
+    return settings.getOrDefault(name, "");
+  }
+}

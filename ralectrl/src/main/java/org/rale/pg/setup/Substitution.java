@@ -1,0 +1,57 @@
+package org.rale.pg.setup;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.cluster.ClusterState;
+import org.rale.pg.cluster.Key;
+import org.rale.pg.cluster.Member;
+import org.rale.pg.cluster.Update;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The option --replace: an adopted database takes the place of the one that the cluster has.
+ *
+ * @param system the system identifier of the adopted database
+ */
+record Substitution(ClusterState state, String system) {
+  static final String NEXT_STEPS =
+      "on each other server, run \"systemctl start rale-pg\" and \"rale-pg reinit\", which keeps"
+          + " its previous data in DATA.kept-TIME";
+
+  /**
+   * Returns null if the cluster has that database already.
+   *
+   * @throws Failure if an agent still runs the previous one
+   */
+  static @Nullable Substitution of(Database database, ClusterState state) throws Failure {
+    String system = database.system();
+    if (system.equals(state.get(Key.SYSTEM).value())) {
+      return null;
+    }
+    List<String> agents =
+        state.has(Key.PRIMARY)
+            ? List.of(state.holder())
+            : state.members().stream().map(Member::name).toList();
+    if (!agents.isEmpty()) {
+      throw Journal.failure(
+          "the cluster's present database is still served by " + String.join(", ", agents),
+          "Run \"systemctl stop rale-pg\" on every other server, the primary last, and then this"
+              + " command again.");
+    }
+    if (state.has(Key.PAUSE)) {
+      throw Journal.failure(
+          "the cluster is paused, so the adopted database would not start",
+          "Run rale-pg resume on another server.");
+    }
+    return new Substitution(state, system);
+  }
+
+  String question() {
+    return "The cluster's present database (system %s) will no longer be served, nor will any rows in it.%n"
+        .formatted(state.has(Key.SYSTEM) ? state.get(Key.SYSTEM).value() : "not yet created");
+  }
+
+  Update update() {
+    return org.rale.pg.cli.Adoption.update(state, system);
+  }
+}
