@@ -136,9 +136,18 @@ public record DebianCluster(Path root, Path directory) {
             .findFirst();
   }
 
-  /** Returns the settings and files in the data directory that still depend on this directory. */
-  public List<String> dependents() {
-    return dependents(directory);
+  /** Returns the settings and files, of the server or its agent, that depend on this directory. */
+  private List<String> directoryDependents(Path agentSettings) {
+    return Stream.concat(
+            dependents(directory).stream(),
+            Stream.of(agentSettings, data().resolve("pg_hba.conf"), data().resolve("pg_ident.conf"))
+                .filter(
+                    file ->
+                        Disk.real(file).startsWith(Disk.real(directory))
+                            || ForeignFiles.text(file).contains(directory + "/"))
+                .map(Disk::name))
+        .distinct()
+        .toList();
   }
 
   private List<String> dependents(Path place) {
@@ -159,16 +168,16 @@ public record DebianCluster(Path root, Path directory) {
 
   /**
    * Returns the remaining steps that withdraw the cluster from Debian's tools. They delete nothing,
-   * and spare what the server's own configuration depends on.
+   * and spare what the server's own configuration or rale-pg.conf depends on.
    */
-  public List<Step> withdrawal() {
+  public List<Step> withdrawal(Path agentSettings) {
     Path main = directory.resolve(MAIN_FILE);
     Stream.Builder<Step> steps = Stream.builder();
     if (isKnown() && dependents(main).isEmpty()) {
       steps.add(
           step(directory, "mv -T --backup=numbered \"$1\" \"$2\"", main.toString(), main + SUFFIX));
     }
-    if (!Files.isRegularFile(directory) && dependents().isEmpty()) {
+    if (!Files.isRegularFile(directory) && directoryDependents(agentSettings).isEmpty()) {
       steps.add(
           step(
               Disk.parent(directory),
@@ -190,11 +199,11 @@ public record DebianCluster(Path root, Path directory) {
   }
 
   /** Says what is left to do, if rale-pg runs these data and the withdrawal is incomplete. */
-  public Optional<String> warning() {
+  public Optional<String> warning(Path agentSettings) {
     if (!Files.isDirectory(directory)) {
       return Optional.empty();
     }
-    List<String> dependents = dependents();
+    List<String> dependents = directoryDependents(agentSettings);
     return Optional.of(
         (isKnown()
                 ? "pg_dropcluster %s %s would delete the database".formatted(version(), name())

@@ -69,7 +69,7 @@ record Invocation(List<String> words, Map<String, String> environment, Path root
       String script, Map<String, String> environment, Path root, boolean nested) {
     List<Invocation> found = new ArrayList<>();
     Path directory = root;
-    for (String line : script.replace("\\\n", " ").split("[\\n;&|]")) {
+    for (String line : script.replaceAll("[ \\t]#.*", "").replace("\\\n", " ").split("[\\n;&|]")) {
       String expanded =
           VARIABLE
               .matcher(line)

@@ -162,27 +162,47 @@ public enum Program {
     return found;
   }
 
-  private static List<Path> supervised(Invocation command) {
-    List<Path> files = new ArrayList<>();
-    for (String name :
+  /** Returns supervisord's main file, which is the first that exists, and those it includes. */
+  private static List<Path> supervisordFiles(Invocation command) {
+    Path main =
         command
             .option("-c", "--configuration")
-            .map(List::of)
-            .orElse(
-                List.of(
-                    "supervisord.conf",
-                    "/etc/supervisord.conf",
-                    "/etc/supervisor/supervisord.conf"))) {
-      Path main = command.path(name);
-      files.add(main);
-      for (String glob : valuesAfter(text(main), "^files\\s*=\\s*")) {
-        Path included = glob.startsWith("/") ? command.path(glob) : main.resolveSibling(glob);
+            .map(command::path)
+            .or(
+                () ->
+                    Stream.of("supervisord.conf", "etc/supervisord.conf", "/etc/supervisord.conf")
+                        .map(command::path)
+                        .filter(Files::exists)
+                        .findFirst())
+            .orElse(command.path("/etc/supervisor/supervisord.conf"));
+    List<Path> files = new ArrayList<>(List.of(main));
+    for (String glob :
+        Units.script(iniText(main), "files", "").replace("%(here)s", ".").split("\\s+")) {
+      Path included =
+          glob.startsWith("/")
+              ? command.path(glob)
+              : ForeignFiles.resolve(main.resolveSibling(""), glob);
+      if (included.getParent() != null) {
         files.addAll(list(Disk.parent(included), Disk.name(included)));
       }
     }
+    return files;
+  }
+
+  /** Removes comments, and joins indented lines to the value that they continue. */
+  private static String iniText(Path file) {
+    return text(file)
+        .replaceAll("[ \\t][;#].*", "")
+        .replaceAll("\\n+[ \\t]++(?![a-z_]+[ \\t]*=)", " ");
+  }
+
+  private static List<Path> supervised(Invocation command) {
     List<Path> found = new ArrayList<>();
-    for (Path file : files) {
-      for (String section : text(file).split("(?m)^\\[")) {
+    for (Path file : supervisordFiles(command)) {
+      for (String section : iniText(file).split("(?m)^\\[")) {
+        if (Units.script(section, "autostart", "").strip().matches("(?i)false|no|off|0")) {
+          continue; // If it was started by hand, its own process is found.
+        }
         String script =
             Units.script(section, "environment", "").replace(',', ' ')
                 + Units.script(section, "directory", "cd ")

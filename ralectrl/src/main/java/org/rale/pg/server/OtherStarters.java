@@ -113,7 +113,7 @@ final class OtherStarters {
         withdraw(each);
       }
       if (ours && each.isKnown()) {
-        each.warning().ifPresent(warnings::add);
+        each.warning(host.settings().file()).ifPresent(warnings::add);
       } else if (ours || each.port().equals(Integer.toString(host.settings().address().port()))) {
         each.ignoredEdit(data)
             .ifPresent(
@@ -132,7 +132,7 @@ final class OtherStarters {
             .ignoredEdit(data)
             .map(file -> ", and the last edit of " + file + " had no effect")
             .orElse("");
-    for (DebianCluster.Step step : cluster.withdrawal()) {
+    for (DebianCluster.Step step : cluster.withdrawal(host.settings().file())) {
       if (!Files.isWritable(step.directory())
           || !new Runner(host).run(30, step.command().toArray(String[]::new)).succeeded()) {
         break;

@@ -156,8 +156,8 @@ record Adoption(Database database) {
   }
 
   /** Takes a cluster away from Debian's tools, which would show it as down, and could delete it. */
-  static void withdraw(DebianCluster cluster, Journal journal) throws Failure {
-    List<DebianCluster.Step> steps = cluster.withdrawal();
+  static void withdraw(DebianCluster cluster, Path agentSettings, Journal journal) throws Failure {
+    List<DebianCluster.Step> steps = cluster.withdrawal(agentSettings);
     for (DebianCluster.Step step : steps) {
       Account.owning(step.directory()).require(step.command().toArray(String[]::new));
     }
@@ -166,7 +166,7 @@ record Adoption(Database database) {
           "withdrew %s from Debian's tools; its configuration is now in %s"
               .formatted(cluster, cluster.data()));
     }
-    cluster.warning().ifPresent(journal::warn);
+    cluster.warning(agentSettings).ifPresent(journal::warn);
     for (String unit : cluster.backupUnits()) {
       journal.warn(unit + " no longer works: disable it, and back up as OPERATIONS.md describes");
     }

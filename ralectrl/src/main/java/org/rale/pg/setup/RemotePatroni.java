@@ -35,7 +35,7 @@ record RemotePatroni(Database database, LocalRaled raled) {
         union select sender_host from pg_stat_wal_receiver where sender_host !~ '^[/@]'
       """;
 
-  private record Api(String host, int port, boolean tls) {}
+  record Api(String host, int port, boolean tls) {}
 
   /** Returns the addresses at which it answers. */
   List<String> running() throws Failure {
@@ -83,7 +83,7 @@ record RemotePatroni(Database database, LocalRaled raled) {
   }
 
   /** An agent may have taken over the port, but its reply lacks the system identifier. */
-  private static boolean answers(Api api, String system) {
+  static boolean answers(Api api, String system) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(api.host, api.port), TIMEOUT_MS);
       if (api.tls) {

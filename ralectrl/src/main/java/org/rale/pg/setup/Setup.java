@@ -261,7 +261,7 @@ public final class Setup {
       // If Debian has taken the database back, the agent refuses it, and says what to do.
       if (each.has(draft.path("data_directory"))
           && (each.start().equals("disabled") || service.isRunning())) {
-        Adoption.withdraw(each, journal);
+        Adoption.withdraw(each, draft.file, journal);
       }
     }
     for (Database each : plan.survey().inTheWay()) {

@@ -178,17 +178,18 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
   }
 
   /** Returns the databases that hold the port, and fails unless it is free without them. */
-  private static List<Database> holders(
-      List<Database> others, Draft draft, @Nullable Adoption adoption) throws Failure {
+  static List<Database> holders(List<Database> others, Draft draft, @Nullable Adoption adoption)
+      throws Failure {
     List<Database> holders = new ArrayList<>();
+    boolean explained =
+        adoption != null ? holdsPort(adoption.database(), draft) : hasDatabase(draft);
     for (Database each : others) {
       if (holdsPort(each, draft)) {
         holders.add(each);
+        // It may be down because a database that no package created has taken its port.
+        explained |= each.isRunning();
       }
     }
-    boolean explained =
-        !holders.isEmpty()
-            || (adoption != null ? holdsPort(adoption.database(), draft) : hasDatabase(draft));
     if (!explained) {
       requireFree(draft.settings().address().port());
     }

@@ -14,6 +14,7 @@ class DebianClusterTest {
   @TempDir Path root;
   private Path etc;
   private Path data;
+  private Path settings;
   private DebianCluster cluster;
 
   @BeforeEach
@@ -23,12 +24,13 @@ class DebianClusterTest {
     Files.writeString(etc.resolve("postgresql.conf"), "tpyo = 1\ninclude 'place.conf'\n");
     Files.writeString(etc.resolve("place.conf"), "data_directory = '" + data + "'\n");
     Files.writeString(etc.resolve("start.conf"), "disabled\n");
+    settings = root.resolve("rale-pg.conf");
     cluster = new DebianCluster(root, etc);
   }
 
   private void withdraw(String configuration) throws Exception {
     Files.writeString(data.resolve("postgresql.conf"), configuration);
-    for (DebianCluster.Step step : cluster.withdrawal()) {
+    for (DebianCluster.Step step : cluster.withdrawal(settings)) {
       assertThat(new ProcessBuilder(step.command()).start().waitFor()).isZero();
     }
   }
@@ -38,7 +40,7 @@ class DebianClusterTest {
     withdraw("#hba_file = '" + etc + "/pg_hba.conf'");
 
     assertThat(etc).content().contains(cluster.data().toString());
-    assertThat(cluster.withdrawal()).isEmpty();
+    assertThat(cluster.withdrawal(settings)).isEmpty();
     assertThat(DebianCluster.all(root)).containsExactly(cluster);
     assertThat(cluster.has(data)).isTrue();
   }
@@ -48,7 +50,7 @@ class DebianClusterTest {
     withdraw("ssl_key_file = '" + etc + "/server.key'");
 
     assertThat(cluster.isKnown()).isFalse();
-    assertThat(cluster.warning().orElseThrow()).contains("ssl_key_file");
+    assertThat(cluster.warning(settings).orElseThrow()).contains("ssl_key_file");
     assertThat(cluster.ignoredEdit(data)).isEmpty();
     Path rules = Files.createFile(etc.resolve("pg_hba.conf"));
     Files.setLastModifiedTime(rules, FileTime.fromMillis(rules.toFile().lastModified() + 5000));
@@ -59,9 +61,24 @@ class DebianClusterTest {
   }
 
   @Test
+  void theAgentsFilesStay() throws Exception {
+    Path passfile = Files.createFile(etc.resolve("pgpass"));
+    Files.writeString(settings, "passfile = " + passfile);
+    withdraw("");
+
+    assertThat(passfile).exists();
+    assertThat(cluster.isKnown()).isFalse();
+    assertThat(cluster.warning(settings).orElseThrow()).contains("rale-pg.conf");
+
+    settings = Files.createFile(etc.resolve("rale-pg.conf"));
+    withdraw("");
+    assertThat(settings).exists();
+  }
+
+  @Test
   void anIncludedMainFileStays() throws Exception {
     withdraw("include '" + etc + "/postgresql.conf'");
 
-    assertThat(cluster.warning().orElseThrow()).contains("pg_dropcluster 15 main");
+    assertThat(cluster.warning(settings).orElseThrow()).contains("pg_dropcluster 15 main");
   }
 }

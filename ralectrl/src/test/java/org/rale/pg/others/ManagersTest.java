@@ -68,6 +68,25 @@ class ManagersTest {
     assertThat(others.atBoot()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          1 | a/*.ini b/*.ini | true
+          1 | a/*.ini~  %(here)s/b/*.ini | true
+          0 | a/*.ini ; b/*.ini | true
+          0 | b/*.ini | False ; replaced by rale-pg
+          """)
+  void readsWhatSupervisordIncludes(int found, String files, String autostart) throws IOException {
+    write("etc/supervisor/supervisord.conf", "[include]~files = " + files);
+    write(
+        "etc/supervisor/b/db.ini", "[program:db]~command=postgres~  -D /db~autostart=" + autostart);
+    run("supervisord");
+
+    assertThat(ours.running()).hasSize(found);
+  }
+
   @Test
   void patroniIsSuspectUntilItsDataDirectoryIsKnown() throws IOException {
     run("patroni /deleted.yml");
@@ -122,5 +141,8 @@ class ManagersTest {
 
     assertThat(ours.atBoot()).hasSize(1);
     assertThat(others.atBoot()).isEmpty();
+
+    write(file, line.replace(" postgres -D", " true # postgres -D"));
+    assertThat(ours.atBoot()).isEmpty();
   }
 }

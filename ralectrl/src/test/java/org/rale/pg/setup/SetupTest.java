@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,6 +163,25 @@ class SetupTest {
     assertThat(data.resolve("pg_hba.conf")).hasContent("standbys\n\nclients\n");
     assertThat(data.resolve("pg_hba.conf.~1~")).hasContent("older\n");
     assertThat(etc.resolve("start.conf")).hasContent("# how\ndisabled\n");
+  }
+
+  @Test
+  void aStoppedClusterDoesNotHideTheServerOnItsPort() throws Exception {
+    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String port = Integer.toString(other.getLocalPort());
+      Files.writeString(home.resolve("postgresql.conf"), "port = " + port);
+      Database stopped =
+          new Database(
+              Account.SELF,
+              new Installation(home, 15),
+              home.resolve("empty"),
+              home,
+              new DebianCluster(home, home));
+      Draft draft = draft(Map.of("--port", port, "--directory", home.toString()));
+
+      assertThatThrownBy(() -> Survey.holders(List.of(stopped), draft, null))
+          .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.hint()).contains("--adopt"));
+    }
   }
 
   @Test
