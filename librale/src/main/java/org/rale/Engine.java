@@ -15,6 +15,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.DiskTask;
+import org.rale.clusterdb.FileLostException;
 import org.rale.loop.DiskThread;
 import org.rale.loop.Inbox;
 import org.rale.loop.Ticker;
@@ -333,6 +334,10 @@ final class Engine {
     return ended;
   }
 
+  @Nullable Throwable failure() {
+    return failure;
+  }
+
   boolean isStopped() {
     return stopped;
   }
@@ -356,7 +361,11 @@ final class Engine {
   private void fail(Throwable e) {
     if (failure == null) {
       failure = e;
-      LOG.error("node {} stops at once: {}", nodeId, e.toString(), e);
+      if (e instanceof FileLostException) {
+        LOG.error("node {} stops, and tries to save its data: {}", nodeId, e.getMessage());
+      } else {
+        LOG.error("node {} stops at once: {}", nodeId, e.toString(), e);
+      }
     }
     inbox.wake();
   }

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.FileLostException;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.Opening;
 import org.rale.protocol.CommandParser;
@@ -285,6 +286,7 @@ public final class Rale implements AutoCloseable {
    *
    * Does nothing if the node has already ended.
    *
+   * @throws FileLostException as for {@link #close}
    * @throws IllegalStateException if the node fails meanwhile; steps 2 and 3 are done all the same
    */
   public void finit() throws InterruptedException, IOException {
@@ -319,6 +321,8 @@ public final class Rale implements AutoCloseable {
    * Requests that still have no reply get UNKNOWN_OUTCOME. If the disk hangs, this gives up after a
    * second, and the directory stays locked.
    *
+   * @throws FileLostException if cluster.db was removed or changed while the node ran. This call
+   *     has then tried to save the node's data, and the message says where
    * @throws IOException if the data directory can't be closed
    */
   @Override
@@ -335,6 +339,9 @@ public final class Rale implements AutoCloseable {
     // overwrite the file of the directory's next owner.
     if (!engine.isStopped() && engine.stop(patienceMs + 1000)) {
       storage.close();
+      if (engine.failure() instanceof FileLostException loss) {
+        throw engine.ask(Replica::salvage).save(loss, config.dataDirectory(), new SecureRandom());
+      }
     }
   }
 }

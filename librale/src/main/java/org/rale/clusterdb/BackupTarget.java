@@ -56,7 +56,7 @@ final class BackupTarget implements Storage {
       throw new IOException("file \"" + path + "\" is being written by another backup");
     }
     writing = channel;
-    return new FileStorage.File(path, channel);
+    return new ChannelFile(path, channel);
   }
 
   private static boolean lock(FileChannel channel) throws IOException {

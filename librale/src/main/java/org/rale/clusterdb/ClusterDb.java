@@ -3,10 +3,10 @@ package org.rale.clusterdb;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.FrozenStore;
-import org.rale.dstore.ImagePieces;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.SnapshotMeta;
@@ -32,7 +32,6 @@ import org.rale.wire.Identity;
  * what is in the file.
  */
 public final class ClusterDb implements Closeable {
-  private static final long INSTALL_STEP_BYTES = 1 << 20;
 
   private final Storage storage;
   private final RandomGenerator random;
@@ -215,6 +214,19 @@ public final class ClusterDb implements Closeable {
     return true;
   }
 
+  /**
+   * Checks that the next start would find the file as it was written. Unlike the other methods,
+   * this may be called after a failure, to learn its cause.
+   *
+   * @throws FileLostException if another program has removed or changed the file
+   */
+  public void verify() throws IOException {
+    Optional<String> change = storage.outsideChange(Layout.FILE);
+    if (change.isPresent()) {
+      throw new FileLostException(change.get(), /* restartable= */ false);
+    }
+  }
+
   /** Closes the file without a sync: what was not durable before stays so. */
   @Override
   public void close() throws IOException {
@@ -301,13 +313,7 @@ public final class ClusterDb implements Closeable {
         identity,
         meta,
         new EntryPositions(meta.index() + 1),
-        rewrite -> {
-          rewrite.beginSnapshot(meta, state);
-          ImagePieces pieces = store.image(Layout.PIECE_BYTES);
-          while (!rewrite.writePieces(pieces, INSTALL_STEP_BYTES)) {
-            rewrite.syncSometimes();
-          }
-        });
+        rewrite -> rewrite.writeSnapshot(meta, state, store));
   }
 
   /** Writes the content of a new file. */

@@ -24,7 +24,9 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.rale.owner.Root;
 
@@ -54,11 +56,8 @@ public final class FileStorage implements Storage {
    */
   private final FileChannel directoryChannel;
 
-  /**
-   * The file that was last opened under each name, so that its error messages show its new path
-   * after a rename.
-   */
-  private final Map<String, File> files = new HashMap<>();
+  /** The file that was last opened under each name. */
+  private final Map<String, GuardedFile> files = new HashMap<>();
 
   private FileStorage(
       Path directory, Path key, FileChannel lockChannel, FileChannel directoryChannel) {
@@ -69,11 +68,24 @@ public final class FileStorage implements Storage {
   }
 
   /**
-   * Locks the directory. Creates it if it is missing, with access for this user only.
+   * Locks the directory. Creates it if it is missing, with access for this user only. Puts a {@link
+   * Salvage} in the place of a missing cluster.db.
    *
-   * @throws ClusterDbException if another process or this one already uses the directory
+   * @throws ClusterDbException if another process or this one already uses the directory, or if it
+   *     has both of these files
    */
   public static FileStorage open(Path directory) throws IOException, ClusterDbException {
+    FileStorage storage = lockDirectory(directory);
+    try {
+      Salvage.putInPlace(storage);
+      return storage;
+    } catch (Throwable e) {
+      storage.close();
+      throw e;
+    }
+  }
+
+  private static FileStorage lockDirectory(Path directory) throws IOException, ClusterDbException {
     try {
       createDirectories(directory.toAbsolutePath());
     } catch (IOException e) {
@@ -162,7 +174,7 @@ public final class FileStorage implements Storage {
         throw new FileSystemException(
             path.toString(), null, found.isDirectory() ? "Is a directory" : "Not a regular file");
       }
-      return new File(path, Root.open(path));
+      return new ChannelFile(path, Root.open(path));
     } catch (IOException e) {
       throw failed("open file", path, e);
     }
@@ -186,18 +198,37 @@ public final class FileStorage implements Storage {
   @Override
   public StorageFile open(String name, boolean create) throws IOException {
     Path path = directory.resolve(name);
-    File file = new File(path, openChannel(path, create));
-    files.put(name, file);
-    return file;
+    ChannelFile opened = new ChannelFile(path, openChannel(path, create));
+    try {
+      GuardedFile file = new GuardedFile(opened);
+      files.put(name, file);
+      return file;
+    } catch (IOException e) {
+      opened.close();
+      throw failed("examine file", path, e);
+    }
+  }
+
+  @Override
+  public Optional<String> outsideChange(String name) throws IOException {
+    GuardedFile file = files.get(name);
+    return Optional.ofNullable(file == null ? null : file.outsideChange());
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
+    // Neither publish a damaged file, nor destroy one that somebody else has put there.
+    for (String name : List.of(from, to)) {
+      GuardedFile file = files.get(name);
+      if (file != null) {
+        file.requireUnchanged();
+      }
+    }
     try {
       Files.move(directory.resolve(from), directory.resolve(to), StandardCopyOption.ATOMIC_MOVE);
-      File moved = files.remove(from);
+      GuardedFile moved = files.remove(from);
       if (moved != null) {
-        moved.path = directory.resolve(to);
+        moved.renamedTo(directory.resolve(to));
         files.put(to, moved);
       }
     } catch (IOException e) {
@@ -302,7 +333,7 @@ public final class FileStorage implements Storage {
    * Returns a LackException if the system lacks space, descriptors or memory, so that the call can
    * be tried again, and otherwise a plain IOException.
    */
-  private static IOException lacking(String action, Path path, IOException cause) {
+  static IOException lacking(String action, Path path, IOException cause) {
     IOException failure = failed(action, path, cause);
     String words = String.valueOf(failure.getMessage());
     return Lack.toldBy(words)
@@ -326,82 +357,5 @@ public final class FileStorage implements Storage {
       reason = e.getReason();
     }
     return new IOException("could not " + action + " \"" + path + "\": " + reason, cause);
-  }
-
-  static final class File implements StorageFile {
-    private Path path;
-    private final FileChannel channel;
-    private boolean truncated;
-
-    File(Path path, FileChannel channel) {
-      this.path = path;
-      this.channel = channel;
-    }
-
-    @Override
-    public long size() throws IOException {
-      return channel.size();
-    }
-
-    @Override
-    public int read(long position, ByteBuffer target) throws IOException {
-      int before = target.position();
-      try {
-        long at = position;
-        while (target.hasRemaining()) {
-          int count = channel.read(target, at);
-          if (count < 0) {
-            break;
-          }
-          at += count;
-        }
-      } catch (IOException e) {
-        throw failed("read at byte " + position + " of file", path, e);
-      }
-      return target.position() - before;
-    }
-
-    @Override
-    public void write(long position, ByteBuffer source) throws IOException {
-      try {
-        long at = position;
-        while (source.hasRemaining()) {
-          at += channel.write(source, at);
-        }
-      } catch (IOException e) {
-        throw lacking("write at byte " + position + " of file", path, e);
-      }
-    }
-
-    @Override
-    public void truncate(long size) throws IOException {
-      try {
-        channel.truncate(size);
-        truncated = true;
-      } catch (IOException e) {
-        throw failed("truncate to " + size + " bytes file", path, e);
-      }
-    }
-
-    /**
-     * Makes the written data durable. force(false) is fdatasync, which also stores the new length
-     * of a file that has grown, but omits time stamps and so saves a write to the file system's
-     * journal. Whether it covers a file that has shrunk is less clear. That is rare, so fsync is
-     * used then.
-     */
-    @Override
-    public void sync() throws IOException {
-      try {
-        channel.force(truncated);
-        truncated = false;
-      } catch (IOException e) {
-        throw failed("sync file", path, e);
-      }
-    }
-
-    @Override
-    public void close() throws IOException {
-      channel.close();
-    }
   }
 }

@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.DStore;
-import org.rale.dstore.ImagePieces;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Member;
@@ -31,7 +30,6 @@ import org.rale.wire.Identity;
  * </ul>
  */
 public final class NewCluster {
-  private static final long STEP_BYTES = 1 << 20;
 
   /**
    * The data that the new cluster begins with.
@@ -120,7 +118,7 @@ public final class NewCluster {
     try (ClusterDbFile file =
         opened == null
             ? ClusterDbFile.open(path)
-            : ClusterDbFile.open(new FileStorage.File(path, opened), path.toString())) {
+            : ClusterDbFile.open(new ChannelFile(path, opened), path.toString())) {
       if (!file.isBackup()) {
         throw ClusterDbException.refused(
             path.toString(),
@@ -196,13 +194,10 @@ public final class NewCluster {
             identity.incarnation(),
             /* voter= */ true);
     Rewrite rewrite = Rewrite.begin(storage, identity, random.nextLong());
-    rewrite.beginSnapshot(
+    rewrite.writeSnapshot(
         new SnapshotMeta(source.index(), source.term(), new Membership(List.of(member))),
-        new HardState(Math.max(source.term(), source.currentTerm()) + 1, 0));
-    ImagePieces pieces = source.table().freeze().image(Layout.PIECE_BYTES);
-    while (!rewrite.writePieces(pieces, STEP_BYTES)) {
-      rewrite.syncSometimes();
-    }
+        new HardState(Math.max(source.term(), source.currentTerm()) + 1, 0),
+        source.table().freeze());
     rewrite.seal().file().close();
     return identity;
   }

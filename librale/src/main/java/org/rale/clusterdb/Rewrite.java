@@ -1,6 +1,7 @@
 package org.rale.clusterdb;
 
 import java.io.IOException;
+import org.rale.dstore.FrozenStore;
 import org.rale.dstore.ImagePieces;
 import org.rale.raft.HardState;
 import org.rale.raft.SnapshotMeta;
@@ -23,6 +24,7 @@ import org.rale.wire.Identity;
  */
 final class Rewrite {
   private static final long SYNC_BYTES = 4 << 20;
+  private static final long STEP_BYTES = 1 << 20;
 
   private final Storage storage;
   private final Identity identity;
@@ -54,6 +56,15 @@ final class Rewrite {
 
   FrameWriter writer() {
     return writer;
+  }
+
+  /** Writes the whole first batch. */
+  void writeSnapshot(SnapshotMeta meta, HardState hardState, FrozenStore table) throws IOException {
+    beginSnapshot(meta, hardState);
+    ImagePieces pieces = table.image(Layout.PIECE_BYTES);
+    while (!writePieces(pieces, STEP_BYTES)) {
+      syncSometimes();
+    }
   }
 
   /** Begins the first batch, which holds the snapshot. */

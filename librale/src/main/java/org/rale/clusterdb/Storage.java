@@ -3,6 +3,7 @@ package org.rale.clusterdb;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * The directory of cluster.db, with just the operations that are needed. It promises no more than a
@@ -26,6 +27,14 @@ public interface Storage extends Closeable {
   void delete(String name) throws IOException;
 
   void syncDirectory() throws IOException;
+
+  /**
+   * Returns a message if another program has deleted, moved, replaced or overwritten the file that
+   * is open under this name.
+   */
+  default Optional<String> outsideChange(String name) throws IOException {
+    return Optional.empty();
+  }
 
   /** Returns the path of the file, for messages. */
   String describe(String name);

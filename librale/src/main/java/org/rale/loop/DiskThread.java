@@ -1,5 +1,6 @@
 package org.rale.loop;
 
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -7,6 +8,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.rale.clusterdb.ClusterDb;
+import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.DiskTask;
 
 /**
@@ -21,6 +23,9 @@ import org.rale.clusterdb.DiskTask;
 public final class DiskThread implements AutoCloseable {
   /** The pause between two attempts to write to a full disk. */
   private static final long FULL_PAUSE_NANOS = 500_000_000;
+
+  /** How often an idle node checks that it still has its file (S-21). */
+  private static final long IDLE_CHECK_NANOS = 1_000_000_000;
 
   private final ClusterDb db;
   private final DiskWork work;
@@ -102,20 +107,33 @@ public final class DiskThread implements AutoCloseable {
 
   private void run() {
     try (db) {
-      List<DiskTask> next = take();
-      while (!next.isEmpty() || !isOver()) {
-        if (!next.isEmpty() && next.get(0) instanceof DiskTask.Write) {
-          reports.begin();
-        }
-        if (work.perform(next)) {
-          fileBytes = db.bytes();
-          next = take();
-        } else if (awaitClose(FULL_PAUSE_NANOS)) {
-          return;
-        }
+      try {
+        performAll();
+      } catch (IOException | ClusterDbException e) {
+        // If the file was lost, that is the cause to report.
+        db.verify();
+        throw e;
       }
+      db.verify();
     } catch (Throwable e) {
       failed.accept(e);
+    }
+  }
+
+  private void performAll() throws IOException, ClusterDbException, InterruptedException {
+    List<DiskTask> next = take();
+    while (!next.isEmpty() || !isOver()) {
+      if (next.isEmpty()) {
+        db.verify();
+      } else if (next.get(0) instanceof DiskTask.Write) {
+        reports.begin();
+      }
+      if (work.perform(next)) {
+        fileBytes = db.bytes();
+        next = take();
+      } else if (awaitClose(FULL_PAUSE_NANOS)) {
+        return;
+      }
     }
   }
 
@@ -147,12 +165,16 @@ public final class DiskThread implements AutoCloseable {
     }
   }
 
-  /** Waits for the next tasks. Returns none if the thread should end or continue a compaction. */
-  private List<DiskTask> take() {
+  /**
+   * Waits for the next tasks. Returns none if the thread should end, continue a compaction, or
+   * check the file.
+   */
+  private List<DiskTask> take() throws InterruptedException {
     lock.lock();
     try {
-      while (tasks.isEmpty() && !closing && !work.compacting()) {
-        changed.awaitUninterruptibly();
+      long left = IDLE_CHECK_NANOS;
+      while (tasks.isEmpty() && !closing && !work.compacting() && left > 0) {
+        left = changed.awaitNanos(left);
       }
       return DiskWork.take(tasks);
     } finally {

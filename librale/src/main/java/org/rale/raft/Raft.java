@@ -174,6 +174,11 @@ public final class Raft {
     return core.unappliedBytes();
   }
 
+  /** Returns the entries that {@link #unappliedBytes} counts. */
+  public List<Entry> unappliedEntries() {
+    return core.log.slice(core.applied() + 1, Long.MAX_VALUE);
+  }
+
   public RaftStatus status() {
     Leading leading = roles.leading();
     return new RaftStatus(

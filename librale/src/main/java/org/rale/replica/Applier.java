@@ -87,6 +87,29 @@ final class Applier {
     return interrupted || !held.isEmpty();
   }
 
+  /** Brings the table up to Raft's applied index without telling anyone. The node has stopped. */
+  void finishSilently() {
+    DStore store = context.store();
+    for (Entry entry : held) {
+      if (entry.index() > store.appliedIndex()) {
+        try {
+          if (entry.payload() instanceof Payload.Command command) {
+            store.apply(entry.index(), command.bytes());
+          } else {
+            store.skip(entry.index());
+          }
+        } catch (MalformedException e) {
+          throw notACommand(entry, e);
+        }
+      }
+    }
+  }
+
+  private static IllegalStateException notACommand(Entry entry, MalformedException cause) {
+    return new IllegalStateException(
+        "entry " + entry.index() + " is no command: " + cause.getMessage(), cause);
+  }
+
   /** How many bytes of entries this turn may still apply. */
   long bytesLeft() {
     return isBehind() ? 0 : bytesLeft;
@@ -119,8 +142,7 @@ final class Applier {
         proposals.applied(operation, entry, outcome);
       } catch (MalformedException e) {
         // Every node has this entry. One that can't apply it would differ from the others for good.
-        throw new IllegalStateException(
-            "entry " + entry.index() + " is no command: " + e.getMessage(), e);
+        throw notACommand(entry, e);
       }
     } else {
       context.store().skip(entry.index());

@@ -11,6 +11,7 @@ import org.rale.clusterdb.Batch;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
 import org.rale.clusterdb.Recovered;
+import org.rale.clusterdb.Salvage;
 import org.rale.dstore.DStore;
 import org.rale.raft.Effect;
 import org.rale.raft.Event;
@@ -266,6 +267,12 @@ public final class Replica {
   /** Whether a node that is shutting down has handed over everything and may end. */
   public boolean mayEnd() {
     return shutdown.mayEnd();
+  }
+
+  /** Returns the state to save after cluster.db was lost. No turn may follow. */
+  public Salvage salvage() {
+    applier.finishSilently();
+    return snapshots.salvage();
   }
 
   private void tick() {

@@ -35,7 +35,8 @@ class AppendAllocationTest {
         long after = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
         least = Math.min(least, after - before);
       }
-      assertThat(least).isLessThan(ENTRIES);
+      // The check before each write of 256 KiB allocates a few hundred bytes.
+      assertThat(least).isLessThan(4L * ENTRIES);
     }
   }
 }

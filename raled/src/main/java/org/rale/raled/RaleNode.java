@@ -1,5 +1,6 @@
 package org.rale.raled;
 
+import org.rale.clusterdb.FileLostException;
 import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -385,12 +386,11 @@ public final class RaleNode implements Node {
     Network net = network;
     Rale node = rale;
     if (net != null && node != null) {
-      end(net, node);
-    }
+      try { end(net, node); } catch (FileLostException e) { log.error("{}", e.getMessage()); return e.isRestartable() ? ExitCode.FAILED : ExitCode.BAD_DATA; } }
     return failed ? ExitCode.FAILED : ExitCode.OK;
   }
 
-  private void end(Network net, Rale node) throws InterruptedException {
+  private void end(Network net, Rale node) throws InterruptedException, FileLostException {
     try {
       HttpServices server = http;
       if (server != null) {
@@ -407,7 +407,8 @@ public final class RaleNode implements Node {
       } else {
         node.close();
       }
-    } catch (IOException e) {
+    } catch (FileLostException e) { throw e;
+} catch (IOException e) {
       // Everything that was acknowledged has already been synced, so a failed close loses nothing.
       log.warn("cluster.db was not closed cleanly: {}", e.toString());
     } finally {

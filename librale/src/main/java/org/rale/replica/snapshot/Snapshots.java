@@ -10,15 +10,18 @@ import org.rale.bytes.MalformedException;
 import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
 import org.rale.clusterdb.Recovered;
+import org.rale.clusterdb.Salvage;
 import org.rale.dstore.DStore;
 import org.rale.dstore.FrozenStore;
 import org.rale.raft.Effect;
 import org.rale.raft.Entry;
 import org.rale.raft.Event;
+import org.rale.raft.HardState;
 import org.rale.raft.Input;
 import org.rale.raft.Message;
 import org.rale.raft.Message.SnapshotPiece;
 import org.rale.raft.Payload;
+import org.rale.raft.RaftStatus;
 import org.rale.raft.SnapshotMeta;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.node.PeerFormats;
@@ -97,6 +100,17 @@ public final class Snapshots {
     } else {
       throw new IllegalStateException("nobody handles " + effect);
     }
+  }
+
+  /** Returns what a new cluster.db must hold. The table must be at Raft's applied index. */
+  public Salvage salvage() {
+    RaftStatus raft = context.raft().status();
+    return new Salvage(
+        context.identity(),
+        new HardState(raft.term(), raft.votedFor()),
+        context.meta(),
+        context.store().freeze(formats.storesHistory()),
+        context.raft().unappliedEntries());
   }
 
   public long snapshotIndex() {

@@ -1,5 +1,6 @@
 package org.rale.raled.startup;
 
+import org.rale.clusterdb.Salvage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
@@ -175,6 +176,8 @@ public final class Preflight {
 
   private @Nullable String dataDirectory() throws StartException {
     requireOwnData(config);
+Path file = config.dataDirectory().resolve("cluster.db");
+if (Files.exists(file, NOFOLLOW_LINKS) && Files.exists(file.resolveSibling(Salvage.FILE), NOFOLLOW_LINKS)) { return StartException.describe(Salvage.conflict(file.toString())); }
     return DirectoryCheck.problem(
         config.dataDirectory(), List.of("cluster.db", "cluster.db.new", FileStorage.LOCK_FILE));
   }

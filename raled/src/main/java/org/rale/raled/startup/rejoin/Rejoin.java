@@ -135,7 +135,7 @@ public final class Rejoin {
       }
       return mustEnter;
     } catch (ClusterDbException e) {
-      // Only a failed lock gets here: a damaged file is a reason to rejoin, not an error.
+      // The directory was refused. A damaged file is a reason to rejoin, not an error.
       throw new StartException(ExitCode.FAILED, StartException.describe(e), e);
     } catch (IOException e) {
       throw new StartException(

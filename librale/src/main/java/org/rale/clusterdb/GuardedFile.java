@@ -1,0 +1,174 @@
+package org.rale.clusterdb;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file that refuses writes once another program has removed or changed it (S-21). The kernel
+ * reports no error then: writes and syncs of a deleted file succeed.
+ *
+ * <p>A copy that is written over the file keeps its inode, and often its length, because the file
+ * is extended in advance. So samples of the content are compared too: another file has another salt
+ * in its first bytes, and an earlier copy of this one lacks the latest writes. The modification
+ * time would not do, since it is coarse and each write of this process resets it.
+ */
+final class GuardedFile implements Storage.StorageFile {
+  /** Covers the fields of the header, or an end mark. */
+  private static final int SAMPLE_BYTES = 48;
+
+  /** A copy may arrive between a check and its write. Then only the write before is missing. */
+  private static final int SAMPLED_WRITES = 2;
+
+  private static final ByteBuffer ZEROS = ByteBuffer.allocate(SAMPLE_BYTES).asReadOnlyBuffer();
+
+  private record Sample(long position, ByteBuffer bytes) {
+    boolean overlaps(long from, long to) {
+      return position < to && from < position + bytes.remaining();
+    }
+  }
+
+  private final ChannelFile file;
+  private final @Nullable Object inode;
+  private final Deque<Sample> latestWrites = new ArrayDeque<>();
+  private final ByteBuffer scratch = ByteBuffer.allocateDirect(SAMPLE_BYTES);
+  private Sample head;
+  private long size;
+  private @Nullable String change;
+
+  GuardedFile(ChannelFile file) throws IOException {
+    this.file = file;
+    this.inode = attributes().fileKey();
+    this.size = file.size();
+    this.head = readHead();
+  }
+
+  void renamedTo(Path path) {
+    file.renamedTo(path);
+  }
+
+  /**
+   * Returns a message if the file is not as this process left it, and from then on always the same
+   * one. Returns null if it is, or if it was closed before any change was seen.
+   */
+  @Nullable String outsideChange() throws IOException {
+    String found = change == null && file.isOpen() ? examine() : null;
+    if (found != null) {
+      change = "file \"" + file.path() + "\" was " + found + " while it was in use";
+    }
+    return change;
+  }
+
+  void requireUnchanged() throws IOException {
+    String found = outsideChange();
+    if (found != null) {
+      throw new IOException(found);
+    }
+  }
+
+  private @Nullable String examine() throws IOException {
+    long length;
+    try {
+      BasicFileAttributes found = attributes();
+      if (!Objects.equals(found.fileKey(), inode)) {
+        return "replaced";
+      }
+      length = found.size();
+    } catch (NoSuchFileException e) {
+      return "deleted or moved";
+    } catch (AccessDeniedException e) {
+      // Wrong permissions lose no data, and a start would report them.
+      length = file.size();
+    } catch (IOException e) {
+      return "made unreachable (" + e.getMessage() + ")";
+    }
+    boolean intact = length == size && holds(head);
+    for (Sample sample : latestWrites) {
+      intact = intact && holds(sample);
+    }
+    return intact ? null : "truncated or overwritten";
+  }
+
+  private BasicFileAttributes attributes() throws IOException {
+    return Files.readAttributes(file.path(), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  private boolean holds(Sample sample) throws IOException {
+    file.read(sample.position(), scratch.clear().limit(sample.bytes().remaining()));
+    return scratch.flip().equals(sample.bytes());
+  }
+
+  private Sample readHead() throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(SAMPLE_BYTES);
+    file.read(0, bytes);
+    return new Sample(0, bytes.flip());
+  }
+
+  @Override
+  public void write(long position, ByteBuffer source) throws IOException {
+    requireUnchanged();
+    long end = position + source.remaining();
+    int length = Math.min(SAMPLE_BYTES, source.remaining());
+    ByteBuffer tail = ByteBuffer.allocate(length).put(0, source, source.limit() - length, length);
+    try {
+      file.write(position, source);
+      size = Math.max(size, end);
+    } catch (LackException e) { // A full disk may have taken a part.
+      size = file.size();
+      invalidate(position, end);
+      throw e;
+    }
+    invalidate(position, end);
+    // An earlier copy also has the zeros that extend the file.
+    if (!tail.equals(ZEROS.slice(0, length))) {
+      if (latestWrites.size() == SAMPLED_WRITES) {
+        latestWrites.remove();
+      }
+      latestWrites.add(new Sample(end - length, tail));
+    }
+  }
+
+  @Override
+  public void truncate(long newSize) throws IOException {
+    requireUnchanged();
+    file.truncate(newSize);
+    size = Math.min(size, newSize);
+    invalidate(newSize, Long.MAX_VALUE);
+  }
+
+  private void invalidate(long from, long to) throws IOException {
+    latestWrites.removeIf(sample -> sample.overlaps(from, to));
+    if (from < SAMPLE_BYTES) {
+      head = readHead();
+    }
+  }
+
+  @Override
+  public long size() throws IOException {
+    return file.size();
+  }
+
+  @Override
+  public int read(long position, ByteBuffer target) throws IOException {
+    return file.read(position, target);
+  }
+
+  @Override
+  public void sync() throws IOException {
+    file.sync();
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

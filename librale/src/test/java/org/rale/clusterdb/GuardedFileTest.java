@@ -1,0 +1,66 @@
+package org.rale.clusterdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.dstore.DStore;
+import org.rale.raft.Entry;
+import org.rale.raft.HardState;
+import org.rale.raft.Payload;
+import org.rale.raft.SnapshotMeta;
+
+/** Another program changes a file in the middle of a rewrite. */
+final class GuardedFileTest {
+  @TempDir Path directory;
+  private FileStorage storage;
+  private ClusterDb db;
+
+  @BeforeEach
+  void beginRewrite() throws Exception {
+    storage = FileStorage.open(directory);
+    db = ClusterDb.open(storage, 1, new Random(1)).db();
+    Entry entry = new Entry(1, 1, new Payload.Empty());
+    db.perform(new DiskTask.Write(1, new Batch(new HardState(1, 0), List.of(entry), 1)));
+    DStore table = new DStore();
+    table.skip(1);
+    db.perform(new DiskTask.Compact(2, new SnapshotMeta(1, 1, Samples.MEMBERS), table.freeze()));
+    assertThat(db.step()).isFalse();
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    db.close();
+    storage.close();
+  }
+
+  @Test
+  void S_21_aRewriteDoesNotDestroyAFileThatWasPutInPlace() throws Exception {
+    Path file = directory.resolve(Layout.FILE);
+    Files.delete(file);
+    Files.writeString(file, "the administrator's");
+
+    assertThatThrownBy(db::step).hasMessageContaining("was replaced");
+
+    assertThatThrownBy(db::verify).isInstanceOf(FileLostException.class);
+    assertThat(file).hasContent("the administrator's");
+  }
+
+  @Test
+  void S_21_aNewFileThatWasReplacedIsNotPublished() throws Exception {
+    Path file = directory.resolve(Layout.NEW_FILE);
+    Files.delete(file);
+    Files.createFile(file);
+
+    assertThatThrownBy(db::step).hasMessageContaining("was replaced");
+
+    db.verify();
+  }
+}
