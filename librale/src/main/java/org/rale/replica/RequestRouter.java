@@ -142,12 +142,14 @@ public final class RequestRouter {
     }
   }
 
-  private static long waitMs(Request request, int timeoutMs) {
+  private long waitMs(Request request, int timeoutMs) {
     if (request.awaitsNews()) {
       return Math.min(timeoutMs, LeaderWatches.LONGEST_MS);
     }
-    // An ADD that runs out of time takes the node out again. The last fifth is for that.
-    return request instanceof Request.Add ? timeoutMs * 4L / 5 : timeoutMs;
+    // An ADD that runs out of time takes the node out again. The leader keeps the last fifth
+    // for that, so a node that forwards the request must not deduct it as well.
+    boolean forwards = context.raft().leaderId() >= 0 && !context.leads();
+    return request instanceof Request.Add && !forwards ? timeoutMs * 4L / 5 : timeoutMs;
   }
 
   private void beginOutsideCluster(Operation operation) {

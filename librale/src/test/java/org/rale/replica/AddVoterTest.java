@@ -333,4 +333,12 @@ final class AddVoterTest {
             new PeerMessage.Forward(5, 5, 0, 1_000, new Request.Remove(3, 3))));
     assertThat(node.answers).isEmpty();
   }
+
+  @Test
+  void anAddThroughAFollowerHasAsMuchTimeAsOneAtTheLeader() {
+    HandDriven node = HandDriven.inCluster().following();
+    node.turn(new ReplicaInput.Submit(ADD, add(4), 4_000));
+
+    assertThat(node.forwards(2).get(0).timeoutMs()).isEqualTo(4_000);
+  }
 }

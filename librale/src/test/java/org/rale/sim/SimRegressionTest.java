@@ -58,4 +58,13 @@ final class SimRegressionTest {
   void aWatcherMayLoseTimeAtANodeThatIsNoMember(long seed) {
     holds(seed);
   }
+
+  /**
+   * Both the follower and the leader kept back a fifth of an ADD's time, which a snapshot needed.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = 43000328)
+  void aForwardedAddHasTimeForALongSnapshot(long seed) {
+    holds(seed);
+  }
 }
