@@ -81,6 +81,7 @@ final class Engine {
   private long leaderChanges;
 
   private int turnsSinceTick;
+  private @Nullable ClientBudget clients;
 
   Engine(
       NodeSettings settings, ClusterDb.Opened opened, RandomGenerator random, Transport transport) {
@@ -165,6 +166,17 @@ final class Engine {
     return turn.tryLock() && turnAndUnlock();
   }
 
+  void govern(ClientMemory memory) {
+    ClientBudget budget = new ClientBudget(memory);
+    turn.lock();
+    try {
+      budget.enforce(replica.heap());
+      clients = budget;
+    } finally {
+      turn.unlock();
+    }
+  }
+
   /** Leaves all further turns to the scheduler. */
   void runOn(Scheduler scheduler) {
     Runnable task =
@@ -215,6 +227,9 @@ final class Engine {
     replica.stepAll(inputs);
     ticks.due().forEach(replica::step);
     replica.flush();
+    if (clients != null) {
+      clients.enforce(replica.heap());
+    }
     turnsSinceTick = ticks.idle().isEmpty() && ticks.due().isEmpty() ? turnsSinceTick + 1 : 0;
     if (ticker.rest(turnsSinceTick < BUSY_TURNS ? replica.idleTicks() : 0) && !scheduled) {
       // A thread in await() may count on a longer rest.

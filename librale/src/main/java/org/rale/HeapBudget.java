@@ -1,5 +1,6 @@
 package org.rale;
 
+import org.rale.clusterdb.Opening;
 import org.rale.dstore.HistoryLimits;
 import org.rale.replica.HeapLimits;
 
@@ -21,6 +22,9 @@ public record HeapBudget(long heapBytes) {
 
   /** While a peer receives a snapshot, Raft keeps this many times {@link #trailingLogBytes}. */
   private static final int HELD_LOG_FACTOR = 4;
+
+  /** The least memory for clients: enough to list and delete keys. */
+  public static final long MIN_CLIENT_BYTES = MIB / 2;
 
   /** Returns the budget of this process. */
   public static HeapBudget ofProcess() {
@@ -95,10 +99,31 @@ public record HeapBudget(long heapBytes) {
     return Math.min(64 * MIB, 2 * queueBytes());
   }
 
-  /** The most data with which a node starts: every reserve is given up, so that DELETE can run. */
+  /**
+   * The most data with which a node starts: nearly every reserve is given up, so that DELETE can
+   * run.
+   */
   long openingBytes() {
     return Math.max(
-        2 * tableBytes(), heapBytes - RUNTIME_BYTES - historyBytes() - collectorBytes());
+        2 * tableBytes(),
+        heapBytes - RUNTIME_BYTES - queueBytes() - historyBytes() - collectorBytes());
+  }
+
+  /** Returns the limits for reading a cluster.db or a backup before the node starts. */
+  public Opening opening() {
+    return new Opening(0, openingBytes(), historyLimits(), (done, size) -> {});
+  }
+
+  /**
+   * Returns the memory for clients beside data of this size. It is less than {@link #clientBytes}
+   * only if the data is far beyond its limit. The queues and the copies of a long request must then
+   * fit into what is left, too.
+   */
+  long clientBytesBeside(long dataBytes) {
+    return dataBytes <= 2 * tableBytes()
+        ? clientBufferBytes()
+        : Math.min(
+            clientBufferBytes(), Math.max(MIN_CLIENT_BYTES, (openingBytes() - dataBytes) / 4));
   }
 
   HistoryLimits historyLimits() {

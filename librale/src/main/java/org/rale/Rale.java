@@ -120,6 +120,11 @@ public final class Rale implements AutoCloseable {
     engine.runOn(scheduler);
   }
 
+  /** Makes the buffers of a server part of this node's budget. */
+  public void govern(ClientMemory memory) {
+    engine.govern(memory);
+  }
+
   /**
    * Carries out one line of the text or JSON protocol, and waits for the reply until the request
    * times out.

@@ -43,4 +43,12 @@ class HeapBudgetTest {
     assertThat(new HeapBudget(128 * MIB).tableBytes()).isGreaterThan(30 * MIB + MIB / 4);
     assertThat(new HeapBudget(4_096 * MIB).tableBytes()).isGreaterThan(1_400 * MIB);
   }
+
+  @Test
+  void clientsGiveWayOnlyToDataFarBeyondItsLimit() {
+    HeapBudget budget = new HeapBudget(64 * MIB);
+    assertThat(budget.clientBytesBeside(2 * budget.tableBytes())).isEqualTo(8 * MIB);
+    assertThat(budget.clientBytesBeside(budget.openingBytes()))
+        .isEqualTo(HeapBudget.MIN_CLIENT_BYTES);
+  }
 }

@@ -108,7 +108,7 @@ public final class BackupFile implements Closeable {
     Header header = Header.readAnyones(file, name, 0);
     PieceSum sum = new PieceSum();
     long size = file.size();
-    new Recovery(file, name, header, sum, Opening.WHOLE.progress()).judge(size, /* inUse= */ false);
+    new Recovery(file, name, header, sum, Opening.WHOLE).judge(size, /* inUse= */ false);
     if (sum.read.value() != received.value()) {
       throw ClusterDbException.damaged(
           name, 0, Layout.HEADER_BYTES, "Its content differs from what was written.");

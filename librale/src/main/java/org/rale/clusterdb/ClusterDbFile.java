@@ -20,7 +20,8 @@ import org.rale.wire.Identity;
  * <p>A daemon may be writing to the file at the same time. The tool then sees the file up to the
  * length that it had when it was opened.
  *
- * <p>Not thread-safe. Call either {@link #survey} or {@link #records}, and only once.
+ * <p>Not thread-safe. Call one of {@link #survey}, {@link #load} and {@link #records}, and only
+ * once.
  */
 public final class ClusterDbFile implements Closeable {
   private final Storage.StorageFile file;
@@ -83,20 +84,39 @@ public final class ClusterDbFile implements Closeable {
   }
 
   /**
-   * Reads the whole file, as a start does, and needs as much memory.
+   * Reads the whole file, and keeps the snapshot and all of the log in memory.
    *
    * @param applyLog whether the table in the result has the log applied to it; otherwise it is the
    *     table of the snapshot
    */
   public Survey survey(boolean applyLog) throws IOException {
-    Replay replay = new Replay(/* applies= */ false, HistoryLimits.DEFAULT);
-    Recovery recovery = new Recovery(file, name, header, replay, Opening.WHOLE.progress());
+    return survey(new Replay(/* applies= */ false, HistoryLimits.DEFAULT), Opening.WHOLE, applyLog);
+  }
+
+  /**
+   * Reads the whole file within the memory of a start. In the result, the committed entries are
+   * part of the snapshot, and the table has all entries applied.
+   *
+   * @throws ClusterDbException if the data does not fit into that memory
+   */
+  public Survey load(Opening opening) throws IOException, ClusterDbException {
+    Survey survey =
+        survey(new Replay(/* applies= */ true, opening.history()), opening, /* applyLog= */ true);
+    ClusterDbException problem = survey.damage();
+    if (problem != null && problem.kind() == ClusterDbException.Kind.REFUSED) {
+      throw problem;
+    }
+    return survey;
+  }
+
+  private Survey survey(Replay replay, Opening opening, boolean applyLog) throws IOException {
+    Recovery recovery = new Recovery(file, name, header, replay, opening);
     long cutBytes = 0;
     @Nullable ClusterDbException damage = null;
     try {
       cutBytes = judge(recovery);
     } catch (ClusterDbException e) {
-      damage = isBackup() ? e.ofBackup() : e;
+      damage = isBackup() && e.kind() == ClusterDbException.Kind.DAMAGED ? e.ofBackup() : e;
     }
     Survey.Reach reach = new Survey.Reach(recovery.batch(), recovery.batchEnd(), cutBytes);
     if (reach.batches() == 0) {
@@ -105,7 +125,7 @@ public final class ClusterDbFile implements Closeable {
     DStore table = replay.store();
     Survey.Held held =
         new Survey.Held(
-            replay.snapshot(),
+            replay.log().applied(),
             table.size(),
             table.liveBytes(),
             replay.hardState(),
@@ -114,7 +134,7 @@ public final class ClusterDbFile implements Closeable {
             table);
     if (applyLog) {
       try {
-        apply(held.entries(), table, replay.positions());
+        apply(held.entries(), table, replay, opening.maxHeapBytes());
       } catch (ClusterDbException e) {
         damage = damage == null ? e : damage;
       }
@@ -122,9 +142,12 @@ public final class ClusterDbFile implements Closeable {
     return new Survey(reach, held, damage);
   }
 
-  private void apply(List<Entry> entries, DStore table, EntryPositions positions)
+  private void apply(List<Entry> entries, DStore table, Replay replay, long maxHeapBytes)
       throws ClusterDbException {
     for (Entry entry : entries) {
+      if (replay.heapBytes() > maxHeapBytes) {
+        throw ClusterDbException.heapTooSmall(name, replay.heapBytes(), maxHeapBytes);
+      }
       try {
         if (entry.payload() instanceof Payload.Command command) {
           table.apply(entry.index(), command.bytes());
@@ -135,7 +158,7 @@ public final class ClusterDbFile implements Closeable {
         throw ClusterDbException.damaged(
             name,
             identity().nodeId(),
-            positions.of(entry.index()),
+            replay.positions().of(entry.index()),
             "The checksums are valid and raled will open the file, but entry "
                 + entry.index()
                 + " holds "
@@ -156,8 +179,7 @@ public final class ClusterDbFile implements Closeable {
    *     passed on
    */
   public Survey.Reach records(Consumer<FileRecord> target) throws IOException, ClusterDbException {
-    Recovery recovery =
-        new Recovery(file, name, header, new RecordSink(target), Opening.WHOLE.progress());
+    Recovery recovery = new Recovery(file, name, header, new RecordSink(target), Opening.WHOLE);
     long cutBytes;
     try {
       cutBytes = judge(recovery);

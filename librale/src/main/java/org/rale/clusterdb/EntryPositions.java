@@ -23,6 +23,10 @@ final class EntryPositions {
     return first + size - 1;
   }
 
+  long heapBytes() {
+    return (long) Long.BYTES * positions.length;
+  }
+
   long of(long index) {
     if (index < first || index > last()) {
       throw new IllegalStateException(

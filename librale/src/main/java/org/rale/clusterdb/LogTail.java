@@ -72,6 +72,11 @@ final class LogTail {
     return since == null ? snapshot.membership() : since.getValue();
   }
 
+  /** Returns the place in the log that the table has reached. */
+  SnapshotMeta applied() {
+    return new SnapshotMeta(store.appliedIndex(), appliedTerm, membershipAt(store.appliedIndex()));
+  }
+
   /** Removes the entry at this index and all after it. */
   void cutFrom(long index) throws MalformedException {
     if (index <= committed) {

@@ -57,7 +57,7 @@ public final class NewCluster {
    * @throws ClusterDbException if there is no such file, if it is damaged, is a backup or belongs
    *     to another node, if the node is in no cluster, or if it is a majority by itself
    */
-  public static Source ofLostMajority(Storage storage, int nodeId)
+  public static Source ofLostMajority(Storage storage, int nodeId, Opening opening)
       throws IOException, ClusterDbException {
     String name = storage.describe(Layout.FILE);
     if (!storage.exists(Layout.FILE)) {
@@ -77,7 +77,7 @@ public final class NewCluster {
       if (owner != nodeId) {
         throw ClusterDbException.foreign(name, owner, nodeId);
       }
-      source = read(file);
+      source = read(file, opening);
     }
     if (!source.identity().inCluster()) {
       throw ClusterDbException.refused(
@@ -104,16 +104,17 @@ public final class NewCluster {
    */
   public static Source ofBackup(Storage storage, Path path) throws IOException, ClusterDbException {
     requireNoFile(storage);
-    return ofBackup(path, null);
+    return ofBackup(path, null, Opening.WHOLE);
   }
 
   /**
    * Reads and checks all of a backup.
    *
    * @param opened the file, if it is open already; it is closed
-   * @throws ClusterDbException if it is a damaged backup or something else
+   * @throws ClusterDbException if it is a damaged backup or something else, or if its data does not
+   *     fit into the memory that {@code opening} allows
    */
-  public static Source ofBackup(Path path, @Nullable FileChannel opened)
+  public static Source ofBackup(Path path, @Nullable FileChannel opened, Opening opening)
       throws IOException, ClusterDbException {
     try (ClusterDbFile file =
         opened == null
@@ -130,7 +131,7 @@ public final class NewCluster {
             "Use a file that ralectrl BACKUP wrote. If this file is all that is left, put"
                 + " it into its node's data directory and use --force-new-cluster.");
       }
-      return read(file);
+      return read(file, opening);
     }
   }
 
@@ -149,8 +150,9 @@ public final class NewCluster {
     }
   }
 
-  private static Source read(ClusterDbFile file) throws IOException, ClusterDbException {
-    Survey survey = file.survey(/* applyLog= */ true);
+  private static Source read(ClusterDbFile file, Opening opening)
+      throws IOException, ClusterDbException {
+    Survey survey = file.load(opening);
     @Nullable ClusterDbException damage = survey.damage();
     if (damage != null) {
       throw damage;

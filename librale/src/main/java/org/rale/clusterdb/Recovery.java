@@ -60,7 +60,7 @@ final class Recovery {
   private final Header header;
   private final FrameReader reader;
   private final FrameSink sink;
-  private final Opening.Progress progress;
+  private final Opening opening;
   private final CRC32C chain = new CRC32C();
 
   /** The number of the last complete batch, and where it begins and ends. */
@@ -80,23 +80,15 @@ final class Recovery {
 
   private long reportedAt;
 
-  /** See {@link Opening#maxHeapBytes}. */
-  private long maxHeapBytes = Long.MAX_VALUE;
-
   /** Why there is no good frame of the next batch at the expected position. */
   private String fault = "";
 
-  Recovery(
-      Storage.StorageFile file,
-      String name,
-      Header header,
-      FrameSink sink,
-      Opening.Progress progress) {
+  Recovery(Storage.StorageFile file, String name, Header header, FrameSink sink, Opening opening) {
     this.file = file;
     this.name = name;
     this.header = header;
     this.sink = sink;
-    this.progress = progress;
+    this.opening = opening;
     this.reader = new FrameReader(file, header.salt());
     this.formerSize = header.sealedEnd();
   }
@@ -126,11 +118,10 @@ final class Recovery {
       throws IOException, ClusterDbException {
     Header header = Header.read(file, name, nodeId);
     Replay replay = new Replay(/* applies= */ true, opening.history());
-    return new Recovery(file, name, header, replay, opening.progress()).run(replay, opening);
+    return new Recovery(file, name, header, replay, opening).run(replay);
   }
 
-  private Result run(Replay replay, Opening opening) throws IOException, ClusterDbException {
-    maxHeapBytes = opening.maxHeapBytes();
+  private Result run(Replay replay) throws IOException, ClusterDbException {
     long size = file.size();
     long cut = judge(size, /* inUse= */ false);
     if (cut > 0) {
@@ -285,14 +276,14 @@ final class Recovery {
             "The checksums are valid, but batch " + (batch + 1) + " holds " + e.getMessage() + ".");
       }
       position += reader.frameBytes();
-      if (sink.heapBytes() > maxHeapBytes) {
+      if (sink.heapBytes() > opening.maxHeapBytes()) {
         // The rest of the file is assumed to be like the part that was read.
         long expected = (long) ((double) sink.heapBytes() * size / position);
-        throw ClusterDbException.heapTooSmall(name, expected, maxHeapBytes);
+        throw ClusterDbException.heapTooSmall(name, expected, opening.maxHeapBytes());
       }
       if (position - reportedAt >= PROGRESS_BYTES) {
         reportedAt = position;
-        progress.read(position, size);
+        opening.progress().read(position, size);
       }
     }
     return position;

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.ByteReader;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.HeapCost;
 import org.rale.dstore.HistoryLimits;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
@@ -35,6 +36,7 @@ final class Replay implements FrameSink {
   private @Nullable HardState newHardState;
   private final List<Entry> newEntries = new ArrayList<>();
   private final List<Long> newPositions = new ArrayList<>();
+  private long newEntriesHeapBytes;
 
   /**
    * @param applies whether committed entries are applied to the table and not kept; see {@link
@@ -47,7 +49,9 @@ final class Replay implements FrameSink {
 
   @Override
   public long heapBytes() {
-    return store == null ? loader.heapBytes() : store.heapBytes() + log().openHeapBytes();
+    return store == null
+        ? loader.heapBytes()
+        : store.heapBytes() + log().openHeapBytes() + newEntriesHeapBytes + positions.heapBytes();
   }
 
   @Override
@@ -70,7 +74,9 @@ final class Replay implements FrameSink {
       }
       case HARD_STATE -> newHardState = EntryCodec.readHardState(in);
       case ENTRY -> {
-        newEntries.add(EntryCodec.readEntry(in));
+        Entry entry = EntryCodec.readEntry(in);
+        newEntries.add(entry);
+        newEntriesHeapBytes += HeapCost.ofArray(entry.memoryBytes());
         newPositions.add(position);
       }
       case END -> throw new IllegalStateException("an end mark is no content");
@@ -96,6 +102,7 @@ final class Replay implements FrameSink {
       tail.append(newEntries.get(i));
       positions.put(newEntries.get(i).index(), newPositions.get(i));
     }
+    newEntriesHeapBytes = 0;
     newEntries.clear();
     newPositions.clear();
     tail.commit(commit);
@@ -105,6 +112,7 @@ final class Replay implements FrameSink {
   public void dropBatch() {
     newHardState = null;
     newEntries.clear();
+    newEntriesHeapBytes = 0;
     newPositions.clear();
   }
 

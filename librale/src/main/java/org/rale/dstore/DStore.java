@@ -349,6 +349,16 @@ public final class DStore {
     return table.retiredHeapBytes();
   }
 
+  /** Returns the total {@link HeapCost} of all rows that were ever loaded or stored. */
+  public long storedHeapBytes() {
+    return table.storedHeapBytes();
+  }
+
+  /** Returns the highest {@link HeapCost} of a row that was ever loaded or stored. */
+  public long largestRowHeapBytes() {
+    return table.largestRowHeapBytes();
+  }
+
   /**
    * Returns a hash of the whole state: keys, leases, clients and applied index. It is updated with
    * each change, so this call is cheap.

@@ -37,6 +37,11 @@ final class Table implements Rows, NestedRun.Past {
   /** See {@link DStore#retiredHeapBytes}. */
   private long retiredHeapBytes;
 
+  /** See {@link DStore#storedHeapBytes}. */
+  private long storedHeapBytes;
+
+  private long largestRowHeapBytes;
+
   @Nullable Row get(Bytes key) {
     return get(key.shared());
   }
@@ -125,6 +130,14 @@ final class Table implements Rows, NestedRun.Past {
 
   long retiredHeapBytes() {
     return retiredHeapBytes;
+  }
+
+  long storedHeapBytes() {
+    return storedHeapBytes;
+  }
+
+  long largestRowHeapBytes() {
+    return largestRowHeapBytes;
   }
 
   FormatLimits limits() {
@@ -323,7 +336,10 @@ final class Table implements Rows, NestedRun.Past {
   private void addToTotals(Row row) {
     rowsDigest += row.digest();
     rowsBytes += row.liveBytes();
-    rowsHeapBytes += row.heapBytes();
+    long cost = row.heapBytes();
+    rowsHeapBytes += cost;
+    storedHeapBytes += cost;
+    largestRowHeapBytes = Math.max(largestRowHeapBytes, cost);
   }
 
   private void subtractFromTotals(Row row) {

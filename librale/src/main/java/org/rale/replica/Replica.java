@@ -24,6 +24,7 @@ import org.rale.replica.membership.GracefulShutdown;
 import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.membership.MembershipGossip;
 import org.rale.replica.node.CutOff;
+import org.rale.replica.node.HeapGuard;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.node.PeerFormats;
 import org.rale.replica.node.StateHashes;
@@ -179,7 +180,7 @@ public final class Replica {
       requests.serveWatches();
     }
     leases.advance();
-    context.heap.limitImages();
+    context.heap.limitImages(snapshots.receivedBytes());
     context.capacities.logWarning();
     if (!applier.isBehind()) {
       snapshots.sendWanted();
@@ -221,6 +222,10 @@ public final class Replica {
   /** See {@link org.rale.dstore.DStore#revision}. */
   public long revision() {
     return context.store().revision();
+  }
+
+  public HeapGuard heap() {
+    return context.heap;
   }
 
   public RaftStatus raftStatus() {

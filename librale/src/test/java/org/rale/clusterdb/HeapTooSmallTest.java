@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.HistoryLimits;
@@ -46,5 +47,41 @@ final class HeapTooSmallTest {
               assertThat(e.hint()).contains("RALE_JAVA_OPTS=-Xmx128m");
             });
     assertThat(open(9 * MIB).store().size()).isEqualTo(4);
+  }
+
+  private void writeOneKey(int batches, int entriesEach) throws Exception {
+    StoreCommand put =
+        new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.wrap(new byte[MIB]));
+    Payload payload = new Payload.Command(StoreCodec.encode(put));
+    try (ClusterDb db = ClusterDb.open(storage, 1, random).db()) {
+      for (long last = entriesEach; last <= (long) batches * entriesEach; last += entriesEach) {
+        List<Entry> entries =
+            LongStream.rangeClosed(last - entriesEach + 1, last)
+                .mapToObj(index -> new Entry(index, 1, payload))
+                .toList();
+        db.perform(new DiskTask.Write(last, new Batch(null, entries, last)));
+      }
+    }
+  }
+
+  private Survey load(long maxHeapBytes) throws Exception {
+    try (ClusterDbFile file = ClusterDbFile.open(storage.open(Layout.FILE, false), Layout.FILE)) {
+      return file.load(new Opening(0, maxHeapBytes, HistoryLimits.DEFAULT, (done, size) -> {}));
+    }
+  }
+
+  @Test
+  void S_16_aBatchCountsBeforeItsEndIsRead() throws Exception {
+    writeOneKey(1, 6);
+
+    assertThatThrownBy(() -> open(7 * MIB)).hasMessageContaining("the Java heap is too small");
+  }
+
+  @Test
+  void S_16_aRepairNeedsMemoryForTheTableButNotForTheLog() throws Exception {
+    writeOneKey(6, 1);
+
+    assertThat(load(7 * MIB).held().lastIndex()).isEqualTo(6);
+    assertThatThrownBy(() -> load(MIB)).hasMessageContaining("the Java heap is too small");
   }
 }

@@ -81,7 +81,7 @@ final class NewClusterTest {
   }
 
   private static void force(VirtualStorage target) throws IOException, ClusterDbException {
-    NewCluster.Source source = NewCluster.ofLostMajority(target, NODE);
+    NewCluster.Source source = NewCluster.ofLostMajority(target, NODE, Opening.WHOLE);
     NewCluster.write(target, source, SELF, new Random(6));
   }
 
@@ -114,7 +114,7 @@ final class NewClusterTest {
   @Test
   void S_06_allOfTheLogIsKeptInAClusterOfOneWithIdsOfItsOwn() throws Exception {
     Contents old = open(storage);
-    NewCluster.Source source = NewCluster.ofLostMajority(storage, NODE);
+    NewCluster.Source source = NewCluster.ofLostMajority(storage, NODE, Opening.WHOLE);
     assertThat(source.identity()).isEqualTo(old.identity());
     assertThat(source.membership()).isEqualTo(THREE);
     assertThat(List.of(source.index(), source.term(), source.currentTerm()))
@@ -185,7 +185,9 @@ final class NewClusterTest {
     ClusterDb.open(empty, NODE, new Random(2)).db().close();
     assertRefused(Kind.REFUSED, () -> force(empty), "is of no cluster");
     assertRefused(
-        Kind.FOREIGN, () -> NewCluster.ofLostMajority(storage, 8), "belongs to node 7, not to");
+        Kind.FOREIGN,
+        () -> NewCluster.ofLostMajority(storage, 8, Opening.WHOLE),
+        "belongs to node 7, not to");
     storage.flip(Layout.FILE, Layout.HEADER_BYTES + 30, 4);
     assertRefused(Kind.DAMAGED, () -> force(storage), "is damaged at byte 4096");
   }

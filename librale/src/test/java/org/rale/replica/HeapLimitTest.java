@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import org.rale.raft.Membership;
 import org.rale.raft.Message;
 import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
+import org.rale.replica.node.HeapGuard;
 import org.rale.replica.snapshot.SnapshotSender;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -251,6 +253,72 @@ final class HeapLimitTest {
     fill(1);
     assertFails(piece(first, 1), ErrorCode.BAD_REQUEST, "has no backup");
     assertThat(piece(second, 0)).isInstanceOf(Response.BackupPart.class);
+  }
+
+  @Test
+  void S_16_unreadRepliesGetTheRoomThatImagesLeave() {
+    node.leading();
+    fill(10);
+    HeapGuard heap = node.replica().heap();
+    assertThat(heap.admitsReplies(0)).isTrue();
+    assertThat(heap.admitsReplies(1 << 30)).as("they share the table's rows").isTrue();
+    fill(10);
+    long backup = backup();
+    assertThat(heap.admitsReplies(20_000)).isTrue();
+
+    fill(1);
+
+    assertThat(heap.admitsReplies(20_000)).isFalse();
+    assertThat(piece(backup, 0)).isInstanceOf(Response.BackupPart.class);
+  }
+
+  @Test
+  void S_16_aBackupGivesWayToAnIncomingSnapshot() throws Exception {
+    node.leading();
+    fill(10);
+    long backup = backup();
+    fill(10);
+    DStore other = new DStore();
+    for (int i = 1; i <= 10; i++) {
+      other.apply(90 + i, StoreCodec.encode(putOf(i)));
+    }
+    SnapshotSender sender =
+        new SnapshotSender(new SnapshotMeta(100, 3, HandDriven.THREE), other.freeze(), 1 << 20, 0);
+
+    node.hear(2, sender.next(3));
+    node.hear(2, sender.next(3));
+
+    assertThat(logged(Event.Level.WARNING))
+        .anyMatch(line -> line.startsWith("cancelled backup " + backup));
+  }
+
+  @Test
+  void S_16_backupsOfLongValuesAreLimitedByTheirBuffers() {
+    node =
+        HandDriven.withHeap(HandDriven.THREE, new HeapLimits(64 << 20, 4 << 20, 3 << 20, 10 << 20))
+            .leading();
+    put("k", "v".repeat(600_000));
+    backup();
+
+    assertFails(
+        committed(node.submit(new Request.Backup(true))), ErrorCode.OVERLOADED, "no memory");
+  }
+
+  @Test
+  void S_16_overwritesAreRefusedWhileARewriteFillsTheHeap() {
+    node =
+        HandDriven.withHeap(HandDriven.THREE, new HeapLimits(128 << 20, 20_295, 10_000, 25_000))
+            .leading();
+    fill(10);
+    AtomicBoolean rewriting = new AtomicBoolean(true);
+    // A backup freezes the table as a rewrite does.
+    backup();
+    node.replica().heap().frozeForRewrite(rewriting::get);
+    fill(3);
+
+    assertFails(put("k3", VALUE), ErrorCode.STORE_FULL, "heap of node 1");
+    rewriting.set(false);
+    fill(10);
   }
 
   private long backup() {

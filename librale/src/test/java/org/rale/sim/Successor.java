@@ -107,7 +107,7 @@ final class Successor implements Outbox {
     VirtualStorage empty = new VirtualStorage(dice.generator());
     try {
       if (copy != null) {
-        NewCluster.Source source = NewCluster.ofLostMajority(copy, 1);
+        NewCluster.Source source = NewCluster.ofLostMajority(copy, 1, Opening.WHOLE);
         NewCluster.write(empty, source, Machine.member(1), dice.generator());
       }
     } catch (ClusterDbException e) {

@@ -1,6 +1,5 @@
 package org.rale.raled;
 
-import org.rale.clusterdb.FileLostException;
 import io.netty.channel.Channel;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import org.rale.HeapBudget;
 import org.rale.Rale;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.ClusterDbException;
+import org.rale.clusterdb.FileLostException;
 import org.rale.clusterdb.LackException;
 import org.rale.raled.auth.Access;
 import org.rale.raled.authority.Joins;
@@ -123,7 +123,11 @@ public final class RaleNode implements Node {
     Network net = bind();
     network = net;
     renewal.configure(config);
-    net.open(new SessionFactory(access, this::handler, HeapBudget.clientBytes(), System::nanoTime));
+    SessionFactory sessions =
+        new SessionFactory(access, this::handler, HeapBudget.clientBytes(), System::nanoTime);
+    // The data may turn out to need nearly all of the heap.
+    sessions.limitTo(HeapBudget.MIN_CLIENT_BYTES);
+    net.open(sessions);
     if (config.httpPort() != 0) {
       HttpPort starting = StartupRoutes.port(progress::refusal, () -> http != null);
       net.openHttp(connection -> httpConnection(connection, starting));
@@ -131,6 +135,7 @@ public final class RaleNode implements Node {
     try {
       net.transport().observe(this::viewChanged, this::turned);
       Rale node = Rale.init(config.raleConfig(), net.transport(), progress);
+      node.govern(sessions);
       statusFields.start();
       rale = node;
       log.info("{}", describeFile(node.view().self()));
@@ -386,7 +391,13 @@ public final class RaleNode implements Node {
     Network net = network;
     Rale node = rale;
     if (net != null && node != null) {
-      try { end(net, node); } catch (FileLostException e) { log.error("{}", e.getMessage()); return e.isRestartable() ? ExitCode.FAILED : ExitCode.BAD_DATA; } }
+      try {
+        end(net, node);
+      } catch (FileLostException e) {
+        log.error("{}", e.getMessage());
+        return e.isRestartable() ? ExitCode.FAILED : ExitCode.BAD_DATA;
+      }
+    }
     return failed ? ExitCode.FAILED : ExitCode.OK;
   }
 
@@ -407,8 +418,9 @@ public final class RaleNode implements Node {
       } else {
         node.close();
       }
-    } catch (FileLostException e) { throw e;
-} catch (IOException e) {
+    } catch (FileLostException e) {
+      throw e;
+    } catch (IOException e) {
       // Everything that was acknowledged has already been synced, so a failed close loses nothing.
       log.warn("cluster.db was not closed cleanly: {}", e.toString());
     } finally {

@@ -3,6 +3,8 @@ package org.rale.replica.node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.rale.dstore.DStore;
 import org.rale.raft.Entry;
 import org.rale.raft.Event;
@@ -19,11 +21,21 @@ import org.rale.replica.HeapLimits;
  *
  * <p><b>Frozen images.</b> An image keeps the rows in memory that are overwritten while it is in
  * use. The budget has room for one such copy of the table. When several backups and snapshot
- * transfers together need more, the oldest is cancelled.
+ * transfers together need more, the oldest is cancelled. A rewrite of cluster.db and an incoming
+ * snapshot use the same room, and are never cancelled for it.
+ *
+ * <p><b>Unread replies</b> keep rows in memory in the same way. They get the room that images
+ * leave.
  */
 public final class HeapGuard {
   /** The log has one message about a full heap in this many milliseconds. */
   private static final long REPEAT_MS = 60_000;
+
+  /** A piece of a backup is in the encoder's buffer, in the reply, and on its way to the client. */
+  private static final int PIECE_COPIES = 3;
+
+  /** Buffers up to this size are among the fixed ones of the budget. */
+  private static final long FIXED_BUFFER_BYTES = 1 << 20;
 
   /**
    * @param heapBytes the size of the table when it was frozen
@@ -42,12 +54,22 @@ public final class HeapGuard {
   /** The images of tables that a snapshot has replaced. They share no row with the present one. */
   private final List<Image> ofFormerTables = new ArrayList<>();
 
+  /** The image of the running rewrite, which is also in one of the lists. */
+  private @Nullable Image rewrite;
+
+  /** The size of the second table while a snapshot is received. */
+  private long incomingBytes;
+
+  /** {@link DStore#storedHeapBytes} when the unread replies last fitted into their own part. */
+  private long repliesFittedAt;
+
   private boolean full;
   private long logsAgainAt;
 
   HeapGuard(NodeContext context) {
     this.context = context;
     this.limits = context.config.heap();
+    this.repliesFittedAt = context.store().storedHeapBytes();
     // A node that starts beyond its ceiling must still take the entries that delete its data.
     this.ceilingBytes =
         limits.equals(HeapLimits.NONE)
@@ -71,21 +93,27 @@ public final class HeapGuard {
     return entries.isEmpty()
         || (entries.get(entries.size() - 1).term() == append.term()
             && raft.termAt(raft.lastIndex()) < append.term())
-        || admits(0);
+        || admits(pinnedByRewrite());
   }
 
   /**
    * Decides whether this node takes more data from its leader.
    *
-   * @param incomingBytes the size of a second table that is being received; 0 for log entries
+   * @param extraBytes memory beside the table and the log, such as a table that is being received
    */
-  public boolean admits(long incomingBytes) {
-    full = usedBytes() + incomingBytes > ceilingBytes;
+  public boolean admits(long extraBytes) {
+    full = usedBytes() + extraBytes > ceilingBytes;
     if (full && context.now() >= logsAgainAt) {
       logsAgainAt = context.now() + context.config.ticks(REPEAT_MS);
       context.note(Event.Level.ERROR, problem());
     }
     return !full;
+  }
+
+  /** Whether there is room for the buffers of this many backups. A piece holds whole rows. */
+  public boolean admitsBackups(int count) {
+    long buffers = context.store().largestRowHeapBytes() * PIECE_COPIES * count;
+    return buffers <= Math.max(FIXED_BUFFER_BYTES, (limits.ceilingBytes() - dataBytes()) / 2);
   }
 
   /** Whether the last data from the leader was ignored. */
@@ -112,17 +140,76 @@ public final class HeapGuard {
     images.add(new Image(name, store.heapBytes(), store.retiredHeapBytes(), inUse, cancel));
   }
 
+  /** Registers the image of a rewrite that has just begun. */
+  public void frozeForRewrite(BooleanSupplier inUse) {
+    // The previous rewrite may have ended in this turn.
+    images.remove(rewrite);
+    ofFormerTables.remove(rewrite);
+    froze("the rewrite", inUse, () -> {});
+    rewrite = images.get(images.size() - 1);
+  }
+
+  private long pinnedByRewrite() {
+    Image image = rewrite;
+    return image == null || !image.inUse().getAsBoolean() || !images.contains(image)
+        ? 0
+        : Math.min(image.heapBytes(), context.store().retiredHeapBytes() - image.retiredAt());
+  }
+
+  /** Returns the memory of the tables, and of rows that can't be released before a rewrite ends. */
+  public long dataBytes() {
+    return context.store().heapBytes() + pinnedByRewrite() + incomingBytes;
+  }
+
+  /** Whether a rewrite holds so many old rows that no more may be overwritten until it ends. */
+  public boolean isFilledByRewrite() {
+    long pinned = pinnedByRewrite();
+    return pinned > limits.logBytes() / 4
+        && context.store().heapBytes() + pinned > limits.ceilingBytes();
+  }
+
+  /**
+   * Decides whether unread replies may stay. Call it after each turn. They cost memory only as far
+   * as new rows have been stored since they were made.
+   *
+   * @param overdraftBytes the most that they keep alive; 0 if they fit into their own part
+   */
+  public boolean admitsReplies(long overdraftBytes) {
+    long stored = context.store().storedHeapBytes();
+    if (overdraftBytes == 0) {
+      repliesFittedAt = stored;
+    }
+    long pinned = Math.min(overdraftBytes, stored - repliesFittedAt);
+    return pinned == 0 || pinned + pinnedBytes() <= roomForImages();
+  }
+
   void storeReplaced() {
+    // All rows of the next table are new, and its count begins at 0.
+    repliesFittedAt -= context.store().storedHeapBytes();
     ofFormerTables.addAll(images);
     images.clear();
   }
 
-  /** Cancels the oldest images until the others fit into memory. */
-  public void limitImages() {
+  /**
+   * Cancels the oldest images until the others fit into memory.
+   *
+   * @param receivedBytes the size of a second table that is being received, or 0
+   */
+  public void limitImages(long receivedBytes) {
+    incomingBytes = receivedBytes;
     images.removeIf(image -> !image.inUse().getAsBoolean());
     ofFormerTables.removeIf(image -> !image.inUse().getAsBoolean());
     while (!(images.isEmpty() && ofFormerTables.isEmpty()) && pinnedBytes() > roomForImages()) {
-      Image oldest = (ofFormerTables.isEmpty() ? images : ofFormerTables).remove(0);
+      Image oldest =
+          Stream.concat(ofFormerTables.stream(), images.stream())
+              .filter(image -> !image.equals(rewrite))
+              .findFirst()
+              .orElse(null);
+      if (oldest == null) {
+        return;
+      }
+      ofFormerTables.remove(oldest);
+      images.remove(oldest);
       oldest.cancel().run();
       context.note(
           Event.Level.WARNING,
@@ -148,6 +235,7 @@ public final class HeapGuard {
 
   /** The reserve for one copy of the table, or less if the table itself is beyond its limit. */
   private long roomForImages() {
-    return Math.min(limits.tableBytes(), Math.max(0, ceilingBytes - usedBytes()) / 4 * 3);
+    long room = Math.min(limits.tableBytes(), (limits.ceilingBytes() - usedBytes()) / 4 * 3);
+    return Math.max(0, room - incomingBytes);
   }
 }

@@ -117,6 +117,13 @@ public final class Backups {
               + IDLE_MS / 1000
               + " s");
     }
+    int running = (int) backups.values().stream().filter(backup -> !backup.isFetched()).count();
+    if (!context.heap.admitsBackups(running + 1)) {
+      return Failed.of(
+          ErrorCode.OVERLOADED,
+          "node " + context.nodeId() + " has no memory for this backup",
+          "wait for other backups to end, ask another node, or give raled more heap");
+    }
     SnapshotMeta meta = context.meta();
     FrozenStore table = context.store().freeze();
     if (table.index() != meta.index()) {

@@ -99,7 +99,8 @@ public final class SizeLimit {
     if (maxSize > 0 && growth.live() > 0 && live + unapplied + growth.live() > maxSize) {
       return Failures.storeFull(what(command), growth.live(), live, unapplied, maxSize);
     }
-    long added = lacksRoomToCopy(fullCost) ? fullCost : growth.heap();
+    long added =
+        lacksRoomToCopy(fullCost) || context.heap.isFilledByRewrite() ? fullCost : growth.heap();
     if (node != null && added > 0 && used + underWay + added > node.tableBytes()) {
       return Failures.heapFull(what(command), added, used, underWay, node);
     }
@@ -122,7 +123,7 @@ public final class SizeLimit {
   private boolean lacksRoomToCopy(long bytes) {
     long copies = WRITE_COPIES * (context.raft().unappliedBytes() + bytes);
     return bytes > Quota.SHORT_BYTES
-        && context.store().heapBytes() + copies > context.config.heap().ceilingBytes();
+        && context.heap.dataBytes() + copies > context.config.heap().ceilingBytes();
   }
 
   /**

@@ -113,6 +113,11 @@ public final class Snapshots {
         context.raft().unappliedEntries());
   }
 
+  /** Returns the memory of the snapshot that is being received or installed, in bytes. */
+  public long receivedBytes() {
+    return receiver == null ? 0 : receiver.heapBytes();
+  }
+
   public long snapshotIndex() {
     return snapshotIndex;
   }
@@ -160,6 +165,7 @@ public final class Snapshots {
     var frozen = context.store().freeze(formats.storesHistory());
     context.disk.order(
         sequence -> new DiskTask.Compact(sequence, meta, frozen), () -> compacted(meta));
+    context.heap.frozeForRewrite(() -> compacting);
   }
 
   private void compacted(SnapshotMeta meta) {

@@ -9,12 +9,17 @@ import java.util.function.BooleanSupplier;
  * <p>A small account is never refused, so a client with short messages notices no flood. A large
  * one may grow while a quarter of the pool is free. That quarter is reserved for medium accounts,
  * such as those of clients that pipeline short requests. A message of any length is admitted while
- * there is room at all, so the pool may be overdrawn by one message.
+ * there is room at all, so the pool may be overdrawn by one message. If the node has lowered the
+ * limit, the overdraft is bounded too.
  */
 public final class MemoryPool {
   private static final long MAX_MEDIUM_BYTES = 256 << 10;
 
-  private final long limit;
+  /** Under a lowered limit, a reply with the longest value is still admitted. */
+  private static final long LONGEST_VALUE_BYTES = 3 << 20;
+
+  private final long usualLimit;
+  private volatile long limit;
   private final long maxSmallBytes;
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong usedByMedium = new AtomicLong();
@@ -24,10 +29,24 @@ public final class MemoryPool {
    * @param limit in bytes, for all accounts that are not small
    */
   public MemoryPool(long limit) {
+    this.usualLimit = limit;
     this.limit = limit;
     // The default of max_connections, on two ports.
     long perConnection = limit / (2 * ClientLimits.DEFAULT_CONNECTIONS);
     this.maxSmallBytes = Math.max(8 << 10, Math.min(64 << 10, perConnection));
+  }
+
+  /** Changes the limit, up to the one that the pool was created with. */
+  public void limitTo(long bytes) {
+    limit = Math.min(usualLimit, bytes);
+  }
+
+  public boolean isOverdrawn() {
+    return used.get() > limit;
+  }
+
+  private boolean isTooLong(long bytes) {
+    return limit < usualLimit && bytes > Math.max(LONGEST_VALUE_BYTES, 4 * limit);
   }
 
   /** The bytes in all accounts that are not small. */
@@ -58,7 +77,7 @@ public final class MemoryPool {
 
     /** Adds the bytes if the pool has room, and returns whether it did. */
     public synchronized boolean tryAdd(long bytes) {
-      if (bytes > 0 && !hasRoomFor(held + bytes)) {
+      if (bytes > 0 && (!hasRoomFor(held + bytes) || isTooLong(bytes))) {
         refusals.incrementAndGet();
         return false;
       }

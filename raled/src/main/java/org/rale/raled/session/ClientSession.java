@@ -88,6 +88,7 @@ public final class ClientSession {
     this.stalledReader = new StalledReader(requestMemory, replyMemory);
     this.stalledReaderContext = channel.pipeline().addLast(stalledReader).lastContext();
     channel.attr(KEY).set(this);
+    shared.sessions.add(this);
     channel.closeFuture().addListener(closed -> close());
   }
 
@@ -208,7 +209,17 @@ public final class ClientSession {
     renewals.cancelWaiting(reason);
   }
 
+  /** Closes the connection to release its unread replies. Any thread may call this. */
+  void dropSlowReader() {
+    loop.execute(
+        () ->
+            StalledReader.close(
+                stalledReaderContext,
+                "it reads its replies too slowly, and newer data needs the memory"));
+  }
+
   private void close() {
+    shared.sessions.remove(this);
     cancelWaiting(NodeRequest.QUEUE_FULL);
     requestMemory.close();
     replyMemory.close();

@@ -1,11 +1,15 @@
 package org.rale.raled.session;
 
 import io.netty.channel.Channel;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import org.rale.ClientMemory;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Authenticator;
 import org.rale.raled.auth.Authorizer;
@@ -15,7 +19,10 @@ import org.rale.raled.limits.FairShare;
 import org.rale.raled.limits.MemoryPool;
 
 /** Opens the sessions of a node, and owns the limits that they share. */
-public class SessionFactory {
+public class SessionFactory implements ClientMemory {
+  /** Protocols count the length of a reply, and a long value may occupy twice its length. */
+  private static final int HEAP_PER_REPLY_BYTE = 2;
+
   final Access access;
   final Authorizer authorizer;
   final FairShare requests;
@@ -29,6 +36,7 @@ public class SessionFactory {
   final MemoryPool replyMemory;
   private final LongFunction<RequestHandler> node;
   private final AtomicLong connections = new AtomicLong();
+  final Set<ClientSession> sessions = ConcurrentHashMap.newKeySet();
 
   /**
    * @param node carries out the requests of a connection number, as {@link
@@ -72,5 +80,24 @@ public class SessionFactory {
   /** The bytes that clients hold in the shared memory. */
   public long memoryUsed() {
     return requestMemory.used() + replyMemory.used();
+  }
+
+  @Override
+  public void limitTo(long bytes) {
+    requestMemory.limitTo(bytes / 2);
+    replyMemory.limitTo(bytes / 2);
+  }
+
+  @Override
+  public long overdraftBytes() {
+    return replyMemory.isOverdrawn() ? HEAP_PER_REPLY_BYTE * replyMemory.used() : 0;
+  }
+
+  @Override
+  public void dropLargestReader() {
+    sessions.stream()
+        .filter(session -> session.replyMemory.isPooled())
+        .max(Comparator.comparingLong(session -> session.replyMemory.held()))
+        .ifPresent(ClientSession::dropSlowReader);
   }
 }

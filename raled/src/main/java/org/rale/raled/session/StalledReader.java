@@ -55,14 +55,17 @@ final class StalledReader extends ChannelOutboundHandlerAdapter {
   private void check(ChannelHandlerContext ctx) {
     checking = false;
     if (writtenBytes < MIN_PROGRESS_BYTES && replies.held() > 0 && blocksOthers()) {
-      log.closing(
-          ctx.channel(),
-          "it does not read its replies, and other clients need the memory",
-          "check that client, or give raled more heap");
-      // From here, the protocol's handlers can't wait for their calls to end.
-      ctx.close();
+      close(ctx, "it does not read its replies, and other clients need the memory");
     } else {
       watch(ctx);
+    }
+  }
+
+  static void close(ChannelHandlerContext ctx, String reason) {
+    if (ctx.channel().isOpen()) {
+      log.closing(ctx.channel(), reason, "check that client, or give raled more heap");
+      // From here, the protocol's handlers can't wait for their calls to end.
+      ctx.close();
     }
   }
 }

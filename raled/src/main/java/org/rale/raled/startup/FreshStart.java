@@ -10,6 +10,7 @@ import java.security.SecureRandom;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.rale.HeapBudget;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.NewCluster;
@@ -53,7 +54,8 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
               + " with empty data directories.");
     }
     try {
-      NewCluster.Source source = NewCluster.ofBackup(backup, opened);
+      NewCluster.Source source =
+          NewCluster.ofBackup(backup, opened, HeapBudget.ofProcess().opening());
       try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
         if (!replace) {
           NewCluster.requireNoFile(storage);
@@ -75,7 +77,8 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
   public void force(@Nullable String confirm) throws StartException {
     Preflight.requireFreePorts(config);
     try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
-      NewCluster.Source source = NewCluster.ofLostMajority(storage, config.nodeId());
+      NewCluster.Source source =
+          NewCluster.ofLostMajority(storage, config.nodeId(), HeapBudget.ofProcess().opening());
       String file = config.dataDirectory().resolve("cluster.db").toString();
       String old = NewCluster.hex(source.identity().clusterId());
       if (confirm == null) {

@@ -121,4 +121,31 @@ class ClientSessionTest {
     assertThat(failures()).containsExactly(ErrorCode.UNKNOWN_OUTCOME);
     assertThat(atNode).isEmpty();
   }
+
+  @Test
+  void S_16_anOverdraftEndsWithTheLargestReader() {
+    ClientSession other = TestSessions.http(sessions, new EmbeddedChannel());
+    other.replyMemory().add(500_000);
+    session.replyMemory().add(5 << 20);
+    assertThat(sessions.overdraftBytes()).isGreaterThan(5 << 20);
+
+    sessions.dropLargestReader();
+    channel.runPendingTasks();
+
+    assertThat(channel.isOpen()).isFalse();
+    assertThat(other.channel().isOpen()).isTrue();
+    assertThat(sessions.overdraftBytes()).isZero();
+  }
+
+  @Test
+  void S_16_aLoweredLimitRefusesLongMessagesUntilItIsRaised() {
+    sessions.limitTo(512 << 10);
+    assertThat(session.requestMemory().tryAdd(256 << 10)).isTrue();
+    assertThat(session.requestMemory().tryAdd(256 << 10)).isFalse();
+    assertThat(session.holdReply(5 << 20)).isFalse();
+
+    sessions.limitTo(2 << 20);
+    assertThat(session.requestMemory().tryAdd(256 << 10)).isTrue();
+    assertThat(session.holdReply(5 << 20)).isTrue();
+  }
 }

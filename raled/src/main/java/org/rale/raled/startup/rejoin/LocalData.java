@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.HeapBudget;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
@@ -47,7 +48,7 @@ record LocalData(
       if (file.identity().nodeId() != nodeId) {
         return new LocalData(State.NOT_OURS, null, Membership.NONE, null);
       }
-      Survey survey = file.survey(/* applyLog= */ true);
+      Survey survey = file.load(HeapBudget.ofProcess().opening());
       Survey.Held held = survey.held();
       ClusterDbException damage = survey.damage();
       return new LocalData(
@@ -71,7 +72,8 @@ record LocalData(
               e.getMessage()
                   + ", and is not deleted. If this is the node's data directory, delete the"
                   + " file and start raled with --rejoin again");
-      case FOREIGN, BACKUP, REFUSED, NEWER_VERSION, LOCKED ->
+      case REFUSED -> throw new StartException(ExitCode.BAD_DATA, StartException.describe(e), e);
+      case FOREIGN, BACKUP, NEWER_VERSION, LOCKED ->
           new LocalData(State.NOT_OURS, null, Membership.NONE, e.getMessage());
     };
   }
