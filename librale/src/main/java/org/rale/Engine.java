@@ -170,7 +170,7 @@ final class Engine {
     ClientBudget budget = new ClientBudget(memory);
     turn.lock();
     try {
-      budget.enforce(replica.heap());
+      budget.enforce(replica);
       clients = budget;
     } finally {
       turn.unlock();
@@ -228,7 +228,7 @@ final class Engine {
     ticks.due().forEach(replica::step);
     replica.flush();
     if (clients != null) {
-      clients.enforce(replica.heap());
+      clients.enforce(replica);
     }
     turnsSinceTick = ticks.idle().isEmpty() && ticks.due().isEmpty() ? turnsSinceTick + 1 : 0;
     if (ticker.rest(turnsSinceTick < BUSY_TURNS ? replica.idleTicks() : 0) && !scheduled) {

@@ -68,6 +68,11 @@ final class History {
     maxBytes = newMaxBytes;
   }
 
+  /** Whether the latest revision alone exceeds the maximum size. */
+  boolean isOversized() {
+    return bytes > maxBytes;
+  }
+
   /** Returns the revision after which all changes are here; 0 if none were ever dropped. */
   long floor() {
     return floor;

@@ -20,6 +20,11 @@ public record HistoryLimits(long recentBytes, long sparseBytes, long sharedBytes
     this(recentBytes, sparseBytes, Long.MAX_VALUE);
   }
 
+  /** Whether the table leaves room for the rows that one command has replaced, however many. */
+  boolean hasReserveBeside(long tableHeapBytes) {
+    return tableHeapBytes / 2 <= sharedBytes;
+  }
+
   long recentBytesBeside(long tableHeapBytes) {
     return Math.min(recentBytes, Math.max(sparseBytes, sharedBytes - tableHeapBytes));
   }

@@ -155,9 +155,14 @@ final class Table implements Rows, NestedRun.Past {
 
   /** Accounts for a change that is about to enter the history. */
   private void changed(long index, @Nullable Row old) {
+    boolean continues = index == revision;
     raiseRevision(index);
     if (old != null && old.revision() <= frozenAt) {
       retiredHeapBytes += old.heapBytes();
+    }
+    if (continues && history.isOversized() && !historyLimits.hasReserveBeside(rowsHeapBytes)) {
+      // On an overfull node, deleting a range must really free its memory.
+      history.beginAt(index);
     }
     history.limitTo(historyLimits.recentBytesBeside(rowsHeapBytes));
   }

@@ -184,4 +184,27 @@ final class HistoryTest {
   private static Bytes put(String key) {
     return StoreCodec.encode(new StoreCommand.Put(Origin.NONE, Bytes.utf8(key), Bytes.utf8("v")));
   }
+
+  @Test
+  void S_16_anOverfullTableDoesNotKeepTheRowsOfADeletedRange() throws Exception {
+    DStore overfull = new DStore();
+    overfull.limitHistory(new HistoryLimits(5_000, 5_000, 20_000));
+    for (int i = 1; i <= 100; i++) {
+      overfull.apply(
+          i,
+          StoreCodec.encode(
+              new StoreCommand.Put(Origin.NONE, Bytes.utf8("k" + i), Bytes.wrap(new byte[1_000]))));
+    }
+    Step delete = new Step.Delete(KeyRange.startingWith(Bytes.utf8("k")), /* previous= */ false);
+
+    overfull.apply(
+        101,
+        StoreCodec.encode(
+            new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(delete)))));
+
+    assertThat(overfull.historyFloor()).isEqualTo(101);
+    assertThat(overfull.changes(KeyRange.ALL, 100, Long.MAX_VALUE, 1_000, /* previous= */ false))
+        .as("a watcher learns that it has missed changes")
+        .isNull();
+  }
 }

@@ -99,20 +99,20 @@ class FileIT {
     assertThat(node.ask("GET k0")).startsWith("OK: v");
   }
 
-@Test
-void S_21_aNodeWhoseFileIsEmptiedSavesItsDataAndStartsOnlyWithThat() throws Exception {
-Files.write(node.clusterDb(), new byte[0]);
-assertThat(node.exitCode()).isEqualTo(3);
-assertThat(node.log()).contains("truncated or overwritten", "cluster.db.saved");
-assertThat(node.launch("--check").exitCode()).isNotZero();
-assertThat(node.launch().exitCode()).isEqualTo(3);
+  @Test
+  void S_21_aNodeWhoseFileIsEmptiedSavesItsDataAndStartsOnlyWithThat() throws Exception {
+    Files.write(node.clusterDb(), new byte[0]);
+    assertThat(node.exitCode()).isEqualTo(3);
+    assertThat(node.log()).contains("truncated or overwritten", "cluster.db.saved");
+    assertThat(node.launch("--check").exitCode()).isNotZero();
+    assertThat(node.launch().exitCode()).isEqualTo(3);
 
-Files.delete(node.clusterDb());
-node.start();
-Until.holds("k19 is there", () -> node.ask("GET k19").equals("OK: " + "v".repeat(100)));
+    Files.delete(node.clusterDb());
+    node.start();
+    Until.holds("k19 is there", () -> node.ask("GET k19").equals("OK: " + "v".repeat(100)));
 
-// This exit code lets systemd restart the node.
-Files.delete(node.clusterDb());
-assertThat(node.exitCode()).isEqualTo(1);
-}
+    // This exit code lets systemd restart the node.
+    Files.delete(node.clusterDb());
+    assertThat(node.exitCode()).isEqualTo(1);
+  }
 }

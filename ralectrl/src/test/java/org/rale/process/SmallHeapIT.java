@@ -35,14 +35,16 @@ class SmallHeapIT {
       URI address = URI.create("http://" + node.httpAddress());
       try (Socket reader = new Socket(address.getHost(), address.getPort())) {
         String range = "{\"key\":\"aw==\",\"range_end\":\"bA==\"}";
-        String head = "POST /v3/kv/range HTTP/1.0\r\nContent-Length: " + range.length() + "\r\n\r\n";
+        String head =
+            "POST /v3/kv/range HTTP/1.0\r\nContent-Length: " + range.length() + "\r\n\r\n";
         reader.getOutputStream().write((head + range).getBytes(US_ASCII));
         assertThat(reader.getInputStream().readNBytes(12)).asString().endsWith("200");
 
         fill(node, 250);
         fill(node, 250);
 
-        Until.holds("the reader is dropped", () -> node.log().contains("newer data needs the memory"));
+        Until.holds(
+            "the reader is dropped", () -> node.log().contains("newer data needs the memory"));
       }
     }
   }

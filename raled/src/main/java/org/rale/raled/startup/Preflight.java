@@ -1,6 +1,5 @@
 package org.rale.raled.startup;
 
-import org.rale.clusterdb.Salvage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
@@ -25,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.Salvage;
 import org.rale.raled.config.LogConfig;
 import org.rale.raled.config.LogDestination;
 import org.rale.raled.config.NodeConfig;
@@ -176,8 +176,11 @@ public final class Preflight {
 
   private @Nullable String dataDirectory() throws StartException {
     requireOwnData(config);
-Path file = config.dataDirectory().resolve("cluster.db");
-if (Files.exists(file, NOFOLLOW_LINKS) && Files.exists(file.resolveSibling(Salvage.FILE), NOFOLLOW_LINKS)) { return StartException.describe(Salvage.conflict(file.toString())); }
+    Path file = config.dataDirectory().resolve("cluster.db");
+    if (Files.exists(file, NOFOLLOW_LINKS)
+        && Files.exists(file.resolveSibling(Salvage.FILE), NOFOLLOW_LINKS)) {
+      return StartException.describe(Salvage.conflict(file.toString()));
+    }
     return DirectoryCheck.problem(
         config.dataDirectory(), List.of("cluster.db", "cluster.db.new", FileStorage.LOCK_FILE));
   }
