@@ -321,8 +321,7 @@ final class Engine {
    * Ends the node: no turn runs after this. Requests without a reply get UNKNOWN_OUTCOME.
    *
    * @param patienceMs how long to wait for the disk thread, in milliseconds
-   * @return whether the disk thread has ended. If not, the disk hangs. The thread will still write
-   *     what it was given once the disk responds, so nobody else may use cluster.db until then
+   * @return the result of {@link #awaitDisk}
    */
   boolean stop(long patienceMs) throws InterruptedException {
     turn.lock();
@@ -334,7 +333,7 @@ final class Engine {
     inbox.wake();
     transport.close();
     disk.close();
-    boolean ended = disk.join(patienceMs);
+    boolean ended = awaitDisk(patienceMs);
     if (!ended) {
       LOG.error("node {} is stopping although its disk does not respond", nodeId);
     }
@@ -347,6 +346,15 @@ final class Engine {
               "ask another node"));
     }
     return ended;
+  }
+
+  /**
+   * Waits at most so many milliseconds until the disk thread will write no more, and returns
+   * whether that is so. Until then, nobody else may use cluster.db. Call it after {@link #stop}.
+   */
+  boolean awaitDisk(long ms) throws InterruptedException {
+    // After a loss, the thread only closes the file.
+    return disk.join(Math.max(1, ms)) || failure instanceof FileLostException;
   }
 
   @Nullable Throwable failure() {

@@ -100,13 +100,17 @@ public record HeapBudget(long heapBytes) {
   }
 
   /**
-   * The most data with which a node starts: nearly every reserve is given up, so that DELETE can
-   * run.
+   * The most data with which a node starts: every reserve is given up, so that DELETE can run. This
+   * must never fall, or an upgraded node could refuse its own file.
    */
   long openingBytes() {
     return Math.max(
-        2 * tableBytes(),
-        heapBytes - RUNTIME_BYTES - queueBytes() - historyBytes() - collectorBytes());
+        2 * tableBytes(), heapBytes - RUNTIME_BYTES - historyBytes() - collectorBytes());
+  }
+
+  /** The memory that an overfull node divides between its data and its work. */
+  private long workingBytes() {
+    return openingBytes() - queueBytes();
   }
 
   /** Returns the limits for reading a cluster.db or a backup before the node starts. */
@@ -123,7 +127,7 @@ public record HeapBudget(long heapBytes) {
     return dataBytes <= 2 * tableBytes()
         ? clientBufferBytes()
         : Math.min(
-            clientBufferBytes(), Math.max(MIN_CLIENT_BYTES, (openingBytes() - dataBytes) / 4));
+            clientBufferBytes(), Math.max(MIN_CLIENT_BYTES, (workingBytes() - dataBytes) / 4));
   }
 
   HistoryLimits historyLimits() {
@@ -135,7 +139,7 @@ public record HeapBudget(long heapBytes) {
 
   HeapLimits heapLimits() {
     // A follower stops early enough to start again with the entries that it has taken.
-    long ceiling = Math.max(2 * tableBytes(), openingBytes() - 2 * queueBytes());
+    long ceiling = Math.max(2 * tableBytes(), workingBytes() - 2 * queueBytes());
     return new HeapLimits(heapBytes, tableBytes(), queueBytes(), ceiling);
   }
 

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.ClusterDbException;
@@ -38,6 +39,7 @@ public final class Rale implements AutoCloseable {
   private final Engine engine;
   private final CommandParser parser;
   private final int tickMs;
+  private final AtomicBoolean released = new AtomicBoolean();
   private volatile boolean hurried;
 
   private Rale(RaleConfig config, FileStorage storage, Engine engine, int tickMs) {
@@ -324,10 +326,11 @@ public final class Rale implements AutoCloseable {
   /**
    * Ends the node at once, without handing over leadership. Acknowledged data is already durable.
    * Requests that still have no reply get UNKNOWN_OUTCOME. If the disk hangs, this gives up after a
-   * second, and the directory stays locked.
+   * second, and the directory stays locked; see {@link #awaitDisk}.
    *
    * @throws FileLostException if cluster.db was removed or changed while the node ran. This call
-   *     has then tried to save the node's data, and the message says where
+   *     has then tried to save the node's data, waiting for disk space if necessary, and the
+   *     message says where
    * @throws IOException if the data directory can't be closed
    */
   @Override
@@ -340,13 +343,49 @@ public final class Rale implements AutoCloseable {
   }
 
   private void end(long patienceMs) throws InterruptedException, IOException {
-    // If the disk thread still lives, the directory must stay locked. Otherwise the thread could
+    // While the disk thread may write, the directory must stay locked. Otherwise the thread could
     // overwrite the file of the directory's next owner.
     if (!engine.isStopped() && engine.stop(patienceMs + 1000)) {
-      storage.close();
-      if (engine.failure() instanceof FileLostException loss) {
-        throw engine.ask(Replica::salvage).save(loss, config.dataDirectory(), new SecureRandom());
-      }
+      release();
     }
+  }
+
+  /**
+   * Completes a {@link #close} or {@link #finit} that gave up on a slow disk.
+   *
+   * @param timeoutMs how much longer to wait, in milliseconds
+   * @return whether cluster.db has had its last check and the directory is unlocked
+   * @throws FileLostException as for {@link #close}
+   * @throws IllegalStateException if the node was not ended
+   */
+  public boolean awaitDisk(long timeoutMs) throws InterruptedException, IOException {
+    if (!engine.isStopped()) {
+      throw new IllegalStateException("call close or finit first");
+    }
+    boolean ended = engine.awaitDisk(timeoutMs);
+    if (ended) {
+      release();
+    }
+    return ended;
+  }
+
+  private void release() throws IOException {
+    if (released.getAndSet(true)) {
+      return;
+    }
+    if (!(engine.failure() instanceof FileLostException loss)) {
+      storage.close();
+      return;
+    }
+    try {
+      storage.close();
+    } catch (IOException ignored) {
+      // The descriptors may be as stale as the file's. The data must be saved all the same.
+    }
+    String outcome =
+        engine
+            .ask(Replica::salvage)
+            .save(config.dataDirectory(), new SecureRandom(), new SalvagePause());
+    throw new FileLostException(loss.getMessage() + ". " + outcome);
   }
 }

@@ -51,4 +51,10 @@ class HeapBudgetTest {
     assertThat(budget.clientBytesBeside(budget.openingBytes()))
         .isEqualTo(HeapBudget.MIN_CLIENT_BYTES);
   }
+
+  @Test
+  void aHeapOpensAsMuchAsInEarlierReleases() {
+    assertThat(new HeapBudget(64 * MIB).openingBytes()).isGreaterThanOrEqualTo(49 * MIB);
+    assertThat(new HeapBudget(1_024 * MIB).openingBytes()).isGreaterThanOrEqualTo(966 * MIB);
+  }
 }

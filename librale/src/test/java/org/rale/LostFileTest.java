@@ -110,7 +110,6 @@ final class LostFileTest {
     FileLostException loss = catchThrowableOfType(FileLostException.class, node::finit);
 
     assertThat(loss).hasMessageContainingAll(file + "\" was", file + ".saved");
-    assertThat(loss.isRestartable()).isEqualTo(foreign == null);
     if (foreign != null) {
       assertThatThrownBy(this::start)
           .isInstanceOf(ClusterDbException.class)
@@ -153,10 +152,14 @@ final class LostFileTest {
 
     FileLostException loss = catchThrowableOfType(FileLostException.class, node::close);
 
-    assertThat(loss.isRestartable()).isFalse();
-    Path saved = Path.of(loss.getMessage().replaceAll(".*Move \"(.*?)\".*", "$1"));
     Files.delete(data);
-    Files.move(saved, Files.createDirectory(data).resolve(saved.getFileName()));
+    Files.createDirectory(data);
+    assertStartsWithTheFileNamedBy(loss);
+  }
+
+  private void assertStartsWithTheFileNamedBy(FileLostException loss) throws Exception {
+    Path saved = Path.of(loss.getMessage().replaceAll(".*Move \"(.*?)\".*", "$1"));
+    Files.move(saved, data.resolve(saved.getFileName()));
     Files.delete(saved.resolveSibling("cluster.lock"));
     Files.delete(saved.getParent());
     start();
@@ -169,5 +172,21 @@ final class LostFileTest {
     Files.createLink(home.resolve("link"), file);
 
     assertThat(node.processCommand("PUT k newer")).isEqualTo("OK: newer");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DELETED", "REPLACED"})
+  void S_21_aFailedSaveStopsTheNextStart(Mishap mishap) throws Exception {
+    cause(mishap);
+    Path obstacle = Files.createDirectories(data.resolve("cluster.db.new/obstacle"));
+    FileLostException loss = catchThrowableOfType(FileLostException.class, node::close);
+    Files.delete(obstacle);
+
+    assertThatThrownBy(this::start)
+        .isInstanceOf(ClusterDbException.class)
+        .hasMessageContaining("removed or changed");
+
+    Files.deleteIfExists(file);
+    assertStartsWithTheFileNamedBy(loss);
   }
 }

@@ -223,7 +223,7 @@ public final class ClusterDb implements Closeable {
   public void verify() throws IOException {
     Optional<String> change = storage.outsideChange(Layout.FILE);
     if (change.isPresent()) {
-      throw new FileLostException(change.get(), /* restartable= */ false);
+      throw new FileLostException(change.get());
     }
   }
 

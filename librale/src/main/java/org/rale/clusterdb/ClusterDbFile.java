@@ -3,14 +3,11 @@ package org.rale.clusterdb;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
 import org.rale.dstore.HistoryLimits;
-import org.rale.raft.Entry;
-import org.rale.raft.Payload;
 import org.rale.wire.Identity;
 
 /**
@@ -90,26 +87,38 @@ public final class ClusterDbFile implements Closeable {
    *     table of the snapshot
    */
   public Survey survey(boolean applyLog) throws IOException {
-    return survey(new Replay(/* applies= */ false, HistoryLimits.DEFAULT), Opening.WHOLE, applyLog);
+    Replay replay = new Replay(/* applies= */ false, HistoryLimits.DEFAULT);
+    Survey read = read(replay, Opening.WHOLE);
+    if (read.reach().batches() == 0) {
+      return read;
+    }
+    Survey.Held held = held(replay);
+    return new Survey(
+        read.reach(), held, applyLog ? applyLog(replay, read.damage()) : read.damage());
   }
 
   /**
-   * Reads the whole file within the memory of a start. In the result, the committed entries are
-   * part of the snapshot, and the table has all entries applied.
+   * Reads the whole file within the memory of a start. In the result, all entries are part of the
+   * snapshot, committed or not.
    *
-   * @throws ClusterDbException if the data does not fit into that memory
+   * @throws ClusterDbException if a start would refuse the data as too large
    */
   public Survey load(Opening opening) throws IOException, ClusterDbException {
-    Survey survey =
-        survey(new Replay(/* applies= */ true, opening.history()), opening, /* applyLog= */ true);
-    ClusterDbException problem = survey.damage();
+    Replay replay = new Replay(/* applies= */ true, opening.history());
+    Survey read = read(replay, opening);
+    ClusterDbException problem = read.damage();
     if (problem != null && problem.kind() == ClusterDbException.Kind.REFUSED) {
       throw problem;
     }
-    return survey;
+    if (read.reach().batches() == 0) {
+      return read;
+    }
+    ClusterDbException damage = applyLog(replay, problem);
+    return new Survey(read.reach(), held(replay), damage);
   }
 
-  private Survey survey(Replay replay, Opening opening, boolean applyLog) throws IOException {
+  /** Passes the content to the replay, and returns a survey without it. */
+  private Survey read(Replay replay, Opening opening) throws IOException {
     Recovery recovery = new Recovery(file, name, header, replay, opening);
     long cutBytes = 0;
     @Nullable ClusterDbException damage = null;
@@ -118,54 +127,42 @@ public final class ClusterDbFile implements Closeable {
     } catch (ClusterDbException e) {
       damage = isBackup() && e.kind() == ClusterDbException.Kind.DAMAGED ? e.ofBackup() : e;
     }
-    Survey.Reach reach = new Survey.Reach(recovery.batch(), recovery.batchEnd(), cutBytes);
-    if (reach.batches() == 0) {
-      return new Survey(reach, null, damage);
-    }
-    DStore table = replay.store();
-    Survey.Held held =
-        new Survey.Held(
-            replay.log().applied(),
-            table.size(),
-            table.liveBytes(),
-            replay.hardState(),
-            replay.log().open(),
-            replay.log().committed(),
-            table);
-    if (applyLog) {
-      try {
-        apply(held.entries(), table, replay, opening.maxHeapBytes());
-      } catch (ClusterDbException e) {
-        damage = damage == null ? e : damage;
-      }
-    }
-    return new Survey(reach, held, damage);
+    return new Survey(
+        new Survey.Reach(recovery.batch(), recovery.batchEnd(), cutBytes), null, damage);
   }
 
-  private void apply(List<Entry> entries, DStore table, Replay replay, long maxHeapBytes)
-      throws ClusterDbException {
-    for (Entry entry : entries) {
-      if (replay.heapBytes() > maxHeapBytes) {
-        throw ClusterDbException.heapTooSmall(name, replay.heapBytes(), maxHeapBytes);
-      }
+  private static Survey.Held held(Replay replay) {
+    DStore table = replay.store();
+    return new Survey.Held(
+        replay.log().applied(),
+        table.size(),
+        table.liveBytes(),
+        replay.hardState(),
+        replay.log().open(),
+        replay.log().committed(),
+        table);
+  }
+
+  /** Applies the rest of the log. Returns the known damage, or else any that this reveals. */
+  private @Nullable ClusterDbException applyLog(Replay replay, @Nullable ClusterDbException known) {
+    for (long index = replay.store().appliedIndex() + 1; index <= replay.log().last(); index++) {
       try {
-        if (entry.payload() instanceof Payload.Command command) {
-          table.apply(entry.index(), command.bytes());
-        } else {
-          table.skip(entry.index());
-        }
+        replay.log().applyNext();
       } catch (MalformedException e) {
-        throw ClusterDbException.damaged(
-            name,
-            identity().nodeId(),
-            replay.positions().of(entry.index()),
-            "The checksums are valid and raled will open the file, but entry "
-                + entry.index()
-                + " holds "
-                + e.getMessage()
-                + ": the node will stop when that entry is committed.");
+        return known != null
+            ? known
+            : ClusterDbException.damaged(
+                name,
+                identity().nodeId(),
+                replay.positions().of(index),
+                "The checksums are valid and raled will open the file, but entry "
+                    + index
+                    + " holds "
+                    + e.getMessage()
+                    + ": the node will stop when that entry is committed.");
       }
     }
+    return known;
   }
 
   /**

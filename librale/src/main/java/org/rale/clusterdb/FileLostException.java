@@ -8,15 +8,7 @@ import java.io.IOException;
 public final class FileLostException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  private final boolean restartable;
-
-  FileLostException(String message, boolean restartable) {
+  public FileLostException(String message) {
     super(message);
-    this.restartable = restartable;
-  }
-
-  /** Returns whether the next start will have all of the node's data, without anyone's help. */
-  public boolean isRestartable() {
-    return restartable;
   }
 }

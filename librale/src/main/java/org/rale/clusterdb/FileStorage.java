@@ -71,13 +71,13 @@ public final class FileStorage implements Storage {
    * Locks the directory. Creates it if it is missing, with access for this user only. Puts a {@link
    * Salvage} in the place of a missing cluster.db.
    *
-   * @throws ClusterDbException if another process or this one already uses the directory, or if it
-   *     has both of these files
+   * @throws ClusterDbException if another process or this one already uses the directory, or if
+   *     {@link LostFile#requireResolved} refuses it
    */
   public static FileStorage open(Path directory) throws IOException, ClusterDbException {
-    FileStorage storage = lockDirectory(directory);
+    FileStorage storage = openForRepair(directory);
     try {
-      Salvage.putInPlace(storage);
+      LostFile.requireResolved(directory);
       return storage;
     } catch (Throwable e) {
       storage.close();
@@ -85,7 +85,19 @@ public final class FileStorage implements Storage {
     }
   }
 
-  private static FileStorage lockDirectory(Path directory) throws IOException, ClusterDbException {
+  /** Like {@link #open(Path)}, but leaves an unresolved {@link LostFile} to the caller. */
+  public static FileStorage openForRepair(Path directory) throws IOException, ClusterDbException {
+    FileStorage storage = lockDirectory(directory);
+    try {
+      LostFile.putInPlace(storage);
+      return storage;
+    } catch (Throwable e) {
+      storage.close();
+      throw e;
+    }
+  }
+
+  static FileStorage lockDirectory(Path directory) throws IOException, ClusterDbException {
     try {
       createDirectories(directory.toAbsolutePath());
     } catch (IOException e) {
@@ -258,9 +270,11 @@ public final class FileStorage implements Storage {
   /** Unlocks the directory for other processes. Its files must be closed first. */
   @Override
   public void close() throws IOException {
-    directoryChannel.close();
-    lockChannel.close();
-    HELD.remove(key);
+    try (lockChannel) {
+      directoryChannel.close();
+    } finally {
+      HELD.remove(key);
+    }
   }
 
   /**

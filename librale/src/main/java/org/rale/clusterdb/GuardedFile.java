@@ -31,6 +31,15 @@ final class GuardedFile implements Storage.StorageFile {
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(SAMPLE_BYTES).asReadOnlyBuffer();
 
+  /** An error that outlasts these attempts to examine the file counts as its loss. */
+  private static final int ATTEMPTS = 5;
+
+  /** Reads the attributes of a path without following a link. */
+  @FunctionalInterface
+  interface Stat {
+    BasicFileAttributes of(Path path) throws IOException;
+  }
+
   private record Sample(long position, ByteBuffer bytes) {
     boolean overlaps(long from, long to) {
       return position < to && from < position + bytes.remaining();
@@ -38,6 +47,7 @@ final class GuardedFile implements Storage.StorageFile {
   }
 
   private final ChannelFile file;
+  private final Stat stat;
   private final @Nullable Object inode;
   private final Deque<Sample> latestWrites = new ArrayDeque<>();
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(SAMPLE_BYTES);
@@ -46,8 +56,15 @@ final class GuardedFile implements Storage.StorageFile {
   private @Nullable String change;
 
   GuardedFile(ChannelFile file) throws IOException {
+    this(
+        file,
+        path -> Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS));
+  }
+
+  GuardedFile(ChannelFile file, Stat stat) throws IOException {
     this.file = file;
-    this.inode = attributes().fileKey();
+    this.stat = stat;
+    this.inode = stat.of(file.path()).fileKey();
     this.size = file.size();
     this.head = readHead();
   }
@@ -60,7 +77,7 @@ final class GuardedFile implements Storage.StorageFile {
    * Returns a message if the file is not as this process left it, and from then on always the same
    * one. Returns null if it is, or if it was closed before any change was seen.
    */
-  @Nullable String outsideChange() throws IOException {
+  @Nullable String outsideChange() {
     String found = change == null && file.isOpen() ? examine() : null;
     if (found != null) {
       change = "file \"" + file.path() + "\" was " + found + " while it was in use";
@@ -75,10 +92,26 @@ final class GuardedFile implements Storage.StorageFile {
     }
   }
 
-  private @Nullable String examine() throws IOException {
+  /**
+   * Java hides the error number, so only repetition tells a passing error, such as ENOMEM, from a
+   * lasting one, such as ESTALE after another NFS client has deleted the file.
+   */
+  private @Nullable String examine() {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return compare();
+      } catch (IOException e) {
+        if (attempt == ATTEMPTS) {
+          return "made unreachable (" + e.getMessage() + ")";
+        }
+      }
+    }
+  }
+
+  private @Nullable String compare() throws IOException {
     long length;
     try {
-      BasicFileAttributes found = attributes();
+      BasicFileAttributes found = stat.of(file.path());
       if (!Objects.equals(found.fileKey(), inode)) {
         return "replaced";
       }
@@ -88,18 +121,12 @@ final class GuardedFile implements Storage.StorageFile {
     } catch (AccessDeniedException e) {
       // Wrong permissions lose no data, and a start would report them.
       length = file.size();
-    } catch (IOException e) {
-      return "made unreachable (" + e.getMessage() + ")";
     }
     boolean intact = length == size && holds(head);
     for (Sample sample : latestWrites) {
       intact = intact && holds(sample);
     }
     return intact ? null : "truncated or overwritten";
-  }
-
-  private BasicFileAttributes attributes() throws IOException {
-    return Files.readAttributes(file.path(), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
   }
 
   private boolean holds(Sample sample) throws IOException {

@@ -116,6 +116,12 @@ final class LogTail {
     }
   }
 
+  /** Applies the first open entry, committed or not, and drops it from memory. */
+  void applyNext() throws MalformedException {
+    apply(open.getFirst());
+    open.removeFirst();
+  }
+
   private void apply(Entry entry) throws MalformedException {
     openHeapBytes -= HeapCost.ofArray(entry.memoryBytes());
     if (entry.payload() instanceof Payload.Command command) {

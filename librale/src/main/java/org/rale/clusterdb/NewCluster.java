@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.DStore;
-import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Member;
 import org.rale.raft.Membership;
@@ -161,11 +160,10 @@ public final class NewCluster {
     if (held == null) {
       throw new IllegalStateException("a sound file without a snapshot");
     }
-    List<Entry> log = held.entries();
     return new Source(
         file.identity(),
         held.lastIndex(),
-        log.isEmpty() ? held.snapshot().term() : log.get(log.size() - 1).term(),
+        held.snapshot().term(),
         held.hardState().term(),
         held.membership(),
         held.table());

@@ -49,9 +49,12 @@ final class Replay implements FrameSink {
 
   @Override
   public long heapBytes() {
+    // The batch and the positions use the heap's reserves. Adding them to the data would refuse
+    // files that release 0.3 opens, so they count only if they alone are too large.
     return store == null
         ? loader.heapBytes()
-        : store.heapBytes() + log().openHeapBytes() + newEntriesHeapBytes + positions.heapBytes();
+        : Math.max(
+            store.heapBytes() + log().openHeapBytes(), newEntriesHeapBytes + positions.heapBytes());
   }
 
   @Override

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.rale.dstore.FrozenStore;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
@@ -26,68 +28,102 @@ public record Salvage(
     SnapshotMeta snapshot,
     FrozenStore table,
     List<Entry> entries) {
-  public static final String FILE = "cluster.db.saved";
-
   /** A recursive deletion that is still running may take the new file too. */
   private static final int ATTEMPTS = 3;
 
   /**
+   * After this many pauses a temporary directory will do, because a service manager kills a process
+   * that takes too long to stop.
+   */
+  private static final int PAUSES_BEFORE_FALLBACK = 20;
+
+  /** Waits about a second for a resource. */
+  @FunctionalInterface
+  public interface Pause {
+    /** Returns false if the save is to be given up. */
+    boolean await(Lack lack, String failure);
+  }
+
+  /** Locks a directory to save in. */
+  @FunctionalInterface
+  interface Place {
+    Storage open() throws IOException, ClusterDbException;
+  }
+
+  /**
    * Saves the state in the data directory, which is created if necessary, or else in a temporary
-   * one.
+   * one. This may be the only copy, so a {@link Lack} is waited out, however long it lasts (S-03).
    *
    * @param directory must not be locked
-   * @return the loss, with a message that says where the data is and what to do
+   * @return a message that says where the data is and what to do
    */
-  public FileLostException save(FileLostException loss, Path directory, RandomGenerator random) {
-    String message = loss.getMessage() + ". ";
-    for (int attempt = 1; ; attempt++) {
-      try (FileStorage storage = FileStorage.open(directory)) {
-        write(storage, random);
-        boolean vacant = !storage.exists(Layout.FILE);
-        return new FileLostException(
-            message
-                + "The node has saved all its data as \""
-                + storage.describe(FILE)
-                + "\". "
-                + (vacant
-                    ? "The next start uses that file; never put the former one back."
-                    : choice()),
-            vacant);
+  public String save(Path directory, RandomGenerator random, Pause pause) {
+    return save(() -> FileStorage.lockDirectory(directory), new Temporary(), random, pause);
+  }
+
+  String save(Place home, Place fallback, RandomGenerator random, Pause pause) {
+    int failures = 0;
+    int pauses = 0;
+    while (true) {
+      String problem;
+      Optional<Lack> lack;
+      try (Storage storage = home.open()) {
+        return saveAtHome(storage, random);
       } catch (IOException | ClusterDbException e) {
-        if (attempt == ATTEMPTS) {
-          return new FileLostException(
-              message
-                  + "The data can't be saved in that directory: "
-                  + e.getMessage()
-                  + ". "
-                  + saveElsewhere(random),
-              /* restartable= */ false);
+        problem = "The data can't be saved in the data directory: " + e.getMessage() + ".";
+        lack = Lack.toldBy(e.toString());
+      }
+      if (lack.isEmpty() && ++failures < ATTEMPTS) {
+        continue;
+      }
+      if (lack.isEmpty() || pauses >= PAUSES_BEFORE_FALLBACK) {
+        try (Storage storage = fallback.open()) {
+          write(storage, random);
+          return problem
+              + " Move \""
+              + storage.describe(LostFile.SAVED)
+              + "\" into the data directory before the next start or reboot. If that file is gone, "
+              + LostFile.REPAIR;
+        } catch (IOException | ClusterDbException e) {
+          problem += " Nor can it be saved elsewhere: " + e.getMessage() + ".";
+          lack = lack.or(() -> Lack.toldBy(e.toString()));
         }
       }
+      if (lack.isEmpty() || !pause.await(lack.get(), problem)) {
+        return problem + " This node has lost acknowledged writes: " + LostFile.REPAIR;
+      }
+      pauses++;
     }
   }
 
-  private String saveElsewhere(RandomGenerator random) {
-    String repair = "start raled with --rejoin, or restore a backup if it is the only member.";
-    try (FileStorage storage = FileStorage.open(temporaryDirectory())) {
-      write(storage, random);
-      return "Move \""
-          + storage.describe(FILE)
-          + "\" into the data directory before the next start or reboot. If that file is gone, "
-          + repair;
-    } catch (IOException | ClusterDbException e) {
-      return "Nor can it be saved elsewhere: "
-          + e.getMessage()
-          + ". This node has lost acknowledged writes: "
-          + repair;
-    }
+  private String saveAtHome(Storage storage, RandomGenerator random) throws IOException {
+    LostFile.mark(storage);
+    write(storage, random);
+    LostFile.unmark(storage);
+    return "The node has saved all its data as \""
+        + storage.describe(LostFile.SAVED)
+        + "\". "
+        + (storage.exists(Layout.FILE)
+            ? LostFile.CHOICE
+            : "Start the node to continue with that file. If you are moving the data directory,"
+                + " first move that file over the cluster.db in the new one. Never start the node"
+                + " with the former file.");
   }
 
-  private static Path temporaryDirectory() throws IOException {
-    // systemd deletes the private /tmp of a service when it stops.
-    String parent =
-        System.getenv().getOrDefault("RUNTIME_DIRECTORY", System.getProperty("java.io.tmpdir"));
-    return Files.createTempDirectory(Path.of(parent), "rale-");
+  /** One directory for all attempts, created when it is first needed. */
+  private static final class Temporary implements Place {
+    private @Nullable Path directory;
+
+    @Override
+    public Storage open() throws IOException, ClusterDbException {
+      if (directory == null) {
+        // systemd deletes the private /tmp of a service when it stops.
+        String parent =
+            System.getenv().getOrDefault("RUNTIME_DIRECTORY", System.getProperty("java.io.tmpdir"));
+        directory = Files.createTempDirectory(Path.of(parent), "rale-");
+      }
+      return FileStorage.lockDirectory(directory);
+    }
   }
 
   private void write(Storage storage, RandomGenerator random) throws IOException {
@@ -103,45 +139,10 @@ public record Salvage(
         writer.end(snapshot.index());
       }
       rewrite.finish();
-      storage.rename(Layout.NEW_FILE, FILE);
+      storage.rename(Layout.NEW_FILE, LostFile.SAVED);
       storage.syncDirectory();
     } finally {
       rewrite.abandon();
     }
-  }
-
-  /**
-   * Renames a saved file to cluster.db, if there is one.
-   *
-   * @throws ClusterDbException if that name is taken
-   */
-  static void putInPlace(Storage storage) throws IOException, ClusterDbException {
-    if (!storage.exists(FILE)) {
-      return;
-    }
-    if (storage.exists(Layout.FILE)) {
-      throw conflict(storage.describe(Layout.FILE));
-    }
-    storage.rename(FILE, Layout.FILE);
-    storage.syncDirectory();
-  }
-
-  /** Returns the refusal of a cluster.db at this path that has a saved file beside it. */
-  public static ClusterDbException conflict(String file) {
-    return ClusterDbException.refused(
-        file,
-        "file \"" + file + "\" may lack acknowledged writes",
-        "It was replaced or changed while the node ran, and the node saved its data beside it as "
-            + FILE
-            + ".",
-        choice());
-  }
-
-  private static String choice() {
-    return "To continue with the saved data, move cluster.db out of the directory and start the"
-        + " node. To discard that data, which is safe only if the cluster has no other"
-        + " member, move "
-        + FILE
-        + " away instead.";
   }
 }

@@ -354,7 +354,7 @@ public final class DStore {
     return table.storedHeapBytes();
   }
 
-  /** Returns the highest {@link HeapCost} of a row that was ever loaded or stored. */
+  /** Returns the highest {@link HeapCost} of a row in the table, but at least 64 KiB. */
   public long largestRowHeapBytes() {
     return table.largestRowHeapBytes();
   }

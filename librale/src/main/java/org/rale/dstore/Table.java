@@ -5,11 +5,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 
 /** The key-value table. It keeps rows, indexes, leases and history consistent with each other. */
 final class Table implements Rows, NestedRun.Past {
+  private static final long LONG_ROW_BYTES = 64 << 10;
+
   final Leases leases = new Leases();
   final History history = new History(HistoryLimits.DEFAULT.recentBytes());
   final SparseHistory sparseHistory = new SparseHistory(HistoryLimits.DEFAULT.sparseBytes());
@@ -40,7 +43,8 @@ final class Table implements Rows, NestedRun.Past {
   /** See {@link DStore#storedHeapBytes}. */
   private long storedHeapBytes;
 
-  private long largestRowHeapBytes;
+  /** How many rows there are of each cost above {@link #LONG_ROW_BYTES}. */
+  private final TreeMap<Long, Integer> longRows = new TreeMap<>();
 
   @Nullable Row get(Bytes key) {
     return get(key.shared());
@@ -137,7 +141,7 @@ final class Table implements Rows, NestedRun.Past {
   }
 
   long largestRowHeapBytes() {
-    return largestRowHeapBytes;
+    return longRows.isEmpty() ? LONG_ROW_BYTES : longRows.lastKey();
   }
 
   FormatLimits limits() {
@@ -327,7 +331,8 @@ final class Table implements Rows, NestedRun.Past {
     }
     Row leased = row.withLease(lease);
     rows.set(number, leased);
-    rowsHeapBytes += leased.heapBytes() - row.heapBytes();
+    countHeap(row.heapBytes(), -1);
+    countHeap(leased.heapBytes(), 1);
     leases.move(row.key(), 0, lease);
     return true;
   }
@@ -342,14 +347,20 @@ final class Table implements Rows, NestedRun.Past {
     rowsDigest += row.digest();
     rowsBytes += row.liveBytes();
     long cost = row.heapBytes();
-    rowsHeapBytes += cost;
+    countHeap(cost, 1);
     storedHeapBytes += cost;
-    largestRowHeapBytes = Math.max(largestRowHeapBytes, cost);
+  }
+
+  private void countHeap(long cost, int rowCount) {
+    rowsHeapBytes += cost * rowCount;
+    if (cost > LONG_ROW_BYTES && longRows.merge(cost, rowCount, Integer::sum) == 0) {
+      longRows.remove(cost);
+    }
   }
 
   private void subtractFromTotals(Row row) {
     rowsDigest -= row.digest();
     rowsBytes -= row.liveBytes();
-    rowsHeapBytes -= row.heapBytes();
+    countHeap(row.heapBytes(), -1);
   }
 }

@@ -107,6 +107,15 @@ public final class DiskThread implements AutoCloseable {
 
   private void run() {
     try (db) {
+      // Report before closing the file, which takes long if it is large and was deleted.
+      workAndReport();
+    } catch (Throwable e) {
+      failed.accept(e);
+    }
+  }
+
+  private void workAndReport() {
+    try {
       try {
         performAll();
       } catch (IOException | ClusterDbException e) {

@@ -3,10 +3,13 @@ package org.rale.clusterdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -17,7 +20,7 @@ import org.rale.raft.HardState;
 import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
 
-/** Another program changes a file in the middle of a rewrite. */
+/** Another program changes a file in the middle of a rewrite, or it can't be examined. */
 final class GuardedFileTest {
   @TempDir Path directory;
   private FileStorage storage;
@@ -62,5 +65,43 @@ final class GuardedFileTest {
     assertThatThrownBy(db::step).hasMessageContaining("was replaced");
 
     db.verify();
+  }
+
+  /** Returns the result of a check whose first lstat meets the fault. */
+  private String checkWith(Fault fault) throws Exception {
+    Path path = Files.writeString(directory.resolve("other"), "content");
+    AtomicBoolean armed = new AtomicBoolean();
+    try (ChannelFile channel = new ChannelFile(path, FileStorage.openChannel(path, false))) {
+      GuardedFile file =
+          new GuardedFile(
+              channel,
+              name -> {
+                if (armed.getAndSet(false)) {
+                  fault.strike(channel);
+                }
+                return Files.readAttributes(name, BasicFileAttributes.class);
+              });
+      armed.set(true);
+      return file.outsideChange();
+    }
+  }
+
+  private interface Fault {
+    void strike(ChannelFile channel) throws IOException;
+  }
+
+  @Test
+  void aPassingErrorIsNoLoss() throws Exception {
+    assertThat(
+            checkWith(
+                channel -> {
+                  throw new IOException("Input/output error");
+                }))
+        .isNull();
+  }
+
+  @Test
+  void S_21_aDescriptorThatStaysUnreadableIsALoss() throws Exception {
+    assertThat(checkWith(ChannelFile::close)).contains("made unreachable");
   }
 }

@@ -28,16 +28,20 @@ final class HeapTooSmallTest {
     return opened.recovered();
   }
 
-  @Test
-  void S_16_dataThatDoesNotFitIsRefusedAndOpensWithMoreMemory() throws Exception {
+  private void writeFourKeys(int committed) throws Exception {
     try (ClusterDb db = ClusterDb.open(storage, 1, random).db()) {
       for (int i = 1; i <= 4; i++) {
         StoreCommand put =
             new StoreCommand.Put(Origin.NONE, Bytes.utf8("k" + i), Bytes.wrap(new byte[MIB]));
         Entry entry = new Entry(i, 1, new Payload.Command(StoreCodec.encode(put)));
-        db.perform(new DiskTask.Write(i, new Batch(null, List.of(entry), i)));
+        db.perform(new DiskTask.Write(i, new Batch(null, List.of(entry), Math.min(i, committed))));
       }
     }
+  }
+
+  @Test
+  void S_16_dataThatDoesNotFitIsRefusedAndOpensWithMoreMemory() throws Exception {
+    writeFourKeys(4);
     assertThatThrownBy(() -> open(7 * MIB))
         .isInstanceOfSatisfying(
             ClusterDbException.class,
@@ -83,5 +87,20 @@ final class HeapTooSmallTest {
 
     assertThat(load(7 * MIB).held().lastIndex()).isEqualTo(6);
     assertThatThrownBy(() -> load(MIB)).hasMessageContaining("the Java heap is too small");
+  }
+
+  @Test
+  void aTableThatJustFitsOpensAfterOverwrites() throws Exception {
+    writeOneKey(3, 1);
+
+    assertThat(open(3 * MIB).store().size()).isEqualTo(1);
+  }
+
+  @Test
+  void aRepairCountsUncommittedEntriesOnce() throws Exception {
+    writeFourKeys(0);
+
+    assertThat(open(9 * MIB).entries()).hasSize(4);
+    assertThat(load(9 * MIB).held().table().size()).isEqualTo(4);
   }
 }

@@ -1,7 +1,11 @@
 package org.rale.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,8 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rale.clusterdb.Batch;
 import org.rale.clusterdb.ClusterDb;
 import org.rale.clusterdb.DiskTask;
+import org.rale.clusterdb.FileLostException;
 import org.rale.clusterdb.FileStorage;
 import org.rale.clusterdb.Lack;
+import org.rale.clusterdb.Storage;
 import org.rale.clusterdb.VirtualStorage;
 import org.rale.dstore.DStore;
 import org.rale.raft.Entry;
@@ -118,6 +124,43 @@ final class DiskThreadTest {
       opened.db().close();
       assertThat(opened.recovered().entries()).hasSize(2);
       assertThat(opened.recovered().snapshot()).isEqualTo(SnapshotMeta.NONE);
+    }
+  }
+
+  @Test
+  void S_21_aLossIsReportedBeforeTheFileIsClosed() throws Exception {
+    try (FileStorage storage = FileStorage.open(directory)) {
+      List<Storage.StorageFile> opened = new ArrayList<>();
+      InvocationHandler recorder =
+          (proxy, method, arguments) -> {
+            Object result = method.invoke(storage, arguments);
+            if (result instanceof Storage.StorageFile file) {
+              opened.add(0, file);
+            }
+            return result;
+          };
+      Storage recorded =
+          (Storage)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(), new Class<?>[] {Storage.class}, recorder);
+      ClusterDb db = ClusterDb.open(recorded, 1, new SplittableRandom(1)).db();
+      AtomicReference<Throwable> closed = new AtomicReference<>();
+      DiskThread disk =
+          new DiskThread(
+              "disk",
+              db,
+              reports,
+              e -> {
+                failure.set(e);
+                closed.set(catchThrowable(opened.get(0)::size));
+              });
+      Files.delete(directory.resolve("cluster.db"));
+      disk.close();
+      disk.start();
+
+      assertThat(disk.join(PATIENCE_MS)).isTrue();
+      assertThat(failure.get()).isInstanceOf(FileLostException.class);
+      assertThat(closed.get()).isNull();
     }
   }
 }

@@ -321,6 +321,24 @@ final class HeapLimitTest {
     fill(10);
   }
 
+  @Test
+  void oneBackupMayUseAllFreeMemoryAndDeletedValuesDoNotCount() {
+    node =
+        HandDriven.withHeap(HandDriven.THREE, new HeapLimits(64 << 20, 16 << 20, 3 << 20, 16 << 20))
+            .leading();
+    assertThat(put("long", "v".repeat(1 << 20))).isInstanceOf(Response.Stored.class);
+    for (int i = 0; i < 40; i++) {
+      assertThat(put("k" + i, "v".repeat(100_000))).isInstanceOf(Response.Stored.class);
+    }
+    HeapGuard heap = node.replica().heap();
+    assertThat(heap.admitsBackups(1)).isTrue();
+    assertThat(heap.admitsBackups(2)).isFalse();
+
+    put("long", "short");
+
+    assertThat(heap.admitsBackups(2)).isTrue();
+  }
+
   private long backup() {
     return ((Response.BackupBegun) committed(node.submit(new Request.Backup(true)))).id();
   }

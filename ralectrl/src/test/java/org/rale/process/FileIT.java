@@ -111,8 +111,8 @@ class FileIT {
     node.start();
     Until.holds("k19 is there", () -> node.ask("GET k19").equals("OK: " + "v".repeat(100)));
 
-    // This exit code lets systemd restart the node.
+    // This exit code keeps systemd from restarting the node.
     Files.delete(node.clusterDb());
-    assertThat(node.exitCode()).isEqualTo(1);
+    assertThat(node.exitCode()).isEqualTo(3);
   }
 }

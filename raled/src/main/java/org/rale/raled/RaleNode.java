@@ -75,6 +75,9 @@ public final class RaleNode implements Node {
   /** How long a stopping node waits for a running hook and for the hook that reports the stop. */
   private static final Duration HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
+  /** How long a stopping node waits for a slow disk, to learn whether it must save its data. */
+  private static final Duration DISK_TIMEOUT = Duration.ofSeconds(30);
+
   private volatile NodeConfig config;
   private final SecurityContext security;
   private final AllowedHosts names;
@@ -393,10 +396,13 @@ public final class RaleNode implements Node {
     if (net != null && node != null) {
       try {
         end(net, node);
+        awaitDisk(node);
       } catch (FileLostException e) {
         log.error("{}", e.getMessage());
-        return e.isRestartable() ? ExitCode.FAILED : ExitCode.BAD_DATA;
+        // No automatic restart: if the file was moved, new writes here would make it stale.
+        return ExitCode.BAD_DATA;
       }
+      log.info("stopped");
     }
     return failed ? ExitCode.FAILED : ExitCode.OK;
   }
@@ -416,13 +422,14 @@ public final class RaleNode implements Node {
       if (graceful && !failed) {
         node.finit();
       } else {
+        if (failed) {
+          // Saving the data may take long, and this node has ceased to lead.
+          hooks.beginStop();
+        }
         node.close();
       }
-    } catch (FileLostException e) {
-      throw e;
     } catch (IOException e) {
-      // Everything that was acknowledged has already been synced, so a failed close loses nothing.
-      log.warn("cluster.db was not closed cleanly: {}", e.toString());
+      closeFailed(e);
     } finally {
       net.close();
       access.close();
@@ -432,6 +439,24 @@ public final class RaleNode implements Node {
       // Only now, because the last hook reports that this node no longer leads.
       hooks.stop(graceful || failed ? HOOKS_TIMEOUT : Duration.ZERO);
     }
-    log.info("stopped");
+  }
+
+  private void awaitDisk(Rale node) throws InterruptedException, FileLostException {
+    try {
+      if (!node.awaitDisk(DISK_TIMEOUT.toMillis())) {
+        failed = true;
+        log.error("cluster.db could not be checked or closed: the disk does not respond");
+      }
+    } catch (IOException e) {
+      closeFailed(e);
+    }
+  }
+
+  private static void closeFailed(IOException e) throws FileLostException {
+    if (e instanceof FileLostException loss) {
+      throw loss;
+    }
+    // Everything that was acknowledged has already been synced, so a failed close loses nothing.
+    log.warn("cluster.db was not closed cleanly: {}", e.toString());
   }
 }

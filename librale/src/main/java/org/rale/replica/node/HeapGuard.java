@@ -113,7 +113,10 @@ public final class HeapGuard {
   /** Whether there is room for the buffers of this many backups. A piece holds whole rows. */
   public boolean admitsBackups(int count) {
     long buffers = context.store().largestRowHeapBytes() * PIECE_COPIES * count;
-    return buffers <= Math.max(FIXED_BUFFER_BYTES, (limits.ceilingBytes() - dataBytes()) / 2);
+    long free = limits.ceilingBytes() - dataBytes();
+    // A single backup may use all that is free, and half of the log's room beyond the ceiling.
+    return buffers <= FIXED_BUFFER_BYTES
+        || (count == 1 ? buffers - limits.logBytes() <= free : buffers <= free / 2);
   }
 
   /** Whether the last data from the leader was ignored. */

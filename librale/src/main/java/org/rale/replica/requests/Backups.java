@@ -122,7 +122,8 @@ public final class Backups {
       return Failed.of(
           ErrorCode.OVERLOADED,
           "node " + context.nodeId() + " has no memory for this backup",
-          "wait for other backups to end, ask another node, or give raled more heap");
+          (context.heap.admitsBackups(1) ? "wait for other backups to end" : "delete keys")
+              + ", ask another node, or give raled more heap");
     }
     SnapshotMeta meta = context.meta();
     FrozenStore table = context.store().freeze();

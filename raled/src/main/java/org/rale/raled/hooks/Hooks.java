@@ -67,13 +67,18 @@ public final class Hooks {
    * hook that is still running after {@code timeout} is killed.
    */
   public void stop(Duration timeout) throws InterruptedException {
-    ending = true;
-    LockSupport.unpark(thread);
+    beginStop();
     if (thread.isAlive() && !timeout.isZero()) {
       thread.join(timeout.toMillis());
     }
     thread.interrupt();
     thread.join(KILL_WAIT.toMillis());
+  }
+
+  /** Begins a {@link #stop} without waiting for it. */
+  public void beginStop() {
+    ending = true;
+    LockSupport.unpark(thread);
   }
 
   /** Makes a {@link #stop} that is in progress return without waiting. */

@@ -45,7 +45,8 @@ public final class MemoryPool {
     return used.get() > limit;
   }
 
-  private boolean isTooLong(long bytes) {
+  /** Whether a message of this length would be refused even if the pool were empty. */
+  public boolean isTooLong(long bytes) {
     return limit < usualLimit && bytes > Math.max(LONGEST_VALUE_BYTES, 4 * limit);
   }
 
@@ -77,7 +78,11 @@ public final class MemoryPool {
 
     /** Adds the bytes if the pool has room, and returns whether it did. */
     public synchronized boolean tryAdd(long bytes) {
-      if (bytes > 0 && (!hasRoomFor(held + bytes) || isTooLong(bytes))) {
+      if (isTooLong(bytes)) {
+        // No other account is to blame, so this does not count for blocksOthers.
+        return false;
+      }
+      if (bytes > 0 && !hasRoomFor(held + bytes)) {
         refusals.incrementAndGet();
         return false;
       }

@@ -10,7 +10,7 @@ public final class ExitCode {
   /** The usage or the configuration is wrong, so starting again is useless. */
   public static final int USAGE = 2;
 
-  /** {@code cluster.db} is damaged or belongs to another node, so starting again is useless. */
+  /** {@code cluster.db} is damaged, lost or another node's, so an administrator must act. */
   public static final int BAD_DATA = 3;
 
   private ExitCode() {}

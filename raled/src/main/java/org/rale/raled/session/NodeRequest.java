@@ -36,6 +36,12 @@ final class NodeRequest implements RequestQueue.Job {
           "the node has no memory for this reply until other clients have read theirs",
           "try again later, or give raled more heap");
 
+  private static final Failed TOO_LONG =
+      Failed.of(
+          ErrorCode.OVERLOADED,
+          "the node's data leaves no memory for a reply of this length",
+          "read fewer keys at a time, delete keys, or give raled more heap");
+
   private static final Failed RESULT_DROPPED =
       Failed.of(
           ErrorCode.UNKNOWN_OUTCOME,
@@ -157,6 +163,8 @@ final class NodeRequest implements RequestQueue.Job {
     } else if (mustBeKept()) {
       session.replyMemory.add(bytes);
       session.execute(() -> deliver(response, bytes));
+    } else if (request.isRead() && session.shared.replyMemory.isTooLong(bytes)) {
+      answered(TOO_LONG);
     } else if (request.isRead()) {
       session.loop().schedule(() -> sendUnlessLate(NO_MEMORY), RETRY_MS + (int) (bytes >> 20));
     } else {

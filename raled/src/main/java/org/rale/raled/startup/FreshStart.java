@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.HeapBudget;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.NewCluster;
 import org.rale.raft.Member;
 import org.rale.raled.config.NodeConfig;
@@ -56,7 +57,7 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
     try {
       NewCluster.Source source =
           NewCluster.ofBackup(backup, opened, HeapBudget.ofProcess().opening());
-      try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+      try (FileStorage storage = FileStorage.openForRepair(config.dataDirectory())) {
         if (!replace) {
           NewCluster.requireNoFile(storage);
         }
@@ -136,6 +137,12 @@ public record FreshStart(NodeConfig config, @Nullable BufferedReader terminal, P
       }
       throw e;
     }
+    if (storage.exists(LostFile.SAVED)) {
+      print(LostFile.SAVED + " is kept as " + OldFile.keep(config.dataDirectory(), LostFile.SAVED));
+      storage.delete(LostFile.SAVED);
+      storage.syncDirectory();
+    }
+    LostFile.unmark(storage);
     if (kept != null) {
       print("the previous cluster.db is kept as " + kept);
     }

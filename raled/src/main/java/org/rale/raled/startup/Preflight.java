@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
-import org.rale.clusterdb.Salvage;
+import org.rale.clusterdb.LostFile;
 import org.rale.raled.config.LogConfig;
 import org.rale.raled.config.LogDestination;
 import org.rale.raled.config.NodeConfig;
@@ -176,10 +176,10 @@ public final class Preflight {
 
   private @Nullable String dataDirectory() throws StartException {
     requireOwnData(config);
-    Path file = config.dataDirectory().resolve("cluster.db");
-    if (Files.exists(file, NOFOLLOW_LINKS)
-        && Files.exists(file.resolveSibling(Salvage.FILE), NOFOLLOW_LINKS)) {
-      return StartException.describe(Salvage.conflict(file.toString()));
+    try {
+      LostFile.requireResolved(config.dataDirectory());
+    } catch (ClusterDbException e) {
+      return StartException.describe(e);
     }
     return DirectoryCheck.problem(
         config.dataDirectory(), List.of("cluster.db", "cluster.db.new", FileStorage.LOCK_FILE));

@@ -148,4 +148,17 @@ class ClientSessionTest {
     assertThat(session.requestMemory().tryAdd(256 << 10)).isTrue();
     assertThat(session.holdReply(5 << 20)).isTrue();
   }
+
+  @Test
+  void S_16_aReplyThatCanNeverFitFailsAtOnceAndBlamesNobody() {
+    sessions.limitTo(512 << 10);
+    ClientSession other = TestSessions.http(sessions, new EmbeddedChannel());
+    other.replyMemory().add(100_000);
+    submit(session, GET, 1);
+
+    answerOldest(new Response.Value(Bytes.wrap(new byte[4 << 20]), 1, 1, 1));
+
+    assertThat(failures()).containsExactly(ErrorCode.OVERLOADED);
+    assertThat(other.replyMemory().blocksOthers()).isFalse();
+  }
 }

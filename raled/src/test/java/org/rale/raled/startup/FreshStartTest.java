@@ -381,4 +381,19 @@ class FreshStartTest {
     assertThat(err()).contains("is not a cluster.db");
     assertThat(data.resolve("cluster.db")).doesNotExist();
   }
+
+  @Test
+  void S_21_aRestoreResolvesALossAndKeepsTheSavedData() throws Exception {
+    String backup = backup().toString();
+    aNodeOfThree();
+    Files.writeString(data.resolve("cluster.db.saved"), "saved");
+    Files.createFile(data.resolve("cluster.db.lost"));
+    assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.USAGE);
+
+    assertThat(run(null, "--restore", backup, "--replace")).isZero();
+
+    FileStorage.open(data).close();
+    assertThat(newCluster().lastIndex()).isEqualTo(9);
+    assertThat(data).isDirectoryContaining("glob:**/cluster.db.saved.old-*");
+  }
 }

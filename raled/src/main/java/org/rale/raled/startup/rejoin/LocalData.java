@@ -8,6 +8,7 @@ import org.rale.HeapBudget;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.Survey;
 import org.rale.raft.Membership;
 import org.rale.raled.process.ExitCode;
@@ -51,11 +52,15 @@ record LocalData(
       Survey survey = file.load(HeapBudget.ofProcess().opening());
       Survey.Held held = survey.held();
       ClusterDbException damage = survey.damage();
+      String fault = damage == null ? null : damage.getMessage();
+      if (storage.exists(LostFile.MARKER)) {
+        fault = "cluster.db was replaced or changed while the node ran";
+      }
       return new LocalData(
-          damage == null ? State.INTACT : State.DAMAGED,
+          fault == null ? State.INTACT : State.DAMAGED,
           file.identity(),
           held == null ? Membership.NONE : held.membership(),
-          damage == null ? null : damage.getMessage());
+          fault);
     } catch (ClusterDbException e) {
       return unreadable(e);
     }

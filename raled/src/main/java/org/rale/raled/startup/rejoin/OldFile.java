@@ -21,8 +21,13 @@ public final class OldFile {
    * never without the file, whenever the process ends. The caller must have locked the directory.
    */
   public static Path keep(Path directory) throws IOException {
-    Path file = directory.resolve(LocalData.FILE);
-    String name = LocalData.FILE + ".old-" + TIME.format(Instant.now());
+    return keep(directory, LocalData.FILE);
+  }
+
+  /** Does the same for the file with this name. */
+  public static Path keep(Path directory, String fileName) throws IOException {
+    Path file = directory.resolve(fileName);
+    String name = fileName + ".old-" + TIME.format(Instant.now());
     Path kept = directory.resolve(name);
     for (int count = 2; Files.exists(kept, LinkOption.NOFOLLOW_LINKS); count++) {
       kept = directory.resolve(name + "-" + count);

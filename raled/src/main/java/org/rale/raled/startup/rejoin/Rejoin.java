@@ -19,6 +19,7 @@ import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileStorage;
+import org.rale.clusterdb.LostFile;
 import org.rale.clusterdb.Storage;
 import org.rale.raft.Member;
 import org.rale.raled.members.MemberAddress;
@@ -127,7 +128,8 @@ public final class Rejoin {
    * @throws StartException if the node does not rejoin
    */
   public boolean prepare() throws StartException {
-    try (FileStorage storage = FileStorage.open(config.dataDirectory())) {
+    try (FileStorage storage = FileStorage.openForRepair(config.dataDirectory())) {
+      LostFile.requireNoConflict(config.dataDirectory());
       LocalData own = LocalData.read(storage, config.dataDirectory(), config.nodeId());
       boolean mustEnter = own.state() != LocalData.State.NOT_OURS && prepare(storage, own);
       if (!mustEnter) {
@@ -136,7 +138,9 @@ public final class Rejoin {
       return mustEnter;
     } catch (ClusterDbException e) {
       // The directory was refused. A damaged file is a reason to rejoin, not an error.
-      throw new StartException(ExitCode.FAILED, StartException.describe(e), e);
+      boolean busy = e.kind() == ClusterDbException.Kind.LOCKED;
+      throw new StartException(
+          busy ? ExitCode.FAILED : ExitCode.BAD_DATA, StartException.describe(e), e);
     } catch (IOException e) {
       throw new StartException(
           ExitCode.FAILED,
@@ -306,6 +310,7 @@ public final class Rejoin {
           kept);
     }
     storage.syncDirectory();
+    LostFile.unmark(storage);
     toEnter = verdict;
     return true;
   }

@@ -497,4 +497,35 @@ class RejoinTest {
     heals.join();
     assertThat(leader.asked(Request.Add.class)).hasSizeGreaterThanOrEqualTo(3);
   }
+
+  @Test
+  void S_21_afterAFailedSaveEvenAnIntactFileIsDiscarded() throws Exception {
+    long incarnation = makeMember();
+    Path marker = Files.createFile(directory.resolve("cluster.db.lost"));
+
+    assertThat(rejoin().prepare()).isTrue();
+
+    assertThat(leader.asked(Request.Remove.class))
+        .containsExactly(new Request.Remove(3, incarnation));
+    assertThat(file()).doesNotExist();
+    assertThat(marker).doesNotExist();
+  }
+
+  @Test
+  void S_21_aRefusedRejoinKeepsTheMarker() throws Exception {
+    make(self(5));
+    Path marker = Files.createFile(directory.resolve("cluster.db.lost"));
+
+    refused(rejoin(), ExitCode.FAILED, "only member");
+
+    assertThat(marker).exists();
+  }
+
+  @Test
+  void S_21_aSavedFileBesideAnotherNeedsADecision() throws Exception {
+    makeMember();
+    Files.copy(file(), directory.resolve("cluster.db.saved"));
+
+    refused(rejoin(), ExitCode.BAD_DATA, "may lack acknowledged writes");
+  }
 }
