@@ -192,6 +192,7 @@ final class Receivers {
         + client.host()
         + " was disconnected, because it could acknowledge synchronous commits under the name "
         + name
-        + ": stop it, or change its application_name. If it is that server, check that its agent runs and reaches raled";
+        + ": stop it, or change its application_name. If it is that server, check that its agent"
+        + " runs and reaches raled";
   }
 }

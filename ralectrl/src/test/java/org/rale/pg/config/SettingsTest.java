@@ -67,7 +67,8 @@ class SettingsTest {
     Settings settings =
         Settings.read(
             file(
-                "durability_exceptions = FSYNC, Role:Batch database:\"a, \"\"b\",subscription: \"feed\"\n"));
+                "durability_exceptions = FSYNC, Role:Batch database:\"a, \"\"b\",subscription:"
+                    + " \"feed\"\n"));
 
     assertThat(settings.durabilityExceptions().entries())
         .containsExactlyInAnyOrder(
