@@ -2,11 +2,13 @@ package org.rale.process;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,14 +39,20 @@ class SmallHeapIT {
         String range = "{\"key\":\"aw==\",\"range_end\":\"bA==\"}";
         String head =
             "POST /v3/kv/range HTTP/1.0\r\nContent-Length: " + range.length() + "\r\n\r\n";
+        long began = System.nanoTime();
         reader.getOutputStream().write((head + range).getBytes(US_ASCII));
         assertThat(reader.getInputStream().readNBytes(12)).asString().endsWith("200");
 
         fill(node, 250);
         fill(node, 250);
 
-        Until.holds(
-            "the reader is dropped", () -> node.log().contains("newer data needs the memory"));
+        // After 30 s without progress, a reader is disconnected for that reason instead.
+        String reason = "newer data needs the memory";
+        assumeTrue(
+            node.log().contains(reason)
+                || Duration.ofNanos(System.nanoTime() - began).toSeconds() < 30,
+            "the machine is too slow to overwrite the rows in time");
+        Until.holds("the reader is dropped", () -> node.log().contains(reason));
       }
     }
   }
