@@ -90,6 +90,7 @@ final class ArchitectureTest {
           new Room("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
           new Room("org.rale.tls", Set.of(), ANYTHING),
           new Room("org.rale.typo", Set.of(), PURE),
+          new Room("org.rale.postgres", Set.of("protocol", "bytes"), PURE_AND_JSON),
           new Room("org.rale.dstore", Set.of("bytes"), PURE),
           new Room("org.rale.raft", Set.of("bytes"), PURE),
           new Room("org.rale.request", Set.of("dstore", "raft", "bytes"), PURE),

@@ -13,8 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.ClusterStore;
 import org.rale.pg.config.Settings;
 import org.rale.pg.health.HealthPort;
 import org.rale.pg.rules.Action;
@@ -25,7 +23,9 @@ import org.rale.pg.rules.Report;
 import org.rale.pg.server.LocalServer;
 import org.rale.pg.server.Reloading;
 import org.rale.pg.server.Uptime;
+import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.ClusterState;
 import org.rale.ralectrl.Preloader;
 import org.rale.ralectrl.lock.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
@@ -169,7 +169,7 @@ final class AgentLoop {
         }
         perform(action);
       }
-      health.publish(agent.standing());
+      health.publish(agent.roleStatus());
       input = next(agent.wakeAt());
       if (input instanceof Input.Exchanged exchanged) {
         server.rememberLease(exchanged.lease());

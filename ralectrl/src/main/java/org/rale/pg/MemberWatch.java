@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.pg.cluster.ClusterStore;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
@@ -38,7 +38,7 @@ final class MemberWatch {
     try {
       Disk.replace(file.path(), MembersFile.text(members));
     } catch (IOException e) {
-      String text = "rale-pg can't update rale_members_file: " + Problem.of(e).text();
+      String text = "rale-pg can't update rale_members_file: " + OperationException.of(e).text();
       if (!text.equals(problem)) {
         log.accept(text);
       }

@@ -6,9 +6,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.rale.pg.cluster.Roster;
 import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
+import org.rale.postgres.Roster;
 
 /**
  * Keeps the {@link Roster} in {@code DATA.servers}, beside the data directory. A thread of its own
@@ -45,7 +45,8 @@ final class RosterFile {
         return;
       } catch (IOException e) {
         if (!logged) {
-          log.accept("could not record the cluster's servers yet: " + Problem.of(e).text());
+          log.accept(
+              "could not record the cluster's servers yet: " + OperationException.of(e).text());
         }
       }
       Roster newer = unwritten.poll(RETRY_MS, TimeUnit.MILLISECONDS);

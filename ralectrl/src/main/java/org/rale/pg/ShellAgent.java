@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import org.rale.pg.cli.Arguments;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.config.Settings;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 

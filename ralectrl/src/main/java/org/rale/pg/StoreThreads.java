@@ -13,15 +13,15 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import org.rale.pg.cluster.ClusterStore;
-import org.rale.pg.cluster.Update;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.StoreSettings;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Input;
+import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
 /**

@@ -22,7 +22,7 @@ class PurityTest {
           + "|org/rale/pg/(server|store|config|cli)/";
 
   @ParameterizedTest
-  @ValueSource(strings = {"rules", "cluster"})
+  @ValueSource(strings = "rules")
   void usesNoInputOutputClockOrThread(String name) throws IOException {
     try (Stream<Path> files = Files.list(Path.of("target/classes/org/rale/pg", name))) {
       List<Path> classes = files.toList();

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.ClusterStore;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.config.StoreSettings;
+import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 
 /** Whatever is in the store remains text to rale-pg, and hides nothing from it. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

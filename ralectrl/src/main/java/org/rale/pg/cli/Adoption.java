@@ -7,12 +7,12 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import org.rale.owner.Root;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Update;
 import org.rale.pg.config.Settings;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Position;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
 /** The command adopt: makes the local data the cluster's database, as pg_upgrade requires. */

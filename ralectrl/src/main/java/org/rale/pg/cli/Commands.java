@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Update;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 

@@ -2,13 +2,13 @@ package org.rale.pg.cli;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
 /** The command failover: lets a standby be promoted although it may lack commits. */

@@ -5,7 +5,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.cluster.PrimaryChange;
+import org.rale.postgres.PrimaryChange;
 import org.rale.ralectrl.output.Failure;
 
 /** The command history. */

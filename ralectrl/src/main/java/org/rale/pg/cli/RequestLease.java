@@ -1,7 +1,7 @@
 package org.rale.pg.cli;
 
 import java.time.Duration;
-import org.rale.pg.cluster.ClusterStore;
+import org.rale.pg.store.ClusterStore;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.ShutdownAction;

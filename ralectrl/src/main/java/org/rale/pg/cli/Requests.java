@@ -2,12 +2,12 @@ package org.rale.pg.cli;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Update;
 import org.rale.protocol.MessageWord;
 import org.rale.ralectrl.output.Failure;
 

@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 
 /**
  * The output of status. Scripts read the first line, the table and the members of the JSON, so

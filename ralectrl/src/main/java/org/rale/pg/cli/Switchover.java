@@ -1,12 +1,12 @@
 package org.rale.pg.cli;
 
 import java.time.Duration;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Update;
 import org.rale.protocol.MessageWord;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
@@ -54,7 +54,7 @@ final class Switchover {
     }
   }
 
-  /** Keeps the request standing, and returns the first state without the primary's lock. */
+  /** Renews the request, and returns the first state without the primary's lock. */
   private static ClusterState request(
       Session session, ClusterState before, String to, boolean force)
       throws Failure, InterruptedException {

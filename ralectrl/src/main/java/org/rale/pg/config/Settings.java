@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.Address;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsFiles;
 

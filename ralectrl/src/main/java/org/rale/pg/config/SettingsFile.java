@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;

@@ -7,7 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.commands.Passwords;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsFiles;

@@ -4,17 +4,18 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.rules.Standing;
+import org.rale.pg.rules.RoleStatus;
+import org.rale.postgres.Position;
 
 /**
  * Answers a health check as Patroni would.
  *
- * @param standing {@link #DOWN} unless the server is known to answer queries
+ * @param roleStatus {@link #DOWN} unless the server is known to answer queries
  * @param alive whether the agent's loop runs
  */
-record Checks(String cluster, String node, Standing standing, boolean alive) {
-  static final Standing DOWN = new Standing(false, false, false, false, false, Position.ZERO, 0, 0);
+record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive) {
+  static final RoleStatus DOWN =
+      new RoleStatus(false, false, false, false, false, Position.ZERO, 0, 0);
 
   private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
   private static final Pattern SIZE =
@@ -45,10 +46,10 @@ record Checks(String cluster, String node, Standing standing, boolean alive) {
       }
       untagged &= !parameter.startsWith("tag_");
     }
-    boolean primary = standing.primary();
-    boolean replica = standing.standby() && standing.lagBytes() <= maxLag;
-    boolean quorum = replica && standing.quorum();
-    boolean sync = replica && standing.synchronous() && !standing.quorum();
+    boolean primary = roleStatus.primary();
+    boolean replica = roleStatus.standby() && roleStatus.lagBytes() <= maxLag;
+    boolean quorum = replica && roleStatus.quorum();
+    boolean sync = replica && roleStatus.synchronous() && !roleStatus.quorum();
     boolean passed;
     switch (path.endsWith("/") ? path.substring(0, path.length() - 1) : path) {
       case "", "primary", "master", "leader", "read-write" -> passed = primary;
@@ -56,12 +57,12 @@ record Checks(String cluster, String node, Standing standing, boolean alive) {
       case "replica" -> passed = untagged && replica;
       case "sync", "synchronous" -> passed = untagged && sync;
       case "quorum" -> passed = untagged && quorum;
-      case "async", "asynchronous" -> passed = untagged && replica && !standing.synchronous();
+      case "async", "asynchronous" -> passed = untagged && replica && !roleStatus.synchronous();
       case "read-only" -> passed = untagged && (primary || replica);
       case "read-only-sync", "read-only-synchronous" -> passed = untagged && (primary || sync);
       case "read-only-quorum" -> passed = untagged && (primary || quorum);
-      case "health" -> passed = untagged && (primary || standing.standby());
-      case "readiness" -> passed = primary || (replica && standing.streaming());
+      case "health" -> passed = untagged && (primary || roleStatus.standby());
+      case "readiness" -> passed = primary || (replica && roleStatus.streaming());
       case "liveness" -> passed = alive;
       case "patroni" -> passed = true;
       default -> {
@@ -84,19 +85,20 @@ record Checks(String cluster, String node, Standing standing, boolean alive) {
   /** The names of the cluster and the node need no escaping. */
   private String json() {
     StringBuilder json = new StringBuilder("{\"state\": ");
-    Position position = standing.position();
-    if (standing.primary()) {
+    Position position = roleStatus.position();
+    if (roleStatus.primary()) {
       json.append("\"running\", \"role\": \"primary\", \"timeline\": ").append(position.timeline());
       json.append(", \"xlog\": {\"location\": ").append(position.lsn()).append('}');
-    } else if (standing.standby()) {
+    } else if (roleStatus.standby()) {
       json.append("\"running\", \"role\": \"replica\", \"timeline\": ").append(position.timeline());
       json.append(", \"xlog\": {\"received_location\": ").append(position.lsn());
-      json.append(", \"replayed_location\": ").append(standing.replayed()).append('}');
-      if (standing.streaming()) {
+      json.append(", \"replayed_location\": ").append(roleStatus.replayed()).append('}');
+      if (roleStatus.streaming()) {
         json.append(", \"replication_state\": \"streaming\"");
       }
-      if (standing.synchronous()) {
-        json.append(standing.quorum() ? ", \"quorum_standby\": true" : ", \"sync_standby\": true");
+      if (roleStatus.synchronous()) {
+        json.append(
+            roleStatus.quorum() ? ", \"quorum_standby\": true" : ", \"sync_standby\": true");
       }
     } else {
       json.append("\"unknown\", \"role\": \"unknown\"");

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
-import org.rale.pg.rules.Standing;
+import org.rale.pg.rules.RoleStatus;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -38,7 +38,7 @@ public final class HealthPort implements AutoCloseable {
   private @Nullable Listener listener;
   private int port;
 
-  private record Published(Standing standing, long at) {}
+  private record Published(RoleStatus roleStatus, long at) {}
 
   /**
    * @param clock milliseconds of a monotonic clock that goes on while the machine is suspended
@@ -51,8 +51,8 @@ public final class HealthPort implements AutoCloseable {
   }
 
   /** Sets the answer for the next {@link #MAX_AGE_MS}. */
-  public void publish(Standing standing) {
-    published = new Published(standing, clock.getAsLong());
+  public void publish(RoleStatus roleStatus) {
+    published = new Published(roleStatus, clock.getAsLong());
   }
 
   /**
@@ -103,13 +103,14 @@ public final class HealthPort implements AutoCloseable {
 
   private Checks checks(Settings settings) {
     Published last = published;
-    Standing standing = Checks.DOWN;
+    RoleStatus roleStatus = Checks.DOWN;
     boolean alive = false;
     if (last != null && clock.getAsLong() - last.at() <= MAX_AGE_MS) {
       alive = true;
-      standing = last.standing().primary() && frozen.getAsBoolean() ? Checks.DOWN : last.standing();
+      roleStatus =
+          last.roleStatus().primary() && frozen.getAsBoolean() ? Checks.DOWN : last.roleStatus();
     }
-    return new Checks(settings.cluster(), settings.node(), standing, alive);
+    return new Checks(settings.cluster(), settings.node(), roleStatus, alive);
   }
 
   private static List<ServerSocketChannel> bind(String hosts, int port, List<String> problems) {

@@ -2,9 +2,9 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Roster;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.Address;
+import org.rale.postgres.Roster;
+import org.rale.postgres.Update;
 
 /** What an {@link Agent} wants done. Actions are begun in order, and none is waited for. */
 public sealed interface Action {

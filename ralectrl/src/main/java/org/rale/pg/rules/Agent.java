@@ -2,9 +2,9 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Roster;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Roster;
 
 /**
  * The decisions of one agent.
@@ -103,7 +103,7 @@ public final class Agent {
   }
 
   /** Returns the role of the server as of the last step. */
-  public Standing standing() {
+  public RoleStatus roleStatus() {
     Server.Standby standby =
         c.server() instanceof Server.Standby each && !c.replacingData() && !c.fencing()
             ? each
@@ -115,7 +115,7 @@ public final class Agent {
             || c.isUnavailable(Server.Cause.SILENT);
     // An agent that has restarted without the store can't announce the primary that it inherited.
     boolean serves = roles.serving() || (!c.fresh && lock.held() && lock.armed() && c.writable());
-    return new Standing(
+    return new RoleStatus(
         serves && answers && !c.fencing() && !c.health.hung(),
         standby != null,
         standby != null && standby.streaming(),

@@ -1,11 +1,11 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Update;
 
 /** What an agent does while the lock is free: it takes it, if it may and no server has more WAL. */
 final class Candidate {

@@ -2,8 +2,8 @@ package org.rale.pg.rules;
 
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Quorum;
+import org.rale.postgres.Address;
+import org.rale.postgres.Quorum;
 
 /** A short operation on the local server. */
 public sealed interface Command {

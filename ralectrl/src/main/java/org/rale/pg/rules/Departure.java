@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Update;
 
 /** The end of the agent: it stops PostgreSQL, then hands the lock back. */
 final class Departure {

@@ -1,11 +1,11 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 
 /** Decides whether the local data may become the primary's, and in which way. */
 final class Eligibility {

@@ -1,9 +1,9 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Address;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 
 /** What an agent does while another one has the lock: it makes its server stream from there. */
 final class Follower {

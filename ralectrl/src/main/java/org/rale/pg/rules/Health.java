@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Position;
 
 /** What a series of reports says about the server: whether it answers, advances or keeps ending. */
 final class Health {

@@ -1,10 +1,10 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 
 /** What an agent does with the lock: it makes its server the primary, or releases the lock. */
 final class Holder {

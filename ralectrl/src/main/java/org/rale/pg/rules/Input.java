@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.ClusterState;
+import org.rale.postgres.ClusterState;
 
 /** What an {@link Agent} is told. */
 public sealed interface Input {

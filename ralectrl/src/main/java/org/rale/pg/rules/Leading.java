@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 
 /** The duties of a running primary. */
 final class Leading {

@@ -1,9 +1,9 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Text;
 
 /** The agent's lease, the lock on it, and the deadline that the guard enforces. */
 final class Lock {

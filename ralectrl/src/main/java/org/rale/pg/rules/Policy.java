@@ -1,6 +1,6 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Address;
+import org.rale.postgres.Address;
 
 /**
  * The settings that decisions depend on. docs/POSTGRESQL.md explains each.

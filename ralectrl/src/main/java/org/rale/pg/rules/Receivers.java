@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Member;
+import org.rale.postgres.Text;
 
 /**
  * Tells a primary's standbys from impostors: other WAL receivers that use a server's name (P-05).

@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Key;
+import org.rale.postgres.Address;
+import org.rale.postgres.Key;
 
 /** Starts the server as a standby, and keeps its replay going when a promotion depends on it. */
 final class Recovery {

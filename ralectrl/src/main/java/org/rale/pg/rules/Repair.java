@@ -1,11 +1,11 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Address;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 
 /**
  * Finds out why a server can't follow the primary, and rewinds or clones it if the data are the

@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
 import java.util.List;
-import org.rale.pg.cluster.KeptSlots;
-import org.rale.pg.cluster.Member;
+import org.rale.postgres.KeptSlots;
+import org.rale.postgres.Member;
 
 /**
  * All that one look at the local server has found.

@@ -1,9 +1,9 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Text;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 import org.rale.protocol.MessageWord;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */

@@ -3,16 +3,16 @@ package org.rale.pg.rules;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Quorum;
-import org.rale.pg.cluster.Roster;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Quorum;
+import org.rale.postgres.Roster;
+import org.rale.postgres.Update;
 import org.rale.protocol.MessageWord;
 
 /**

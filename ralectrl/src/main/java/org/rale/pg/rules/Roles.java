@@ -1,8 +1,8 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Roster;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Roster;
 
 /** Attends to what every server needs, and passes the decision on according to the lock. */
 final class Roles {

@@ -2,8 +2,8 @@ package org.rale.pg.rules;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Member;
+import org.rale.postgres.Address;
+import org.rale.postgres.Member;
 
 /** What the local PostgreSQL is doing. */
 public sealed interface Server {
@@ -91,7 +91,12 @@ public sealed interface Server {
    * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
    */
   record Standby(
-      Vitals vitals, long replayed, boolean streaming, long sourceSilentMs, Replay replay, Tie tie)
+      Vitals vitals,
+      long replayed,
+      boolean streaming,
+      long sourceSilentMs,
+      Replay replay,
+      UpstreamLink upstream)
       implements Running {}
 
   /**
@@ -103,8 +108,8 @@ public sealed interface Server {
    * @param detached whether it has no primary_conninfo and no WAL receiver, has replayed all its
    *     WAL, and waits to look for more
    */
-  record Tie(long grant, long callSilentMs, boolean detached) {
-    public static final Tie NONE = new Tie(0, -1, false);
+  record UpstreamLink(long grant, long callSilentMs, boolean detached) {
+    public static final UpstreamLink NONE = new UpstreamLink(0, -1, false);
   }
 
   /** What the startup process of a standby is doing. */

@@ -3,11 +3,11 @@ package org.rale.pg.rules;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Quorum;
+import org.rale.postgres.Address;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Quorum;
 
 /**
  * The primary's side of fast failover. While {@link Key#SYNC} has a term, or may come to have one,

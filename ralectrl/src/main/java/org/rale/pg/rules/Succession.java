@@ -1,14 +1,14 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.PrimaryChange;
-import org.rale.pg.cluster.Text;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 import org.rale.protocol.MessageWord;
 
 /** Observes how one primary follows another, for {@code rale-pg history}. */

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Text;
 import org.rale.protocol.MessageWord;
 
 /**

@@ -3,12 +3,12 @@ package org.rale.pg.rules;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Quorum;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Quorum;
+import org.rale.postgres.Update;
 
 /**
  * Keeps {@link Key#SYNC} and synchronous_standby_names in step. The key never promises more than

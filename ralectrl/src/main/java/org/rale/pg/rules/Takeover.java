@@ -2,13 +2,13 @@ package org.rale.pg.rules;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Quorum;
-import org.rale.pg.cluster.Text;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Quorum;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 
 /**
  * A standby's side of fast failover. It grants the primary a short lease as long as it hears from
@@ -106,10 +106,10 @@ final class Takeover {
       detached = false;
       return;
     }
-    if (mayGrant && standby.tie().grant() == 0) {
+    if (mayGrant && standby.upstream().grant() == 0) {
       withdrawnAt = c.now;
     }
-    mayGrant = standby.tie().grant() != 0;
+    mayGrant = standby.upstream().grant() != 0;
     // A primary that is being restarted is silent for a known reason.
     if (!isTermOpen()
         || leader == null
@@ -128,7 +128,7 @@ final class Takeover {
   }
 
   private void listen(Server.Standby standby) {
-    long call = standby.tie().callSilentMs();
+    long call = standby.upstream().callSilentMs();
     if (heardAt == Context.LONG_AGO && (call < 0 || call >= SHORTEST_SILENCE_MS)) {
       return;
     }
@@ -203,7 +203,7 @@ final class Takeover {
       return true;
     }
     grant(standby, 0);
-    return requested == 0 && standby.tie().grant() == 0 && hasWaited(withdrawnAt);
+    return requested == 0 && standby.upstream().grant() == 0 && hasWaited(withdrawnAt);
   }
 
   private boolean hasWaited(long since) {
@@ -221,7 +221,7 @@ final class Takeover {
 
   private void grant(Server.Standby standby, long term) {
     // A grant that sessions don't see yet would take effect later, unless it is overwritten.
-    if (standby.tie().grant() == term && requested == term) {
+    if (standby.upstream().grant() == term && requested == term) {
       return;
     }
     if (!c.report.failure().isEmpty()) {
@@ -237,7 +237,7 @@ final class Takeover {
 
   /** A position counts only if it can't advance, and includes all WAL that is on the disk. */
   private boolean detach(Server.Standby standby) {
-    detached = standby.tie().detached();
+    detached = standby.upstream().detached();
     if (!detached) {
       recovery.useArchive(false);
       recovery.endReaders();

@@ -2,7 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Position;
 
 /**
  * The WAL that a server has.

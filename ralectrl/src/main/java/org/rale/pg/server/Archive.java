@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import org.rale.pg.cluster.ClusterState;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
+import org.rale.postgres.ClusterState;
 
 /**
  * Controls how recovery uses the WAL archive, through scripts/postgresql/restore. It is
@@ -105,7 +105,8 @@ final class Archive {
           try {
             scan(Math.max(2, from));
           } catch (IOException e) {
-            host.log("the archive can't be searched for timelines: " + Problem.of(e).text());
+            host.log(
+                "the archive can't be searched for timelines: " + OperationException.of(e).text());
           }
           scans.decrementAndGet();
           whenDone.run();

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.Session;
@@ -103,14 +103,14 @@ final class Commands {
   }
 
   void promote(long timeline, WalDirectory wal, Guard guard, long fencesSeen)
-      throws IOException, SQLException, Problem {
+      throws IOException, SQLException, OperationException {
     wal.reserve(wal.timeline(host.data().control()), timeline);
     // After a crash during the promotion, the control file would still be a standby's.
     host.data().markPrimary();
     guard.awaitArmed(fencesSeen);
     // Unlike a signal, a query that is delayed can't reach a later postmaster.
     if (!monitor.query("select pg_promote(false)").get(0).isTrue(0)) {
-      throw new Problem("PostgreSQL did not accept the promotion: see its log");
+      throw new OperationException("PostgreSQL did not accept the promotion: see its log");
     }
   }
 

@@ -10,15 +10,15 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
+import org.rale.postgres.Text;
 
 /**
  * The agent's side of scripts/postgresql/guard, which documents the files that they share. It is
@@ -44,7 +44,8 @@ final class Guard {
   private long lastCheck;
   private boolean failed;
 
-  Guard(Host host, Path script, Hooks hooks, Runnable onExit) throws IOException, Problem {
+  Guard(Host host, Path script, Hooks hooks, Runnable onExit)
+      throws IOException, OperationException {
     this.host = host;
     this.script = script;
     this.hooks = hooks;
@@ -55,7 +56,8 @@ final class Guard {
       Files.deleteIfExists(fifo);
       Runner.Output output = new Runner(host).run(30, "mkfifo", fifo.toString());
       if (!output.succeeded()) {
-        throw new Problem("state_directory must be able to hold a FIFO: " + output.error());
+        throw new OperationException(
+            "state_directory must be able to hold a FIFO: " + output.error());
       }
     }
     // Opened for reading too, so that neither opening nor writing waits for a guard.
@@ -114,7 +116,7 @@ final class Guard {
    * @param fencesSeen {@link #fences} when the start was requested; a later fence cancels it
    */
   synchronized void start(List<String> postgres, Path log, long fencesSeen)
-      throws IOException, Problem {
+      throws IOException, OperationException {
     requireNoFenceSince(fencesSeen);
     Settings settings = host.settings();
     Disk.overwrite(host.state("settings"), settings.fixed());
@@ -151,7 +153,7 @@ final class Guard {
         wake.write('\n');
       }
     } catch (IOException e) {
-      host.log("the guard's deadline can't be renewed: " + Problem.of(e).text());
+      host.log("the guard's deadline can't be renewed: " + OperationException.of(e).text());
     }
   }
 
@@ -163,7 +165,7 @@ final class Guard {
       }
       return true;
     } catch (IOException e) {
-      host.log("the guard's short lease can't be written: " + Problem.of(e).text());
+      host.log("the guard's short lease can't be written: " + OperationException.of(e).text());
       return leaseFiles.isCurrent() || lease.equals(Action.ShortLease.NONE);
     }
   }
@@ -180,11 +182,11 @@ final class Guard {
   }
 
   /** Waits until the guard confirms that it enforces a deadline that has not passed. */
-  void awaitArmed(long fencesSeen) throws Problem {
+  void awaitArmed(long fencesSeen) throws OperationException {
     BooleanSupplier confirmed = () -> Text.number(report()[0]) > Uptime.now();
     Processes.await(CONFIRM_MS, 1, () -> confirmed.getAsBoolean() || report()[0].equals("ended"));
     if (report()[1].equals("watchdog")) {
-      throw new Problem(
+      throw new OperationException(
           ("the watchdog %s can't be armed: check that %s may open it, that no other program uses"
                   + " it, and that it accepts a timeout of half of ttl")
               .formatted(host.settings().watchdog(), Host.user()));
@@ -192,7 +194,8 @@ final class Guard {
     if (!confirmed.getAsBoolean() || !leaseFiles.isCurrent()) {
       throw Disk.readNumber(host.state("deadline")) != deadline || !leaseFiles.isCurrent()
           ? unwritable()
-          : new Problem("the guard has not confirmed the deadline: check the load of this machine");
+          : new OperationException(
+              "the guard has not confirmed the deadline: check the load of this machine");
     }
     requireNoFenceSince(fencesSeen);
   }
@@ -223,7 +226,7 @@ final class Guard {
     try {
       host.data().leaveStandbySignal();
     } catch (IOException e) {
-      host.log(Problem.of(e).text());
+      host.log(OperationException.of(e).text());
     }
     if (armed) {
       disarmWatchdog();
@@ -303,14 +306,14 @@ final class Guard {
     return new String[] {text.substring(0, blank), text.substring(blank).strip()};
   }
 
-  private void requireNoFenceSince(long fencesSeen) throws Problem {
+  private void requireNoFenceSince(long fencesSeen) throws OperationException {
     if (fences.get() != fencesSeen) {
-      throw new Problem("PostgreSQL was stopped in the meantime");
+      throw new OperationException("PostgreSQL was stopped in the meantime");
     }
   }
 
-  private Problem unwritable() {
-    return new Problem(
+  private OperationException unwritable() {
+    return new OperationException(
         "the guard's deadline can't be written to %s: check free space and permissions"
             .formatted(host.settings().stateDirectory()));
   }

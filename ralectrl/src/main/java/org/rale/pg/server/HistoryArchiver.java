@@ -6,14 +6,14 @@ import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.TreeSet;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
 import org.rale.pg.rules.Report;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
 
 /**
  * Gives the archive a history file for every number up to the primary's timeline. Recovery looks

@@ -8,11 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Action;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
+import org.rale.postgres.Address;
+import org.rale.postgres.Text;
 
 /** The files that the agent shares with scripts/postgresql/guard-lease, which documents them. */
 final class LeaseFiles {

@@ -11,8 +11,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Member;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
@@ -22,10 +20,12 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.jobs.JobRun;
 import org.rale.pg.server.jobs.Replacement;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -46,7 +46,7 @@ public final class LocalServer implements AutoCloseable {
   private final Agent.@Nullable Inheritance inheritance;
   private final Archive archive;
   private final Replacement replacement;
-  private final Visitor visitor;
+  private final ServerPoller visitor;
   private final Executor visits = Executors.newSingleThreadExecutor(threads("visit"));
   private final Executor fences = Executors.newSingleThreadExecutor(threads("fence"));
   private final Executor jobs = Executors.newSingleThreadExecutor(threads("job"));
@@ -56,7 +56,7 @@ public final class LocalServer implements AutoCloseable {
   private long lease = -1;
 
   private LocalServer(Host host, Locks locks, Path scripts, Consumer<Input> inputs)
-      throws IOException, Problem {
+      throws IOException, OperationException {
     this.host = host;
     this.inputs = inputs;
     this.locks = locks;
@@ -68,7 +68,7 @@ public final class LocalServer implements AutoCloseable {
     this.archive = new Archive(host, scripts.resolve("restore"));
     this.replacement = new Replacement(host);
     replacement.recover();
-    this.visitor = new Visitor(host, guard, archive, replacement, background, inputs);
+    this.visitor = new ServerPoller(host, guard, archive, replacement, background, inputs);
   }
 
   /**
@@ -88,10 +88,10 @@ public final class LocalServer implements AutoCloseable {
       Supplier<@Nullable ClusterState> cluster)
       throws Failure {
     Locks locks = null;
-    Problem problem;
+    OperationException problem;
     try {
       if (Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
-        throw new Problem(
+        throw new OperationException(
             "PostgreSQL does not run as root: start rale-pg as the owner of the data"
                 + " (User=postgres in a unit, runuser -u postgres -- by hand)");
       }
@@ -102,7 +102,7 @@ public final class LocalServer implements AutoCloseable {
       }
       Path parent = Disk.parent(settings.dataDirectory());
       if (!parent.toFile().mkdirs() && !Files.isWritable(parent)) {
-        throw new Problem(
+        throw new OperationException(
             ("%s, above data_directory, is missing, or %s can't write there: "
                     + "install -d -o %s -m 700 %s")
                 .formatted(parent, Host.user(), Host.user(), parent));
@@ -116,8 +116,8 @@ public final class LocalServer implements AutoCloseable {
       locks = new Locks(host);
       return new LocalServer(host, locks, scripts.toAbsolutePath(), inputs);
     } catch (IOException e) {
-      problem = Problem.of(e);
-    } catch (Problem e) {
+      problem = OperationException.of(e);
+    } catch (OperationException e) {
       problem = e;
     }
     if (locks != null) {
@@ -151,7 +151,7 @@ public final class LocalServer implements AutoCloseable {
       try {
         Disk.overwrite(host.state("lease"), current + "\n");
       } catch (IOException e) {
-        host.log("a restart of rale-pg would lose the lease: " + Problem.of(e).text());
+        host.log("a restart of rale-pg would lose the lease: " + OperationException.of(e).text());
       }
     }
   }
@@ -168,7 +168,7 @@ public final class LocalServer implements AutoCloseable {
     try {
       hooks.publish();
     } catch (IOException e) {
-      host.log("the guard keeps the previous on_demote: " + Problem.of(e).text());
+      host.log("the guard keeps the previous on_demote: " + OperationException.of(e).text());
     }
   }
 

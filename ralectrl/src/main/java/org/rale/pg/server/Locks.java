@@ -13,12 +13,12 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
+import org.rale.postgres.Member;
+import org.rale.postgres.Text;
 
 /** Keeps other agents away from the data directory and the state directory. */
 final class Locks {
@@ -34,7 +34,7 @@ final class Locks {
   }
 
   /** Takes both locks, and returns the instance: see {@link Member#instance}. */
-  String acquire() throws IOException, Problem {
+  String acquire() throws IOException, OperationException {
     lock(host.data().beside(".lock"), "data_directory");
     lock(host.state("lock"), "state_directory");
     return instance();
@@ -50,7 +50,7 @@ final class Locks {
     }
   }
 
-  private void lock(Path file, String setting) throws IOException, Problem {
+  private void lock(Path file, String setting) throws IOException, OperationException {
     FileChannel channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -59,7 +59,7 @@ final class Locks {
       // The previous agent may be about to end.
       if (!Processes.await(WAIT_MS, 50, () -> tryLock(channel, file))) {
         long owner = owner(channel);
-        throw new Problem(
+        throw new OperationException(
             ("another rale-pg, %s, runs with this %s: stop it, or give this one"
                     + " a %s of its own in %s")
                 .formatted(

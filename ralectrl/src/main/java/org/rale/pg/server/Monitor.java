@@ -13,16 +13,16 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.Address;
+import org.rale.postgres.Position;
 
 /** Watches one run of PostgreSQL through a lasting session. Only the visit thread uses it. */
 final class Monitor {
@@ -271,8 +271,8 @@ final class Monitor {
     if (row.isTrue(13)) {
       query(END_CALLERS + " and state_change < " + CALLER_GONE);
     }
-    Server.Tie tie =
-        new Server.Tie(
+    Server.UpstreamLink upstream =
+        new Server.UpstreamLink(
             row.number(10),
             row.text(12).isEmpty() ? -1 : row.number(12),
             row.text(2).isEmpty()
@@ -280,7 +280,12 @@ final class Monitor {
                 && event.equals("recoveryretrieveretryinterval"));
     return new Sight(
         new Server.Standby(
-            vitals(row.text(2), row.number(14)), replayed, streaming, row.number(7), replay, tie),
+            vitals(row.text(2), row.number(14)),
+            replayed,
+            streaming,
+            row.number(7),
+            replay,
+            upstream),
         new Position(0, Math.max(row.number(3), replayed)));
   }
 
@@ -337,7 +342,7 @@ final class Monitor {
       return wal.readySegments() > 0
           && host.data().control().state() == ControlFile.State.SHUT_DOWN
           && postmaster.walSenders().isEmpty();
-    } catch (IOException | Problem e) {
+    } catch (IOException | OperationException e) {
       return false;
     }
   }
@@ -370,7 +375,7 @@ final class Monitor {
       try {
         archive.setCommand(configuration.restoreCommand());
       } catch (IOException e) {
-        host.log("the new restore_command can't be used: " + Problem.of(e).text());
+        host.log("the new restore_command can't be used: " + OperationException.of(e).text());
       }
     }
     return configuration;
@@ -386,7 +391,7 @@ final class Monitor {
           .forEach(
               (name, least) -> sql.append(" or current_setting('" + name + "')::int < " + least));
       return session().row(sql.toString()).isTrue(0);
-    } catch (IOException | Problem e) {
+    } catch (IOException | OperationException e) {
       return false;
     }
   }

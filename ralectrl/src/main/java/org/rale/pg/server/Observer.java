@@ -2,7 +2,6 @@ package org.rale.pg.server;
 
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
@@ -11,9 +10,10 @@ import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.postgres.Position;
 
 /** Finds out what the server and its data are. Only the visit thread uses it. */
 final class Observer {
@@ -96,10 +96,10 @@ final class Observer {
     } else {
       try {
         finding = stopped(paused);
-      } catch (Problem e) {
+      } catch (OperationException e) {
         finding = new Finding(new Server.Foreign(e.text()), Data.NONE);
       } catch (IOException e) {
-        finding = new Finding(new Server.Foreign(Problem.of(e).text()), Data.NONE);
+        finding = new Finding(new Server.Foreign(OperationException.of(e).text()), Data.NONE);
       }
     }
     return finding;
@@ -110,7 +110,7 @@ final class Observer {
     if (end == null || control == null) {
       try {
         control = directory.control();
-      } catch (IOException | Problem e) {
+      } catch (IOException | OperationException e) {
         // The read may have been torn. The previous contents serve until the next look.
       }
     }
@@ -129,7 +129,7 @@ final class Observer {
     return data(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
   }
 
-  private Finding stopped(boolean paused) throws IOException, Problem {
+  private Finding stopped(boolean paused) throws IOException, OperationException {
     directory.requireDatabaseOrEmpty();
     if (!directory.hasDatabase()) {
       return new Finding(new Server.Empty(), Data.NONE);
@@ -143,7 +143,7 @@ final class Observer {
     ControlFile known;
     try {
       known = directory.control();
-    } catch (Problem e) {
+    } catch (OperationException e) {
       if (directory.role(false) != Data.Role.HALF_REWOUND) {
         throw e;
       }
@@ -188,7 +188,7 @@ final class Observer {
             !host.configured("archive_mode", "off").equals("off")
                 && (!host.configured("archive_command", "").isEmpty()
                     || (host.version() >= 15 && !host.configured("archive_library", "").isEmpty()));
-      } catch (Problem e) {
+      } catch (OperationException e) {
         archives = false; // The next start reports the broken configuration.
       }
     }

@@ -10,17 +10,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.others.Managers;
 import org.rale.pg.others.Program;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 
 /**
  * Finds anything else that starts PostgreSQL on the data directory. Such a server would accept
@@ -39,7 +39,8 @@ final class OtherStarters {
    * Fails if there is one. What starts PostgreSQL is reported before a running server, because
    * stopping that would help only until the next boot.
    */
-  void requireNone(Supplier<@Nullable ClusterState> cluster) throws IOException, Problem {
+  void requireNone(Supplier<@Nullable ClusterState> cluster)
+      throws IOException, OperationException {
     // First, because a manager would only restart what is stopped.
     requireNone(problems(managers().running()));
     stopSecondPrimary(cluster);
@@ -52,16 +53,16 @@ final class OtherStarters {
           unit.find()
               ? "systemctl stop " + unit.group(1)
               : host.program("pg_ctl") + " -D " + data + " -m fast stop";
-      throw new Problem(
+      throw new OperationException(
           ("PostgreSQL runs in %s already, process %s, and rale-pg did not start it."
                   + " End it, and rale-pg starts it: %s")
               .formatted(data, pid, stop));
     }
   }
 
-  private static void requireNone(List<String> problems) throws Problem {
+  private static void requireNone(List<String> problems) throws OperationException {
     if (!problems.isEmpty()) {
-      throw new Problem(problems.get(0));
+      throw new OperationException(problems.get(0));
     }
   }
 

@@ -8,12 +8,12 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Processes;
+import org.rale.postgres.Address;
+import org.rale.postgres.Text;
 
 /** One run of the postmaster below a guard, as /proc and postmaster.pid show it. */
 final class Postmaster {

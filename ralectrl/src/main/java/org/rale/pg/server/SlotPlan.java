@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.config.SlotLimits;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 
 /** Decides what to do about the physical slots that a server keeps for the others. It is pure. */
 final class SlotPlan {

@@ -9,15 +9,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 
 /**
  * Sets PostgreSQL's settings that concern slots, except those that the user has set. Only the visit
@@ -79,7 +79,8 @@ final class SlotSettings {
    *
    * @param starting whether PostgreSQL is stopped, so that its files may have changed unnoticed
    */
-  void follow(Address next, boolean starting, ClusterState cluster) throws IOException, Problem {
+  void follow(Address next, boolean starting, ClusterState cluster)
+      throws IOException, OperationException {
     if (starting || !next.equals(source)) {
       avoided = false;
     }

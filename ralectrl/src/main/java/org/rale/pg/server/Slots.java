@@ -12,17 +12,17 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.KeptSlots;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.jobs.Source;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.KeptSlots;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
 
 /**
  * Keeps a physical slot for each other server, as {@link SlotPlan} decides, and lets logical slots
@@ -302,7 +302,7 @@ final class Slots {
                 .formatted(missing.slot());
       }
     } catch (SQLException e) {
-      if (Upkeep.endsSession(e)) {
+      if (SqlMaintenance.endsSession(e)) {
         throw e;
       }
       // A standby may have connected since the slots were listed.

@@ -7,8 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Command;
 import org.rale.pg.server.host.AutoConf;
@@ -16,10 +14,12 @@ import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.jobs.UserFiles;
+import org.rale.postgres.Address;
+import org.rale.postgres.Text;
 
 /** Starts PostgreSQL below a new guard, whatever its configuration files say about recovery. */
 final class Starter {
@@ -58,7 +58,7 @@ final class Starter {
         : '"' + name + '"';
   }
 
-  void start(Command.Start start, long fencesSeen) throws IOException, Problem {
+  void start(Command.Start start, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(start.source(), start.syncNames());
     data.markStarting(control);
     List<String> overrides = new ArrayList<>();
@@ -74,10 +74,11 @@ final class Starter {
     launch(overrides, fencesSeen);
   }
 
-  void resume(Command.Resume resume, long fencesSeen) throws IOException, Problem {
+  void resume(Command.Resume resume, long fencesSeen) throws IOException, OperationException {
     ControlFile control = prepare(null, resume.syncNames());
     if (control.state() != ControlFile.State.SHUT_DOWN || Files.exists(data.file("backup_label"))) {
-      throw new Problem("the data were not shut down cleanly, so they must start with recovery");
+      throw new OperationException(
+          "the data were not shut down cleanly, so they must start with recovery");
     }
     data.markPrimary();
     try {
@@ -94,9 +95,10 @@ final class Starter {
   }
 
   private ControlFile prepare(@Nullable Address source, String syncNames)
-      throws IOException, Problem {
+      throws IOException, OperationException {
     if (guard.isRunning() || !Processes.killPostgres(data.path())) {
-      throw new Problem("PostgreSQL can't be started while its previous processes are running");
+      throw new OperationException(
+          "PostgreSQL can't be started while its previous processes are running");
     }
     new UserFiles(data.path()).putBack();
     ControlFile control = requireStartable();
@@ -124,33 +126,34 @@ final class Starter {
     return control;
   }
 
-  private ControlFile requireStartable() throws IOException, Problem {
+  private ControlFile requireStartable() throws IOException, OperationException {
     Settings settings = host.settings();
     if (data.hasOtherVersion()) {
-      throw new Problem(
+      throw new OperationException(
           ("the data are of PostgreSQL %s, and bin_directory has %s: correct bin_directory in %s;"
                   + " after pg_upgrade of the primary, run rale-pg reinit on each standby")
               .formatted(data.version(), host.version(), settings.file()));
     }
     if (Files.exists(data.beside(".rewinding"))) {
-      throw new Problem("a rewind or clone is incomplete: the data must be cloned from a primary");
+      throw new OperationException(
+          "a rewind or clone is incomplete: the data must be cloned from a primary");
     }
     String configured = host.configured("data_directory");
     if (!Disk.real(Path.of(configured)).equals(Disk.real(data.path()))) {
-      throw new Problem(
+      throw new OperationException(
           "postgresql.conf in %s names another data_directory, %s: remove that line"
               .formatted(data.path(), configured));
     }
     ControlFile control = data.control();
     if (control.minimalWal()) {
-      throw new Problem(
+      throw new OperationException(
           ("no standby can follow a database that ran with wal_level minimal: set wal_level to"
                   + " replica and max_wal_senders to 10, remove any standby.signal, and run once"
                   + " as %s: %s --single -D %s template1")
               .formatted(Host.user(), host.program("postgres"), data.path()));
     }
     if (!Files.isWritable(settings.socketDirectory())) {
-      throw new Problem(
+      throw new OperationException(
           ("PostgreSQL can't create its socket in socket_directory, %s: create it, "
                   + "and let %s write there")
               .formatted(settings.socketDirectory(), Host.user()));
@@ -158,7 +161,8 @@ final class Starter {
     return control;
   }
 
-  private void launch(List<String> overrides, long fencesSeen) throws IOException, Problem {
+  private void launch(List<String> overrides, long fencesSeen)
+      throws IOException, OperationException {
     Settings settings = host.settings();
     List<String> options = new ArrayList<>(overrides);
     // A target or trigger left by a restore would promote the server without the lock.

@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Root;
-import org.rale.pg.cluster.ClusterStore;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.server.host.Disk;
+import org.rale.pg.store.ClusterStore;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Secret;
 

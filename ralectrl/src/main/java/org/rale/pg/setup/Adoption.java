@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.server.host.Disk;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** Checks an existing database, and prepares it for the agent. It stays where it is. */

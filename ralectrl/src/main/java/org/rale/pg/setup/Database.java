@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cli.Arguments;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.others.Managers;
 import org.rale.pg.server.host.Disk;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /**

@@ -6,10 +6,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.others.Managers;
 import org.rale.pg.others.Program;
 import org.rale.pg.server.host.Processes;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** Refuses a set-up while another manager would restart the server, or promote a standby. */

@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.cli.Arguments;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** The agent's process: the unit rale-pg, or without systemd a process in the background. */

@@ -2,10 +2,10 @@ package org.rale.pg.setup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Update;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
 /**

@@ -7,12 +7,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.rale.pg.cli.Json;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Member;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
 import org.rale.ralectrl.tls.TlsFiles;
 
 /** What a finished set-up tells the user. */

@@ -4,7 +4,6 @@ import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.rale.pg.cluster.ClusterStore;
 import org.rale.pg.config.StoreSettings;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
-import org.rale.pg.cluster.ClusterStore;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

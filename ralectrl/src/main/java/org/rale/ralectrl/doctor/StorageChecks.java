@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Text;
 import org.rale.request.Room;
 
 /** Checks the speed of the disks, and the room in memory, below {@code max_size} and on disk. */

@@ -3,8 +3,8 @@ package org.rale.pg.cli;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
 
 /** Makes states from the text of their keys. */
 final class States {

@@ -11,9 +11,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.PrimaryChange;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Text;
 import org.rale.protocol.MessageWord;
 
 class StatusTest {

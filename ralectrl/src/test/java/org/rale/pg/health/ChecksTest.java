@@ -8,19 +8,19 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.rules.Standing;
+import org.rale.pg.rules.RoleStatus;
+import org.rale.postgres.Position;
 
 class ChecksTest {
   private static final Position AT = new Position(2, 9000);
-  static final Standing PRIMARY = new Standing(true, false, false, false, false, AT, 0, 0);
-  private static final Map<String, Standing> SERVERS =
+  static final RoleStatus PRIMARY = new RoleStatus(true, false, false, false, false, AT, 0, 0);
+  private static final Map<String, RoleStatus> SERVERS =
       Map.of(
           "primary", PRIMARY,
-          "sync", new Standing(false, true, true, true, false, AT, 9000, 0),
-          "quorum", new Standing(false, true, true, true, true, AT, 9000, 0),
-          "async", new Standing(false, true, true, false, false, AT, 6952, 2048),
-          "detached", new Standing(false, true, false, false, false, AT, 9000, 0),
+          "sync", new RoleStatus(false, true, true, true, false, AT, 9000, 0),
+          "quorum", new RoleStatus(false, true, true, true, true, AT, 9000, 0),
+          "async", new RoleStatus(false, true, true, false, false, AT, 6952, 2048),
+          "detached", new RoleStatus(false, true, false, false, false, AT, 9000, 0),
           "down", Checks.DOWN);
 
   private static String ask(String server, String line) {

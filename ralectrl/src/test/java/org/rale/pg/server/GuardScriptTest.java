@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Action;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
+import org.rale.postgres.Text;
 
 /** Runs scripts/postgresql/guard with sleep in the role of the postmaster. */
 class GuardScriptTest {

@@ -6,9 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.server.SlotPlan.Advance;
 import org.rale.pg.server.SlotPlan.Create;
@@ -18,6 +15,9 @@ import org.rale.pg.server.SlotPlan.NoRoom;
 import org.rale.pg.server.SlotPlan.Peer;
 import org.rale.pg.server.SlotPlan.Slot;
 import org.rale.pg.server.SlotPlan.Step;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Position;
 
 class SlotPlanTest {
   private static final SlotLimits LIMITS = new SlotLimits(1000, 60_000);

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.cli.Terminal;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
 import org.rale.pg.others.DebianCluster;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 

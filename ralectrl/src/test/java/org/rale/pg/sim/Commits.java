@@ -3,12 +3,12 @@ package org.rale.pg.sim;
 import java.util.EnumSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Quorum;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Position;
+import org.rale.postgres.Quorum;
 import org.rale.sim.SimFailure;
 
 /** Demands that a new primary has the commits that the synchronous mode promises. */

@@ -2,9 +2,9 @@ package org.rale.pg.sim;
 
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCommand;
-import org.rale.pg.cluster.Update;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Input;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Request;
 import org.rale.request.Response;

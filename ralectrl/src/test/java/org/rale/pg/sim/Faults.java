@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Update;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Update;
 import org.rale.sim.Dice;
 
 /** Strikes with the faults of the plan, at random times and at delicate moments. */

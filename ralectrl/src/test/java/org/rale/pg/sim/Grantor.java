@@ -35,7 +35,7 @@ final class Grantor {
     return term();
   }
 
-  /** See {@link Server.Tie#callSilentMs}. */
+  /** See {@link Server.UpstreamLink#callSilentMs}. */
   long callSilentMs() {
     if (caller != null && caller.closed && caller.from.sendsTo(machine)) {
       caller = null;

@@ -2,12 +2,12 @@ package org.rale.pg.sim;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
+import org.rale.postgres.Address;
 
 /** Runs the jobs of an agent. They end with it. */
 final class Jobs {

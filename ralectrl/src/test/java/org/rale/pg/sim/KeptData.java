@@ -1,10 +1,10 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.KnownServer;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Position;
 import org.rale.sim.SimFailure;
 
 /** Demands that no rewind or clone destroys acknowledged commits, and that no clone is needless. */

@@ -2,11 +2,11 @@ package org.rale.pg.sim;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Roster;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.Roster;
 
 /** One server: its clock, its disk and its processes. */
 final class Machine {

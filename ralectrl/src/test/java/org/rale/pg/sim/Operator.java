@@ -1,13 +1,13 @@
 package org.rale.pg.sim;
 
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Entry;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Update;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Update;
 
 /** Does what the commands of rale-pg do to the store and to the configuration. */
 final class Operator {

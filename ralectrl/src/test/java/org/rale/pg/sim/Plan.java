@@ -3,8 +3,8 @@ package org.rale.pg.sim;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.Address;
 import org.rale.sim.Dice;
 
 /**

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Server;
+import org.rale.postgres.Address;
 import org.rale.sim.SimFailure;
 
 /** A postmaster and its children, from one start to their end. */

@@ -1,8 +1,8 @@
 package org.rale.pg.sim;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Server;
+import org.rale.postgres.Address;
 
 /** The startup process and the WAL receiver of a standby. */
 final class Startup {
@@ -272,7 +272,7 @@ final class Startup {
         link != null,
         link == null ? 0 : link.idleMs(),
         replay,
-        new Server.Tie(
+        new Server.UpstreamLink(
             postgres.grantor.term(), postgres.grantor.callSilentMs(), isDetached(replay)));
   }
 }

@@ -1,7 +1,7 @@
 package org.rale.pg.sim;
 
 import java.util.List;
-import org.rale.pg.cluster.Quorum;
+import org.rale.postgres.Quorum;
 
 /**
  * Which commits of a primary may return. A new synchronous_standby_names reaches sessions, WAL

@@ -1,11 +1,11 @@
 package org.rale.pg.sim;
 
 import java.util.List;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Member;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 

@@ -2,8 +2,6 @@ package org.rale.pg.sim;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
@@ -11,6 +9,8 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
+import org.rale.postgres.Address;
+import org.rale.postgres.Position;
 
 /** Carries out the commands of an agent, and reports on its server. */
 final class Visits {

@@ -68,20 +68,20 @@ public final class DataDirectory {
   }
 
   /** Fails if the directory has no database, but is not empty or can't be read. */
-  public void requireDatabaseOrEmpty() throws Problem {
+  public void requireDatabaseOrEmpty() throws OperationException {
     if (hasDatabase() || !Disk.exists(path)) {
       return;
     }
     String[] names = path.toFile().list();
     if (names == null || !Set.of(REPLACED_MARK).containsAll(List.of(names))) {
-      throw new Problem(
+      throw new OperationException(
           "%s is not empty, and no database: correct data_directory in %s, or empty the directory"
               .formatted(path, host.settings().file()));
     }
   }
 
   /** Returns the control file. pg_controldata runs only if the file has changed. */
-  public synchronized ControlFile control() throws IOException, Problem {
+  public synchronized ControlFile control() throws IOException, OperationException {
     byte[] bytes = readControl(path);
     if (!Arrays.equals(bytes, controlBytes)) {
       if (hasOtherVersion()) {
@@ -90,7 +90,7 @@ public final class DataDirectory {
         Runner.Output output =
             new Runner(host).run(30, host.program("pg_controldata"), "-D", path.toString());
         if (!output.succeeded()) {
-          throw new Problem(
+          throw new OperationException(
               "pg_controldata can't read %s (%s): check the disk and bin_directory"
                   .formatted(path, output.error()));
         }
@@ -100,7 +100,7 @@ public final class DataDirectory {
       controlBytes = Arrays.equals(bytes, readControl(path)) ? bytes : new byte[1];
     }
     if (control == null) {
-      throw new Problem(
+      throw new OperationException(
           file("global/pg_control")
               + " is missing or damaged: restore it, or, if another server has the data, move "
               + path
@@ -193,7 +193,7 @@ public final class DataDirectory {
    * a snapshot was restored, or if pg_rewind had nothing to do. The mark lapses with the next
    * checkpoint.
    */
-  public void markCopied() throws IOException, Problem {
+  public void markCopied() throws IOException, OperationException {
     leaveStandbySignal();
     ControlFile current = control();
     if (wasWritten(current)) {

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Text;
 
 /** File operations. None follows a symbolic link into a tree that it copies or deletes. */
 public final class Disk {

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Position;
 
 /** The history files of timelines. */
 public final class History {

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.config.Settings;
+import org.rale.postgres.Address;
 
 /** The local installation of PostgreSQL, with the agent's settings and log. It is thread-safe. */
 public final class Host {
@@ -23,21 +23,21 @@ public final class Host {
   private volatile Settings settings;
 
   /**
-   * @throws Problem if bin_directory has no PostgreSQL 14 or later
+   * @throws OperationException if bin_directory has no PostgreSQL 14 or later
    */
-  public Host(Settings settings, Consumer<String> log) throws IOException, Problem {
+  public Host(Settings settings, Consumer<String> log) throws IOException, OperationException {
     this.settings = settings;
     this.log = log;
     this.data = new DataDirectory(this, settings.dataDirectory());
     Runner.Output output = new Runner(this).run(30, program("postgres"), "-V");
     Matcher matcher = VERSION.matcher(output.last());
     if (!matcher.find()) {
-      throw new Problem(
+      throw new OperationException(
           program("postgres") + " does not run (" + output.error() + "): correct bin_directory");
     }
     this.version = Integer.parseInt(matcher.group(1));
     if (version < 14) {
-      throw new Problem(
+      throw new OperationException(
           "bin_directory, %s, has PostgreSQL %s: rale-pg needs 14 or later"
               .formatted(settings.binDirectory(), version));
     }
@@ -136,11 +136,11 @@ public final class Host {
   }
 
   /** Returns a setting as PostgreSQL reads it from its configuration files. */
-  public String configured(String name) throws IOException, Problem {
+  public String configured(String name) throws IOException, OperationException {
     Runner.Output output =
         new Runner(this).run(30, program("postgres"), "-D", data.path().toString(), "-C", name);
     if (!output.succeeded()) {
-      throw new Problem(
+      throw new OperationException(
           "PostgreSQL can't read its configuration in %s; correct it: %s"
               .formatted(data.path(), String.join(" ", output.lines())));
     }
@@ -148,7 +148,7 @@ public final class Host {
   }
 
   /** Like {@link #configured(String)}, but starts no process if the files can't set it. */
-  public String configured(String name, String byDefault) throws IOException, Problem {
+  public String configured(String name, String byDefault) throws IOException, OperationException {
     for (String file : List.of("postgresql.conf", "postgresql.auto.conf")) {
       for (String line : Disk.read(data.file(file)).split("\n")) {
         String text = line.strip().toLowerCase(Locale.ROOT);

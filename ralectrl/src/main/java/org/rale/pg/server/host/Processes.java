@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.pg.cluster.Text;
+import org.rale.postgres.Text;
 
 /** Looks at processes through /proc, and signals them. */
 public final class Processes {

@@ -10,8 +10,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
-import org.rale.pg.cluster.Position;
 import org.rale.pg.rules.Wal;
+import org.rale.postgres.Position;
 
 /** The directory pg_wal. It is not thread-safe. */
 public final class WalDirectory {

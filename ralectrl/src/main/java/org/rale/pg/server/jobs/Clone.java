@@ -6,16 +6,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Layout;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 
 /** Carries out a {@link Job.Clone}. */
 final class Clone {
@@ -37,7 +37,7 @@ final class Clone {
     this.source = new Source(host, runner, job.source());
   }
 
-  Job.Result run(Divergence divergence) throws IOException, Problem {
+  Job.Result run(Divergence divergence) throws IOException, OperationException {
     Path target = replacement.begin(job.keep());
     String system = source.inspectForCopy().system();
     Position fork = job.fork();
@@ -83,7 +83,7 @@ final class Clone {
   }
 
   /** Makes the copy independent of its path, and returns why it can't be used; empty if it can. */
-  private String verify(Layout copy) throws IOException, Problem {
+  private String verify(Layout copy) throws IOException, OperationException {
     String missing = copy.missingPart();
     if (!missing.isEmpty()) {
       return incomplete(missing);
@@ -110,7 +110,7 @@ final class Clone {
   }
 
   /** Returns why the copy failed; empty if it did not. */
-  private String baseBackup(Path target) throws IOException, Problem {
+  private String baseBackup(Path target) throws IOException, OperationException {
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("pg_basebackup"), "-D", target.toString()));
     command.addAll(List.of("-w", "-X", "stream", "-c", "fast", "-d", source.conninfo()));
@@ -146,16 +146,16 @@ final class Clone {
     return output.succeeded() ? "" : "pg_basebackup failed: " + output.error();
   }
 
-  private void requireRoom(Path directory) throws IOException, Problem {
+  private void requireRoom(Path directory) throws IOException, OperationException {
     long size;
     try {
       size = Text.number(source.value("(select sum(pg_database_size(oid)) from pg_database)"));
-    } catch (Problem e) {
+    } catch (OperationException e) {
       return; // The role may not be allowed to see every database.
     }
     long room = directory.toFile().getUsableSpace();
     if (room < size) {
-      throw new Problem(
+      throw new OperationException(
           "the database of %s has %s, and %s has room for %s: make room"
               .formatted(job.source(), Text.size(size), directory, Text.size(room)));
     }

@@ -11,17 +11,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 
 /** The local WAL that the primary lacks. */
 final class Divergence {
@@ -50,7 +50,7 @@ final class Divergence {
   }
 
   /** See {@link Job.Result.Inspected#commits}. */
-  boolean hasCommits(Source.Facts primary) throws IOException, Problem {
+  boolean hasCommits(Source.Facts primary) throws IOException, OperationException {
     if (local.system().isEmpty()) {
       return false;
     }
@@ -69,7 +69,7 @@ final class Divergence {
   }
 
   /** Copies the WAL from the fork on to DATA.wal-kept, if it contains commits. */
-  void keepCommits(Position fork) throws IOException, Problem {
+  void keepCommits(Position fork) throws IOException, OperationException {
     if (local.system().isEmpty()
         || local.role() == Data.Role.HALF_REWOUND
         || !hasCommitsAfter(fork)) {
@@ -99,7 +99,7 @@ final class Divergence {
     Disk.delete(partial);
     Disk.createPrivate(parent);
     if (parent.toFile().getUsableSpace() < (names.size() + 1) * size) {
-      throw new Problem(
+      throw new OperationException(
           "%s of WAL with commits that the primary lacks must be copied to %s first: make room"
               .formatted(Text.size(names.size() * size), parent));
     }
@@ -109,7 +109,7 @@ final class Divergence {
     }
     for (String name : names) {
       if (runner.cancelled()) {
-        throw new Problem("it was cancelled");
+        throw new OperationException("it was cancelled");
       }
       Disk.copyInto(wal.file(name), partial);
     }
@@ -123,7 +123,7 @@ final class Divergence {
     }
   }
 
-  private boolean hasCommitsAfter(Position fork) throws IOException, Problem {
+  private boolean hasCommitsAfter(Position fork) throws IOException, OperationException {
     if (fork.lsn() == Long.MAX_VALUE) {
       return false;
     }

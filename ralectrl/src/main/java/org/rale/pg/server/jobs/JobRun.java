@@ -9,14 +9,14 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.session.Session;
 
 /**
- * One run of a job. A {@link Problem} refuses the job; only the failure of the work itself yields
- * {@link Job.Result.Failed}.
+ * One run of a job. A {@link OperationException} refuses the job; only the failure of the work
+ * itself yields {@link Job.Result.Failed}.
  */
 public final class JobRun {
   private static final int CHECKPOINT_TIMEOUT_MS = 600_000;
@@ -45,13 +45,13 @@ public final class JobRun {
     Job.Result result;
     try {
       if (changesData(job) && !Processes.killPostgres(host.data().path())) {
-        throw new Problem("processes of PostgreSQL can't be killed: check the disk");
+        throw new OperationException("processes of PostgreSQL can't be killed: check the disk");
       }
       result = dispatch(job, local);
-    } catch (Problem e) {
+    } catch (OperationException e) {
       result = new Job.Result.Refused(e.text());
     } catch (IOException e) {
-      result = new Job.Result.Refused(Problem.of(e).text());
+      result = new Job.Result.Refused(OperationException.of(e).text());
     }
     boolean failed = result instanceof Job.Result.Refused || result instanceof Job.Result.Failed;
     return failed && runner.cancelled() ? new Job.Result.Refused("it was cancelled") : result;
@@ -62,7 +62,7 @@ public final class JobRun {
     runner.cancel();
   }
 
-  private Job.Result dispatch(Job job, Data local) throws IOException, Problem {
+  private Job.Result dispatch(Job job, Data local) throws IOException, OperationException {
     Divergence divergence = new Divergence(host, runner, local);
     if (job instanceof Job.Checkpoint checkpoint) {
       return checkpoint(checkpoint.count());
@@ -92,7 +92,7 @@ public final class JobRun {
     }
   }
 
-  private Job.Result initdb() throws IOException, Problem {
+  private Job.Result initdb() throws IOException, OperationException {
     Path target = replacement.begin(false);
     host.log("initdb begins");
     // Without a locale, LC_ALL=C would make the encoding SQL_ASCII.
@@ -119,7 +119,8 @@ public final class JobRun {
     Files.writeString(conf, "wal_keep_size = '256MB'\n", StandardOpenOption.APPEND);
     Disk.sync(conf);
     if (host.data().hasDatabase()) {
-      throw new Problem("a database has appeared in " + host.data().path() + ", and is kept");
+      throw new OperationException(
+          "a database has appeared in " + host.data().path() + ", and is kept");
     }
     // Marks may be left from a directory that an administrator has removed.
     host.data().markStandby();

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Layout;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 
 /**
@@ -34,7 +34,7 @@ final class Locations {
    *
    * @param link pg_wal, or the OID of a tablespace
    */
-  Path choose(String link, Path location) throws IOException, Problem {
+  Path choose(String link, Path location) throws IOException, OperationException {
     Path wanted = location;
     if (isInDataDirectory(Disk.real(location))) {
       wanted = host.data().beside(link.equals("pg_wal") ? ".wal" : ".tablespace-" + link);
@@ -53,7 +53,7 @@ final class Locations {
           && Set.of("lost+found").containsAll(List.of(names))
           && chosen.add(candidate)) {
         if (!candidate.toFile().mkdirs() && !Files.isWritable(candidate)) {
-          throw new Problem(
+          throw new OperationException(
               "the clone needs the directory %s: create it, and let %s write there"
                   .formatted(candidate, Host.user()));
         }
@@ -61,7 +61,7 @@ final class Locations {
         return candidate;
       }
     }
-    throw new Problem(
+    throw new OperationException(
         "the clone needs one of these directories empty; move away what no database uses: "
             + candidates.stream().map(Path::toString).collect(Collectors.joining(", ")));
   }
@@ -69,7 +69,7 @@ final class Locations {
   /**
    * Chooses a new target for each link of a database that leads into or through its own directory.
    */
-  Map<Layout.Link, Path> outsideOf(Layout layout) throws IOException, Problem {
+  Map<Layout.Link, Path> outsideOf(Layout layout) throws IOException, OperationException {
     Map<Layout.Link, Path> targets = new LinkedHashMap<>();
     for (Layout.Link link : layout.linksInto(layout)) {
       Path target = link.target();

@@ -9,12 +9,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Layout;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
+import org.rale.postgres.Text;
 
 /**
  * Replaces the data directory in a way that survives a crash.
@@ -99,7 +99,7 @@ public final class Replacement {
   }
 
   /** Checks that the swap will be possible, clears an earlier attempt, and returns DATA.new. */
-  synchronized Path begin(boolean keep) throws IOException, Problem {
+  synchronized Path begin(boolean keep) throws IOException, OperationException {
     requireSwappable(keep);
     if (Disk.exists(fresh) && !Files.exists(making)) {
       throw inTheWay(fresh);
@@ -123,7 +123,7 @@ public final class Replacement {
   }
 
   /** Makes DATA.new the data directory. */
-  synchronized void finish(boolean keep) throws IOException, Problem {
+  synchronized void finish(boolean keep) throws IOException, OperationException {
     requireSwappable(keep);
     Path kept = keep && data.hasDatabase() ? data.beside(".kept-" + Divergence.timestamp()) : null;
     data.leaveStandbySignal();
@@ -159,16 +159,16 @@ public final class Replacement {
   }
 
   /** Fails unless the data directory and its contents can be renamed to a path beside it. */
-  static void requireRenamable(Host host) throws IOException, Problem {
+  static void requireRenamable(Host host) throws IOException, OperationException {
     Path path = host.data().path();
     Path file = host.settings().file();
     if (Files.isSymbolicLink(path)) {
-      throw new Problem(
+      throw new OperationException(
           "%s is a link, which a clone would replace: set data_directory to %s in %s"
               .formatted(path, Disk.real(path), file));
     }
     if (Locations.isMountPoint(host, path)) {
-      throw new Problem(
+      throw new OperationException(
           "%s is a mount point, which can't be renamed: set data_directory to %s/data in %s"
               .formatted(path, path, file));
     }
@@ -178,7 +178,7 @@ public final class Replacement {
     }
   }
 
-  private void requireSwappable(boolean keep) throws IOException, Problem {
+  private void requireSwappable(boolean keep) throws IOException, OperationException {
     Path path = data.path();
     requireRenamable(host);
     data.requireDatabaseOrEmpty();
@@ -186,21 +186,22 @@ public final class Replacement {
       throw inTheWay(replaced);
     }
     if (!Files.isWritable(Disk.parent(path))) {
-      throw new Problem(
+      throw new OperationException(
           "nothing can be renamed in %s: let %s write there"
               .formatted(Disk.parent(path), Host.user()));
     }
   }
 
-  static Problem mountedInside(Path mount) {
-    return new Problem(
+  static OperationException mountedInside(Path mount) {
+    return new OperationException(
         mount
             + " is a mount point inside the data directory, whose files would be deleted: mount it"
             + " elsewhere, and leave a symbolic link if it holds WAL, a tablespace or logs");
   }
 
-  private static Problem inTheWay(Path path) {
-    return new Problem(path + " is in the way, and rale-pg did not create it: move it away");
+  private static OperationException inTheWay(Path path) {
+    return new OperationException(
+        path + " is in the way, and rale-pg did not create it: move it away");
   }
 
   /** Returns the directories that any database other than DATA.replaced links to. */

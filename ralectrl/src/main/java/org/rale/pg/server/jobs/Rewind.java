@@ -15,7 +15,7 @@ import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Layout;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 
@@ -39,7 +39,7 @@ final class Rewind {
     this.source = new Source(host, runner, job.source());
   }
 
-  Job.Result run(Divergence divergence) throws IOException, Problem {
+  Job.Result run(Divergence divergence) throws IOException, OperationException {
     DataDirectory data = host.data();
     if (Files.exists(data.beside(".rewinding"))) {
       return new Job.Result.Failed("an earlier pg_rewind was interrupted: the data need a clone");
@@ -87,7 +87,7 @@ final class Rewind {
   }
 
   /** pg_rewind deletes each file that the primary lacks at that path, even one of a tablespace. */
-  private void moveInnerTablespaces() throws IOException, Problem {
+  private void moveInnerTablespaces() throws IOException, OperationException {
     DataDirectory data = host.data();
     Locations locations = new Locations(host);
     Map<Layout.Link, Path> outside = locations.outsideOf(data.layout());
@@ -99,7 +99,7 @@ final class Rewind {
     }
   }
 
-  private Runner.Output rewind() throws IOException, Problem {
+  private Runner.Output rewind() throws IOException, OperationException {
     DataDirectory data = host.data();
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("pg_rewind"), "-D", data.path().toString()));

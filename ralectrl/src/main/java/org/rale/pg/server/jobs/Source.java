@@ -5,17 +5,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.pg.cluster.Address;
-import org.rale.pg.cluster.Position;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.postgres.Address;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
 
 /**
  * The primary, as the replication role sees it. It is asked through psql, so that the passfile and
@@ -59,7 +59,7 @@ public final class Source {
   }
 
   /** Logs in as pg_rewind and a standby do, and fails unless the server accepts writes. */
-  Facts inspect() throws IOException, Problem {
+  Facts inspect() throws IOException, OperationException {
     String[] server =
         value(
                 "concat_ws(' ', pg_is_in_recovery()::int,"
@@ -69,7 +69,7 @@ public final class Source {
                     + " 'execute') then 1 else 0 end)")
             .split(" ");
     if (server.length != 4 || !server[0].equals("0")) {
-      throw new Problem(address + " is in recovery: waiting until it accepts writes");
+      throw new OperationException(address + " is in recovery: waiting until it accepts writes");
     }
     Matcher identity = IDENTITY.matcher(replicationCommand("IDENTIFY_SYSTEM"));
     if (!identity.find()) {
@@ -97,10 +97,10 @@ public final class Source {
   }
 
   /** Like {@link #inspect}, and fails unless the local programs can run a copy of the server. */
-  Facts inspectForCopy() throws IOException, Problem {
+  Facts inspectForCopy() throws IOException, OperationException {
     Facts facts = inspect();
     if (facts.version() != host.version()) {
-      throw new Problem(
+      throw new OperationException(
           "%s runs PostgreSQL %s, but bin_directory has %s: correct it in %s, and restart rale-pg"
               .formatted(address, facts.version(), host.version(), host.settings().file()));
     }
@@ -109,7 +109,7 @@ public final class Source {
   }
 
   /** A copy of a primary that has lost a tablespace would replace the last copy of its files. */
-  private void requireTablespaces() throws IOException, Problem {
+  private void requireTablespaces() throws IOException, OperationException {
     for (Path link : Disk.list(host.data().file("pg_tblspc"))) {
       long oid = Text.number(Disk.name(link));
       if (oid > 0 && host.data().layout().hasTablespace(Disk.name(link))) {
@@ -120,7 +120,7 @@ public final class Source {
                         + " pg_ls_dir('pg_tblspc/' || oid, true, false) f where f ~ '^PG_%s_')")
                     .formatted(oid, host.version()));
         if (!lost.isEmpty()) {
-          throw new Problem(
+          throw new OperationException(
               "the primary lacks the files of tablespace %s, which this server has in %s: restore or drop it on the primary"
                   .formatted(lost.get(0), Disk.real(link)));
         }
@@ -129,7 +129,7 @@ public final class Source {
   }
 
   /** Returns the value of an SQL expression; empty for null. */
-  public String value(String expression) throws IOException, Problem {
+  public String value(String expression) throws IOException, OperationException {
     List<String> values = values(expression, "");
     if (values.size() != 1) {
       throw unexpected();
@@ -138,7 +138,7 @@ public final class Source {
   }
 
   /** Returns an expression for each row of a query, given from its FROM clause on. */
-  List<String> values(String expression, String from) throws IOException, Problem {
+  List<String> values(String expression, String from) throws IOException, OperationException {
     String sql = "select concat('" + ROW + "', " + expression + ") " + from;
     return psql(sql, false).stream()
         .filter(line -> line.startsWith(ROW))
@@ -146,11 +146,12 @@ public final class Source {
         .toList();
   }
 
-  private String replicationCommand(String command) throws IOException, Problem {
+  private String replicationCommand(String command) throws IOException, OperationException {
     return String.join("\n", psql(command, true));
   }
 
-  private List<String> psql(String sql, boolean replication) throws IOException, Problem {
+  private List<String> psql(String sql, boolean replication)
+      throws IOException, OperationException {
     String target = conninfo() + (replication ? " replication=true" : "");
     ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
     psql.environment().put("PGOPTIONS", "-c statement_timeout=0 -c search_path=pg_catalog");
@@ -181,10 +182,12 @@ public final class Source {
     } else {
       advice = "check that server and the network";
     }
-    throw new Problem("%s can't connect to %s: %s (%s)".formatted(user, address, advice, error));
+    throw new OperationException(
+        "%s can't connect to %s: %s (%s)".formatted(user, address, advice, error));
   }
 
-  Problem unexpected() {
-    return new Problem(address + " gave an unexpected answer: check that it is PostgreSQL");
+  OperationException unexpected() {
+    return new OperationException(
+        address + " gave an unexpected answer: check that it is PostgreSQL");
   }
 }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Layout;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 
 /**
  * Preserves the files in a data directory that PostgreSQL does not manage, such as logs, dumps and
@@ -47,7 +47,7 @@ public final class UserFiles {
   }
 
   /** Fails if {@link #setAside} could not move an entry. */
-  void requireMovable() throws IOException, Problem {
+  void requireMovable() throws IOException, OperationException {
     List<Path> mounts = layout.mounts();
     for (Path entry : entries()) {
       for (Path mount : mounts) {
@@ -56,7 +56,7 @@ public final class UserFiles {
         }
       }
       if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) && !Files.isWritable(entry)) {
-        throw new Problem(
+        throw new OperationException(
             "%s can't be preserved through a rewind or clone: move it away, or let %s write there"
                 .formatted(entry, Host.user()));
       }

@@ -17,9 +17,9 @@ import java.util.Properties;
 import org.postgresql.Driver;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Host;
+import org.rale.postgres.Text;
 
 /** A superuser's session with the local server. Only {@link #abort} is thread-safe. */
 public final class Session implements AutoCloseable {

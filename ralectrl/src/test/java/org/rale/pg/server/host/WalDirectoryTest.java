@@ -12,7 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Position;
 
 class WalDirectoryTest {
   private static final int PAGE = 8192;

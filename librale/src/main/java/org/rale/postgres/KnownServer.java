@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.postgres;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.postgres;
 
 import java.util.Map;
 import org.rale.protocol.MessageWord;
@@ -17,7 +17,7 @@ public record PrimaryChange(
 
   static final int KEPT = 100;
 
-  static PrimaryChange parse(String value) {
+  public static PrimaryChange parse(String value) {
     Map<String, String> fields = Text.fields(value);
     return new PrimaryChange(
         Text.number(fields.getOrDefault("at", "")),

@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.postgres;
 
 /** The keys that a cluster has once. */
 public enum Key {

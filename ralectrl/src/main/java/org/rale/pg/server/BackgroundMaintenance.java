@@ -7,18 +7,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.Address;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.jobs.Source;
+import org.rale.postgres.Address;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.settings.FileStamp;
 
 /** The routine work that may be slow, and so runs in the background. The visit thread starts it. */
-final class Chores {
+final class BackgroundMaintenance {
   private static final int MAX_KEPT_WARNINGS = 3;
 
   private final Host host;
@@ -41,7 +41,7 @@ final class Chores {
     void run() throws IOException;
   }
 
-  Chores(Host host, ServerLog log, Replacement replacement, Executor background) {
+  BackgroundMaintenance(Host host, ServerLog log, Replacement replacement, Executor background) {
     this.host = host;
     this.log = log;
     this.replacement = replacement;
@@ -64,7 +64,7 @@ final class Chores {
   /**
    * Starts what is due.
    *
-   * @param complete see {@link Upkeep#hasAllTablespaces}
+   * @param complete see {@link SqlMaintenance#hasAllTablespaces}
    */
   void run(Server server, @Nullable Monitor monitor, boolean complete) {
     if (managersInterval.due()) {
@@ -156,7 +156,7 @@ final class Chores {
         host.data().autoConf().set("primary_slot_name", "");
         reloadWanted = true;
       }
-    } catch (Problem e) {
+    } catch (OperationException e) {
       // The primary is unreachable, or the configuration is broken. Both are reported elsewhere.
     }
   }
@@ -168,7 +168,7 @@ final class Chores {
             try {
               chore.run();
             } catch (IOException e) {
-              host.log("rale-pg can't " + purpose + ": " + Problem.of(e).text());
+              host.log("rale-pg can't " + purpose + ": " + OperationException.of(e).text());
             }
             running.remove(purpose);
           });

@@ -1,7 +1,7 @@
 package org.rale.pg.rules;
 
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Position;
+import org.rale.postgres.Key;
+import org.rale.postgres.Position;
 
 /**
  * What a load balancer may know of the local server.
@@ -13,7 +13,7 @@ import org.rale.pg.cluster.Position;
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed
  */
-public record Standing(
+public record RoleStatus(
     boolean primary,
     boolean standby,
     boolean streaming,

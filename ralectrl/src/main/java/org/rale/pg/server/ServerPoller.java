@@ -9,21 +9,21 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 
 /** Carries out visits: the commands, a look, and then the upkeep. Only the visit thread uses it. */
-final class Visitor {
+final class ServerPoller {
   private final Host host;
   private final Guard guard;
   private final Archive archive;
@@ -32,13 +32,13 @@ final class Visitor {
   private final WalDirectory wal;
   private final Starter starter;
   private final Observer observer;
-  private final Chores chores;
+  private final BackgroundMaintenance chores;
   private final Slots slots;
-  private @Nullable Upkeep upkeep;
+  private @Nullable SqlMaintenance upkeep;
   private Observer.@Nullable Finding last;
   private boolean frozen;
 
-  Visitor(
+  ServerPoller(
       Host host,
       Guard guard,
       Archive archive,
@@ -56,7 +56,7 @@ final class Visitor {
     this.starter = new Starter(host, wal, guard, archive, log);
     this.observer = new Observer(host, guard, wal, archive, log);
     this.slots = new Slots(host);
-    this.chores = new Chores(host, log, replacement, background);
+    this.chores = new BackgroundMaintenance(host, log, replacement, background);
   }
 
   /**
@@ -84,7 +84,7 @@ final class Visitor {
     if (monitor == null) {
       upkeep = null;
     } else if (upkeep == null || !upkeep.belongsTo(monitor)) {
-      upkeep = new Upkeep(host, monitor, wal, slots);
+      upkeep = new SqlMaintenance(host, monitor, wal, slots);
     }
     List<String> warnings = new ArrayList<>(chores.warnings());
     warnings.addAll(guard.warnings());
@@ -140,17 +140,17 @@ final class Visitor {
       }
       execute(command, observer.monitor(), fencesSeen);
       return "";
-    } catch (Problem e) {
+    } catch (OperationException e) {
       return e.text();
     } catch (IOException e) {
-      return Problem.of(e).text();
+      return OperationException.of(e).text();
     } catch (SQLException e) {
       return "PostgreSQL did not carry out a command (" + Session.describe(e) + "): see its log";
     }
   }
 
   private void execute(Command command, @Nullable Monitor monitor, long fencesSeen)
-      throws IOException, SQLException, Problem {
+      throws IOException, SQLException, OperationException {
     if (command instanceof Command.Start start) {
       starter.start(start, fencesSeen);
     } else if (command instanceof Command.Resume resume) {
@@ -172,12 +172,12 @@ final class Visitor {
     } else if (monitor != null) {
       executeOnRunning(command, monitor, fencesSeen);
     } else if (!(command instanceof Command.Stop || command instanceof Command.EndSenders)) {
-      throw new Problem("PostgreSQL has ended in the meantime: see its log");
+      throw new OperationException("PostgreSQL has ended in the meantime: see its log");
     }
   }
 
   private void executeOnRunning(Command command, Monitor monitor, long fencesSeen)
-      throws IOException, SQLException, Problem {
+      throws IOException, SQLException, OperationException {
     Commands commands = new Commands(host, monitor);
     monitor.setHurried(true);
     if (command instanceof Command.Stop) {

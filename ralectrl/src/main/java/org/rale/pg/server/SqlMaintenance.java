@@ -10,21 +10,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.rale.pg.cluster.ClusterState;
-import org.rale.pg.cluster.Key;
-import org.rale.pg.cluster.Text;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Problem;
+import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Text;
 
 /**
  * The routine work on one run of PostgreSQL that needs a session. Only the visit thread uses it.
  */
-final class Upkeep {
+final class SqlMaintenance {
 
   /** Creates the role that standbys connect as, with the privileges that pg_rewind needs. */
   private static final String ROLE =
@@ -80,7 +80,7 @@ final class Upkeep {
     void run(Session session) throws IOException, SQLException;
   }
 
-  Upkeep(Host host, Monitor monitor, WalDirectory wal, Slots slots) {
+  SqlMaintenance(Host host, Monitor monitor, WalDirectory wal, Slots slots) {
     this.slots = slots;
     this.host = host;
     this.monitor = monitor;
@@ -168,7 +168,9 @@ final class Upkeep {
       }
       warn("primary_slot_name", "");
     } catch (IOException e) {
-      warn("primary_slot_name", "rale-pg can't set primary_slot_name: " + Problem.of(e).text());
+      warn(
+          "primary_slot_name",
+          "rale-pg can't set primary_slot_name: " + OperationException.of(e).text());
     }
   }
 
@@ -284,7 +286,7 @@ final class Upkeep {
       task.run(monitor.session());
       warn(purpose, "");
     } catch (IOException e) {
-      warn(purpose, "rale-pg can't " + purpose + ": " + Problem.of(e).text());
+      warn(purpose, "rale-pg can't " + purpose + ": " + OperationException.of(e).text());
     } catch (SQLException e) {
       if (endsSession(e)) {
         monitor.disconnect();

@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.postgres;
 
 import java.util.Collection;
 import java.util.Collections;
@@ -19,7 +19,8 @@ public final class ClusterState {
   /** The directory with the PostgreSQL settings of each running server. */
   public static final String SETTINGS = "settings/";
 
-  static final String HISTORY = "history/";
+  /** The directory with a {@link PrimaryChange} for each recent timeline. */
+  public static final String HISTORY = "history/";
 
   /** The state before the first read. */
   public static final ClusterState EMPTY = new ClusterState(Map.of(), null);

@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.pg.store;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,6 +16,13 @@ import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;

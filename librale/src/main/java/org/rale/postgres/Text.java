@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.postgres;
 
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class Text {
   }
 
   /** Cuts a value from the store, and replaces each character that no agent writes. */
-  static String clean(String value) {
+  public static String clean(String value) {
     char[] kept = value.substring(0, Math.min(MAX_VALUE_CHARS, value.length())).toCharArray();
     for (int index = 0; index < kept.length; index++) {
       if (!isAllowed(kept[index], "_.,:;/()+~'=# -")) {

@@ -1,4 +1,4 @@
-package org.rale.pg.cluster;
+package org.rale.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
