@@ -8,6 +8,7 @@ import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
 import org.rale.dstore.HeapCost;
 import org.rale.dstore.HistoryLimits;
+import org.rale.dstore.ImageReader;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.SnapshotMeta;
@@ -26,7 +27,7 @@ final class Replay implements FrameSink {
   private final HistoryLimits history;
   private SnapshotMeta snapshot = SnapshotMeta.NONE;
   private HardState hardState = HardState.INITIAL;
-  private final DStore.Loader loader = DStore.loaderAtOnce();
+  private final ImageReader loader = ImageReader.atOnce();
   private @Nullable DStore store;
   private @Nullable LogTail log;
   private EntryPositions positions = new EntryPositions(1);
@@ -125,7 +126,7 @@ final class Replay implements FrameSink {
       throw new MalformedException("no snapshot in the first batch");
     }
     DStore loaded = loadStore();
-    loaded.limitHistory(history);
+    loaded.past().limitHistory(history);
     LogTail tail = new LogTail(snapshot, loaded, applies);
     store = loaded;
     log = tail;

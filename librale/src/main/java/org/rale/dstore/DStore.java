@@ -2,7 +2,6 @@ package org.rale.dstore;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.bytes.ByteReader;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 
@@ -20,11 +19,10 @@ public final class DStore {
   public static final int PREFETCHED = Prefetch.GROUP;
 
   private final Table table = new Table();
-  private final Transactions transactions = new Transactions(table);
-  private final NestedTransactions nestedTransactions = new NestedTransactions(table);
+  private final PastRevisions past = new PastRevisions(table, this::appliedIndex);
+  private final CommandExecutor executor = new CommandExecutor(table, past);
   private final Sessions sessions;
   private long appliedIndex;
-  private long compactedRevision;
   private int format = StoreCodec.FIRST_FORMAT;
 
   /** Creates an empty store, before the first log index. */
@@ -95,15 +93,15 @@ public final class DStore {
     }
     appliedIndex = index;
     if (!decoded.origin().isPresent()) {
-      return change(index, decoded);
+      return executor.change(index, decoded);
     }
     Session session = sessions.of(decoded.origin());
     Outcome recalled = sessions.recall(session, decoded.origin());
     if (recalled != null) {
       sessions.touch(session, index, decoded.origin());
-      return withReadValues(recalled, decoded);
+      return executor.withReadValues(recalled, decoded);
     }
-    Outcome outcome = change(index, decoded);
+    Outcome outcome = executor.change(index, decoded);
     sessions.remember(session, index, decoded.origin(), outcome);
     return outcome;
   }
@@ -119,7 +117,7 @@ public final class DStore {
   }
 
   private void complete() {
-    resume(Integer.MAX_VALUE);
+    table.pending.makeAll();
   }
 
   /**
@@ -164,9 +162,9 @@ public final class DStore {
   public Outcome.Txn read(StoreCommand.Txn txn) {
     complete();
     if (txn.mayChange()) {
-      throw new IllegalArgumentException("no read: " + txn);
+      throw new IllegalArgumentException("not read-only: " + txn);
     }
-    return (Outcome.Txn) transactions.apply(appliedIndex, txn);
+    return (Outcome.Txn) executor.transactions.apply(appliedIndex, txn);
   }
 
   /**
@@ -184,40 +182,25 @@ public final class DStore {
   public Outcome read(Step.Branch txn, ReadLimits limits) {
     complete();
     if (txn.mayChange()) {
-      throw new IllegalArgumentException("no read: " + txn);
+      throw new IllegalArgumentException("not read-only: " + txn);
     }
-    return nestedTransactions.read(txn, appliedIndex, oldestRevision(), limits);
+    return executor.nestedTransactions.read(txn, appliedIndex, past.oldestRevision(), limits);
   }
 
   /**
    * Works out again what a nested transaction returned, for a retry that got only its revision.
-   * This may take long, so only the node does it that has a client to tell.
+   * This may take long, so only the node that answers the client does it.
    *
    * @return {@code applied} if the states around that revision are forgotten
    */
   public Outcome recall(StoreCommand.NestedTxn nested, Outcome.Applied applied) {
     complete();
-    return nestedTransactions.recall(nested.txn(), applied);
+    return executor.nestedTransactions.recall(nested.txn(), applied);
   }
 
-  /** Sets how much is remembered of past changes, from the next change on. */
-  public void limitHistory(HistoryLimits limits) {
-    table.limitHistory(limits);
-  }
-
-  /** Returns how many changes a read at this revision has to undo. */
-  public long changesAfter(long revision) {
-    complete();
-    return table.changesAfter(revision);
-  }
-
-  /**
-   * Returns the lowest revision whose state this node can still read. It rises as old changes are
-   * dropped, and with {@link StoreCommand.Compact}.
-   */
-  public long oldestRevision() {
-    complete();
-    return Math.max(table.history.floor(), compactedRevision);
+  /** Returns what this node remembers of earlier revisions. */
+  public PastRevisions past() {
+    return past;
   }
 
   /** Returns the lease with this id, or null if there is none. */
@@ -261,58 +244,9 @@ public final class DStore {
   public List<Bytes> keys(Bytes prefix, int limit) {
     complete();
     if (limit < 0) {
-      throw new IllegalArgumentException("a limit of " + limit);
+      throw new IllegalArgumentException("negative limit: " + limit);
     }
     return table.keys(prefix, limit);
-  }
-
-  /**
-   * Returns the revision after which this node still has all changes in its history; 0 if it has
-   * all that ever were. It rises as old changes are dropped, which happens at other times on each
-   * node, and with {@link StoreCommand.Compact}.
-   */
-  public long historyFloor() {
-    complete();
-    return Math.max(table.history.floor(), compactedRevision - 1);
-  }
-
-  /**
-   * Returns the keys that changed after the revision.
-   *
-   * @param revision not below {@link #historyFloor}
-   * @param lookups about how many prefixes will be looked up in the result
-   */
-  public ChangedKeys changedKeys(long revision, int lookups) {
-    if (revision < historyFloor()) {
-      throw new IllegalArgumentException(
-          "changes after " + revision + ", where those after " + historyFloor() + " are known");
-    }
-    return new ChangedKeys(table.history.keysAfter(revision), lookups);
-  }
-
-  /**
-   * Returns changes of the keys in the range, in the order in which they were applied.
-   *
-   * <p>From {@link #historyFloor} on, all changes are known. Before it, those of quiet keys are. To
-   * look these up takes about as long as a read of the whole range at an old revision.
-   *
-   * @param revision only later changes are returned
-   * @param mostBytes a limit for the size of the result: keys, values and {@value
-   *     History#CHANGE_BYTES} bytes for each change. Changes of one revision are never split, and
-   *     the first matching revision is returned even if it exceeds the limit
-   * @param maxScanned about how many changes of any keys are searched
-   * @param previous whether the changes come with what the keys had before
-   * @return null if the revision was compacted, or if some of the changes may be forgotten
-   */
-  public @Nullable Changes changes(
-      KeyRange range, long revision, long mostBytes, int maxScanned, boolean previous) {
-    complete();
-    if (revision < compactedRevision - 1) {
-      return null;
-    }
-    return revision < table.history.floor()
-        ? new OldChanges(table, range, revision, previous).find(appliedIndex, mostBytes, maxScanned)
-        : table.history.after(revision, range, appliedIndex, mostBytes, maxScanned, previous);
   }
 
   public int size() {
@@ -377,7 +311,7 @@ public final class DStore {
       hash.add(format).add(table.leases.size()).add(table.leases.digest());
     }
     if (format > StoreCodec.TXN_FORMAT) {
-      hash.add(compactedRevision);
+      hash.add(past.compactedRevision());
     }
     if (format >= StoreCodec.LEASE_IDS_FORMAT) {
       hash.add(table.leases.lastId());
@@ -411,66 +345,11 @@ public final class DStore {
         stateHash(),
         liveBytes(),
         sessions.forgottenThrough(),
-        compactedRevision,
+        past.compactedRevision(),
         table.leases.lastId(),
         table.freeze(appliedIndex),
         sessions.freeze(),
         withHistory ? List.copyOf(table.sparseHistory.entries()) : null);
-  }
-
-  /**
-   * Returns a loader for a caller that does other work between two pieces: each call takes time in
-   * proportion to the piece.
-   */
-  public static Loader loader() {
-    return new Loader(SessionBounds.DEFAULT, false);
-  }
-
-  /**
-   * Returns a loader for a caller that waits for the whole image. It is much faster, but does most
-   * of its work at the end.
-   */
-  public static Loader loaderAtOnce() {
-    return new Loader(SessionBounds.DEFAULT, true);
-  }
-
-  /**
-   * Builds a store from the pieces of an image.
-   *
-   * <p>The pieces may come from anywhere. Damage is reported as {@link MalformedException}, and the
-   * memory that is used is never more than a small multiple of the input. After a failure, every
-   * further call fails.
-   */
-  public static final class Loader {
-    private final ImageReader reader;
-
-    Loader(SessionBounds bounds, boolean atOnce) {
-      reader = new ImageReader(new DStore(bounds), bounds, atOnce);
-    }
-
-    /** Adds the next piece, in the order of {@link FrozenStore#pieces}. */
-    public void add(Bytes piece) throws MalformedException {
-      add(new ByteReader(piece));
-    }
-
-    /** Adds the next piece: all that the reader has left. */
-    public void add(ByteReader piece) throws MalformedException {
-      reader.add(piece);
-    }
-
-    /** Returns the {@link DStore#heapBytes} of the pieces so far. */
-    public long heapBytes() {
-      return reader.heapBytes();
-    }
-
-    /**
-     * Returns the store.
-     *
-     * @throws MalformedException if a piece is missing or was damaged
-     */
-    public DStore finish() throws MalformedException {
-      return reader.finish();
-    }
   }
 
   Sessions sessions() {
@@ -487,97 +366,10 @@ public final class DStore {
     table.history.beginAt(revision());
   }
 
-  /** For loading. */
-  void restoreCompacted(long revision) {
-    compactedRevision = revision;
-  }
-
   /** Sets the format; for loading, as the first step. */
   void setFormat(int newFormat) {
     format = newFormat;
     table.useLimitsOf(newFormat);
-  }
-
-  private Outcome withReadValues(Outcome first, StoreCommand command) {
-    return first instanceof Outcome.Txn outcome && command instanceof StoreCommand.Txn txn
-        ? transactions.recall(txn, outcome)
-        : first;
-  }
-
-  private Outcome change(long index, StoreCommand command) {
-    if (command instanceof StoreCommand.OfKey ofKey) {
-      return changeKey(index, ofKey);
-    } else if (command instanceof StoreCommand.Txn txn) {
-      return transactions.apply(index, txn);
-    } else if (command instanceof StoreCommand.NestedTxn nested) {
-      return nestedTransactions.apply(index, nested.txn());
-    } else if (command instanceof StoreCommand.Compact compact) {
-      return compact(index, compact.revision());
-    } else if (command instanceof StoreCommand.LeaseGrant grant) {
-      return grant(index, grant.ttlMs());
-    } else if (command instanceof StoreCommand.LeaseRevoke revoke) {
-      return end(index, revoke.lease());
-    } else if (command instanceof StoreCommand.Advance advance) {
-      table.raiseRevision(Math.min(advance.revision(), index));
-      return new Outcome.Txn(/* succeeded= */ true, index, List.of());
-    } else if (command instanceof StoreCommand.SkipLeaseIds skip) {
-      table.leases.skipIds(skip.random());
-      return new Outcome.Applied(index);
-    } else {
-      return end(index, ((StoreCommand.LeaseExpire) command).lease());
-    }
-  }
-
-  private Outcome changeKey(long index, StoreCommand.OfKey command) {
-    Bytes key = command.key();
-    if (command instanceof StoreCommand.Put put) {
-      return store(index, key, put.value(), put.lease());
-    } else if (command instanceof StoreCommand.CompareAndSet cas) {
-      Row row = table.get(key);
-      long revision = row == null ? 0 : row.revision();
-      return revision == cas.expected()
-          ? store(index, key, cas.value(), cas.lease())
-          : new Outcome.Mismatch(revision);
-    } else {
-      return new Outcome.Deleted(table.delete(index, key.shared()), index);
-    }
-  }
-
-  private Outcome store(long index, Bytes key, Bytes value, long lease) {
-    Outcome refusal = lease == 0 ? null : table.refusal(lease, List.of(key));
-    if (refusal != null) {
-      return refusal;
-    }
-    Row row = table.put(index, key, value, lease);
-    return new Outcome.Stored(index, row.createdRevision(), row.version());
-  }
-
-  private Outcome compact(long index, long revision) {
-    if (revision <= compactedRevision || revision >= index) {
-      return new Outcome.UnknownRevision(
-          revision, revision >= index ? index - 1 : compactedRevision);
-    }
-    compactedRevision = revision;
-    // The present revision must stay readable.
-    table.raiseRevision(revision);
-    table.sparseHistory.compact(revision);
-    return new Outcome.Compacted(index);
-  }
-
-  private Outcome grant(long index, long ttlMs) {
-    if (table.leases.size() >= StoreLimits.MAX_LEASES) {
-      return new Outcome.LeaseLimit(0);
-    }
-    long id = table.leases.takeId(index);
-    table.leases.grant(id, ttlMs);
-    return new Outcome.LeaseGranted(id, ttlMs);
-  }
-
-  private Outcome end(long index, long id) {
-    Lease lease = table.leases.get(id);
-    return lease == null
-        ? new Outcome.LeaseMissing(id)
-        : new Outcome.LeaseEnded(id, table.end(index, lease), index);
   }
 
   private void checkNext(long index) {

@@ -76,8 +76,8 @@ public final class FrozenStore {
   }
 
   /**
-   * Returns the image in pieces of about {@code pieceBytes}, for {@link DStore.Loader#add}. The
-   * same state gives the same pieces on every node, apart from those of history.
+   * Returns the image in pieces of about {@code pieceBytes}, for {@link ImageReader#add}. The same
+   * state gives the same pieces on every node, apart from those of history.
    *
    * <p>A piece is longer than {@code pieceBytes} only if a single item, session or part of a lease
    * is, and never longer than {@code pieceBytes} + {@link StoreLimits#MAX_VALUE_BYTES} + 2,048.

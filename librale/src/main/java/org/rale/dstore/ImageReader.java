@@ -7,10 +7,12 @@ import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 
 /**
- * Reads the pieces of an image into an empty store. The input is not trusted: counts, order and
- * numbers are all checked.
+ * Builds a store from the pieces of an image.
+ *
+ * <p>The input is not trusted. Damage is reported as {@link MalformedException}, and memory use is
+ * never more than a small multiple of the input. After a failure, every further call fails.
  */
-final class ImageReader {
+public final class ImageReader {
   private final DStore store;
   private final SessionBounds bounds;
   private final boolean atOnce;
@@ -39,14 +41,32 @@ final class ImageReader {
   /**
    * @param atOnce whether the hash index is filled in one go at the end, which is faster
    */
-  ImageReader(DStore store, SessionBounds bounds, boolean atOnce) {
-    this.store = store;
+  ImageReader(SessionBounds bounds, boolean atOnce) {
+    this.store = new DStore(bounds);
     this.bounds = bounds;
     this.atOnce = atOnce;
   }
 
+  /**
+   * For a caller that does other work between pieces: each call takes time in proportion to the
+   * piece.
+   */
+  public static ImageReader incremental() {
+    return new ImageReader(SessionBounds.DEFAULT, false);
+  }
+
+  /** For a caller that waits for the whole image: much faster, but most work is done at the end. */
+  public static ImageReader atOnce() {
+    return new ImageReader(SessionBounds.DEFAULT, true);
+  }
+
+  /** Adds the next piece, in the order of {@link FrozenStore#pieces}. */
+  public void add(Bytes piece) throws MalformedException {
+    add(new ByteReader(piece));
+  }
+
   /** Adds the next piece: all that the reader has left. */
-  void add(ByteReader reader) throws MalformedException {
+  public void add(ByteReader reader) throws MalformedException {
     check(!failed, "an image that was found damaged before");
     failed = true;
     int kind = readKind(reader);
@@ -74,11 +94,17 @@ final class ImageReader {
     failed = false;
   }
 
-  long heapBytes() {
+  /** Returns the {@link DStore#heapBytes} of the pieces so far. */
+  public long heapBytes() {
     return store.heapBytes();
   }
 
-  DStore finish() throws MalformedException {
+  /**
+   * Returns the store.
+   *
+   * @throws MalformedException if a piece is missing or was damaged
+   */
+  public DStore finish() throws MalformedException {
     check(!failed, "an image that was found damaged before");
     check(lastKind == ImageFormat.END, "an image that ends after " + pieces + " pieces");
     if (finished) {
@@ -138,7 +164,7 @@ final class ImageReader {
     }
     long compacted = version >= ImageFormat.COMPACTED_SINCE_VERSION ? reader.position() : 0;
     check(compacted <= appliedIndex, "a compaction after the applied index");
-    store.restoreCompacted(compacted);
+    store.past().restoreCompacted(compacted);
     if (version >= StoreCodec.LEASE_IDS_FORMAT) {
       store.table().leases.restoreLastId(reader.position());
     }

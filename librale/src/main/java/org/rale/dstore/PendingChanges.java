@@ -34,6 +34,10 @@ final class PendingChanges {
     }
   }
 
+  void makeAll() {
+    make(Integer.MAX_VALUE);
+  }
+
   /** Makes the next changes, at most {@code max}, and returns how many. */
   int make(int max) {
     int made = 0;

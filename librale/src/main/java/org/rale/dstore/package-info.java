@@ -10,6 +10,8 @@
  * it are:
  *
  * <ul>
+ *   <li>{@link org.rale.dstore.CommandExecutor}: what each command does
+ *   <li>{@link org.rale.dstore.PastRevisions}: which revisions can still be read or watched
  *   <li>{@link org.rale.dstore.Table}: {@link org.rale.dstore.RowHeap} holds the rows, {@link
  *       org.rale.dstore.HashIndex} finds them by key, {@link org.rale.dstore.KeyIndex} keeps them
  *       in order

@@ -7,8 +7,6 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
-import org.rale.clusterdb.Batch;
-import org.rale.clusterdb.DiskTask;
 import org.rale.clusterdb.Lack;
 import org.rale.clusterdb.Recovered;
 import org.rale.clusterdb.Salvage;
@@ -17,7 +15,6 @@ import org.rale.raft.Effect;
 import org.rale.raft.Event;
 import org.rale.raft.Input;
 import org.rale.raft.Member;
-import org.rale.raft.Message;
 import org.rale.raft.RaftStatus;
 import org.rale.replica.membership.Bootstrap;
 import org.rale.replica.membership.GracefulShutdown;
@@ -35,7 +32,6 @@ import org.rale.replica.snapshot.Snapshots;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.Identity;
-import org.rale.wire.PeerMessage;
 
 /**
  * A node: consensus, table and {@code cluster.db} as one unit.
@@ -55,6 +51,8 @@ public final class Replica {
   private final MembershipGossip gossip;
   private final GracefulShutdown shutdown;
   private final CutOff cutOff;
+  private final PeerInputs peers;
+  private final RaftEffects raftEffects;
   private int knownLeader = -1;
   private long knownTerm = -1;
   private boolean wasLeader;
@@ -82,6 +80,9 @@ public final class Replica {
         new RequestRouter(
             context, operations, coordinator, bootstrap, reports, leases, formats, cutOff);
     applier = new Applier(context, requests.proposals, leases, gossip, stateHashes);
+    peers = new PeerInputs(context, requests, leases, gossip, bootstrap, cutOff, applier);
+    raftEffects =
+        new RaftEffects(context, snapshots, applier, requests, coordinator, shutdown, gossip);
   }
 
   /** Steps the inputs in their order, and looks up the keys of their GET requests in groups. */
@@ -105,9 +106,7 @@ public final class Replica {
   }
 
   public void step(ReplicaInput input) {
-    if (input instanceof ReplicaInput.FromPeer from) {
-      receive(from.sender(), from.message());
-    } else if (input instanceof ReplicaInput.Submit submit) {
+    if (input instanceof ReplicaInput.Submit submit) {
       requests.submit(
           new Requester.Client(submit.token()),
           submit.connection(),
@@ -127,35 +126,11 @@ public final class Replica {
       requests.timePassed();
       leases.woke(woke.missedTicks());
       context.ask(new Input.Woke(woke.missedTicks()));
-    } else if (input instanceof ReplicaInput.LinkUp up) {
-      context.links.up(up.peer(), up.version());
-      gossip.tell(up.peer().nodeId());
-      context.capacities.tell(up.peer().nodeId());
-      leases.linkUp();
-      context.ask(new Input.PeerPriority(up.peer().nodeId(), up.priority()));
-    } else if (input instanceof ReplicaInput.LinkDown down) {
-      context.links.peer(down.nodeId()).ifPresent(gossip::forget);
-      context.links.down(down.nodeId());
-      context.ask(new Input.Unlinked(down.nodeId()));
-      requests.linkDown(down.nodeId());
-    } else if (input instanceof ReplicaInput.LinkBroke broke) {
-      context.ask(new Input.LinkBroken(broke.nodeId()));
-      requests.forwarder.linkBroke(broke.nodeId());
-      gossip.tell(broke.nodeId());
-      context.capacities.tell(broke.nodeId());
-    } else if (input instanceof ReplicaInput.PathChanged changed) {
-      context.ask(new Input.PathChanged(changed.nodeId()));
-    } else if (input instanceof ReplicaInput.ForwardDropped dropped) {
-      requests.forwarder.dropped(dropped.nodeId(), dropped.id());
-    } else if (input instanceof ReplicaInput.LinkFailed failed) {
-      context.links.failed(failed.nodeId(), failed.reason());
-    } else if (input instanceof ReplicaInput.LinkRefused refused) {
-      linkRefused(refused);
     } else if (input instanceof ReplicaInput.Leave) {
       requests.leave();
       shutdown.begin();
     } else {
-      throw new IllegalStateException("nobody handles " + input);
+      peers.step(input);
     }
   }
 
@@ -169,7 +144,7 @@ public final class Replica {
       requests.advance();
       List<Effect> effects = context.raft().drain(applier.bytesLeft(), context.store().liveBytes());
       for (Effect effect : effects) {
-        carryOut(effect);
+        raftEffects.carryOut(effect);
       }
       moved = noticeLeaderChange() || !effects.isEmpty();
     }
@@ -313,139 +288,6 @@ public final class Replica {
       context.note(Event.Level.INFO, "writing works again: node " + context.nodeId() + " resumes");
     }
     context.disk.done(sequence);
-  }
-
-  private void linkRefused(ReplicaInput.LinkRefused refused) {
-    // The other node may still have a link of its own to this one: a refusal concerns only the link
-    // that this node dialled.
-    if (context.links.refused(refused.nodeId(), refused.refused(), context.now())) {
-      context.note(
-          Event.Level.WARNING,
-          "no link to node " + refused.nodeId() + ": " + refused.refused().reason());
-    }
-  }
-
-  private void receive(Identity sender, PeerMessage message) {
-    int from = sender.nodeId();
-    if (isForeign(from) || !Admission.takes(context.membership(), sender, message)) {
-      return;
-    }
-    if (message instanceof PeerMessage.Raft raft) {
-      if (!context.identity().inCluster() && !joinsClusterOf(from, raft.message())) {
-        return;
-      }
-      if (raft.message() instanceof Message.AppendRequest append && !context.heap.admits(append)) {
-        return;
-      }
-      if (raft.message() instanceof Message.PreVoteResponse answer) {
-        cutOff.heard(from, answer);
-      }
-      context.ask(new Input.Received(from, raft.message()));
-    } else if (message instanceof PeerMessage.Forward forward) {
-      requests.submit(
-          new Requester.Node(from, forward.id(), forward.after()),
-          forward.connection(),
-          forward.request(),
-          forward.timeoutMs());
-    } else if (message instanceof PeerMessage.ForwardReply reply) {
-      requests.forwarder.answered(from, reply.id(), reply.response());
-    } else if (message instanceof PeerMessage.ForwardLost lost) {
-      requests.forwarder.lost(from, lost.id());
-    } else if (message instanceof PeerMessage.Leases aboutLeases) {
-      leases.receive(from, aboutLeases.message());
-    } else if (message instanceof PeerMessage.Members members) {
-      gossip.hear(sender, members);
-    } else if (message instanceof PeerMessage.Capacities report) {
-      context.capacities.hear(sender, report);
-    } else if (message instanceof PeerMessage.StateDigest digest) {
-      applier.compare(from, digest);
-    } else if (!(message instanceof PeerMessage.Parting
-        || message instanceof PeerMessage.KeepAlive)) {
-      // The transport handles those two itself.
-      throw new IllegalStateException("nobody handles " + message);
-    }
-  }
-
-  /**
-   * Whether the node belongs to another cluster than this one. It can still be linked if it was let
-   * in before this node joined a cluster; its link is about to be closed (S-06).
-   */
-  private boolean isForeign(int from) {
-    Identity own = context.identity();
-    return own.inCluster()
-        && context
-            .links
-            .peer(from)
-            .filter(peer -> peer.inCluster() && peer.clusterId() != own.clusterId())
-            .isPresent();
-  }
-
-  /**
-   * Joins the sender's cluster if the message is an append request or a piece of a snapshot, and
-   * returns true. A node in no cluster ignores everything else.
-   */
-  private boolean joinsClusterOf(int from, Message message) {
-    boolean entries =
-        message instanceof Message.AppendRequest || message instanceof Message.SnapshotPiece;
-    Identity leader = context.links.peer(from).orElse(null);
-    if (!entries || leader == null || !leader.inCluster()) {
-      return false;
-    }
-    bootstrap.enter(leader.clusterId(), from);
-    return true;
-  }
-
-  private void carryOut(Effect effect) {
-    if (effect instanceof Effect.Send send) {
-      post(send);
-    } else if (effect instanceof Effect.Persist persist) {
-      persist(persist);
-    } else if (effect instanceof Effect.Apply apply) {
-      applier.apply(apply.entries());
-    } else if (effect instanceof Effect.Accepted accepted) {
-      if (accepted.token() < NodeContext.LEAVE_TOKEN) {
-        coordinator.accepted(accepted.token(), accepted.index());
-      } else {
-        requests.proposals.accepted(accepted.token(), accepted.index(), accepted.term());
-      }
-    } else if (effect instanceof Effect.Refused refused) {
-      if (refused.token() == NodeContext.LEAVE_TOKEN) {
-        shutdown.refused(refused.refusal());
-      } else if (refused.token() < NodeContext.LEAVE_TOKEN) {
-        coordinator.refused(refused.token(), refused.refusal());
-      } else {
-        requests.refused(refused.token(), refused.refusal());
-      }
-    } else if (effect instanceof Effect.ReadReady ready) {
-      requests.reads.confirmed(ready);
-    } else if (effect instanceof Effect.Note note) {
-      context.out.note(note.event());
-    } else if (effect instanceof Effect.MembershipChanged) {
-      context.viewChanged();
-      gossip.tellAll();
-    } else {
-      snapshots.carryOut(effect);
-    }
-  }
-
-  private void post(Effect.Send send) {
-    if (send.message() instanceof Message.Syncing && context.disk.lack().isPresent()) {
-      // A full disk is not worth waiting for.
-      return;
-    }
-    context.send(send.to(), new PeerMessage.Raft(send.message()));
-  }
-
-  private void persist(Effect.Persist persist) {
-    snapshots.written(persist.entries());
-    context.disk.order(
-        sequence ->
-            new DiskTask.Write(
-                sequence, new Batch(persist.hardState(), persist.entries(), persist.commit())),
-        () -> {
-          persist.then().forEach(this::post);
-          context.ask(new Input.Persisted(persist.batch()));
-        });
   }
 
   /** Tells the other parts of a change of leader, term or role. Returns whether there was one. */

@@ -7,6 +7,7 @@ import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
 import org.rale.dstore.FrozenStore;
+import org.rale.dstore.ImageReader;
 import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Payload;
@@ -75,7 +76,7 @@ record Contents(
     try {
       DStore store = new DStore();
       if (commit > 0) {
-        DStore.Loader loader = DStore.loader();
+        ImageReader loader = ImageReader.incremental();
         for (Bytes piece : table) {
           loader.add(piece);
         }

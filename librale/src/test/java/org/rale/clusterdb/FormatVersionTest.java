@@ -122,7 +122,7 @@ class FormatVersionTest {
   void aCompactedTableOfFormat3IsOpenedWithANestedTransactionBehindIt() throws Exception {
     Recovered kept = open(holding(kept("table-3.db")));
     assertThat(kept.store().format()).isEqualTo(3);
-    assertThat(kept.store().oldestRevision()).isEqualTo(6);
+    assertThat(kept.store().past().oldestRevision()).isEqualTo(6);
     assertThat(kept.store().get(Bytes.utf8("k")))
         .isEqualTo(new Item(Bytes.utf8("w"), 5, 4, 2, /* lease= */ 3));
     assertThat(kept.entries()).contains(entry(7, nested("x")));
@@ -137,7 +137,7 @@ class FormatVersionTest {
     assertThat(store.revision()).isEqualTo(store.appliedIndex()).isEqualTo(8);
     assertThat(store.leases()).containsExactly(new LeaseItem(RANDOM_LEASE, 5_000, 2));
     assertThat(store.get(K0)).isEqualTo(new Item(Bytes.utf8("w"), 7, 5, 2, RANDOM_LEASE));
-    assertThat(store.changes(KeyRange.of(K0), 4, 1_000, 1_000, false)).isNotNull();
+    assertThat(store.past().changes(KeyRange.of(K0), 4, 1_000, 1_000, false)).isNotNull();
     assertThat(kept.entries()).contains(entry(9, new StoreCommand.LeaseGrant(Origin.NONE, 6_000)));
     assertThat(users(store).roles().get("app").rights()).containsExactly(READ_PREFIX);
   }

@@ -65,7 +65,7 @@ final class DStoreModelTest {
           .as("step %s, %s", step, command)
           .isEqualTo(outcome instanceof Outcome.Applied ? right.remembered() : right);
       if (outcome instanceof Outcome.Applied applied && command instanceof StoreCommand.NestedTxn) {
-        assertThat(store.historyFloor()).isGreaterThanOrEqualTo(applied.revision());
+        assertThat(store.past().historyFloor()).isGreaterThanOrEqualTo(applied.revision());
       }
       if (all && step % 20 == 0) {
         past.put(index, new TreeMap<>(model.items));
@@ -101,9 +101,9 @@ final class DStoreModelTest {
     if (state != null) {
       Step.Read read = new Step.Read(commands.range(), random.nextInt(30), state.getKey());
       Outcome outcome = store.read(new Step.Branch(List.of(read)));
-      if (state.getKey() < store.oldestRevision()) {
+      if (state.getKey() < store.past().oldestRevision()) {
         assertThat(outcome)
-            .isEqualTo(new Outcome.UnknownRevision(state.getKey(), store.oldestRevision()));
+            .isEqualTo(new Outcome.UnknownRevision(state.getKey(), store.past().oldestRevision()));
       } else {
         StepResult found = NaiveStore.read(read, state.getValue());
         assertThat(outcome)
@@ -143,9 +143,10 @@ final class DStoreModelTest {
 
   /** Those of one revision in any order. */
   private static void compare(DStore store, List<KeyChange> all, Bytes key, long revision) {
-    long from = Math.max(revision, store.historyFloor());
+    long from = Math.max(revision, store.past().historyFloor());
     assertThat(
             store
+                .past()
                 .changes(KeyRange.startingWith(key), from, Long.MAX_VALUE, Integer.MAX_VALUE, false)
                 .list())
         .isEqualTo(
@@ -153,7 +154,8 @@ final class DStoreModelTest {
                 .filter(change -> change.revision() > from && change.key().startsWith(key))
                 .sorted(Comparator.comparingLong(KeyChange::revision))
                 .toList());
-    Changes every = store.changes(KeyRange.ALL, from, Long.MAX_VALUE, Integer.MAX_VALUE, false);
+    Changes every =
+        store.past().changes(KeyRange.ALL, from, Long.MAX_VALUE, Integer.MAX_VALUE, false);
     assertThat(every.list())
         .containsExactlyInAnyOrderElementsOf(
             all.stream().filter(change -> change.revision() > from).toList());
@@ -183,7 +185,9 @@ final class DStoreModelTest {
   private static DStore reload(DStore store, SessionBounds bounds) throws Exception {
     DStore loaded = Images.load(Images.pieces(store.freeze(), 500), bounds);
     assertThat(loaded.stateHash()).isEqualTo(store.stateHash());
-    assertThat(loaded.revision()).isEqualTo(store.revision()).isEqualTo(loaded.oldestRevision());
+    assertThat(loaded.revision())
+        .isEqualTo(store.revision())
+        .isEqualTo(loaded.past().oldestRevision());
     assertThat(loaded.liveBytes()).isEqualTo(store.liveBytes());
     assertThat(Images.pieces(loaded.freeze(), 500)).isEqualTo(Images.pieces(store.freeze(), 500));
     return loaded;

@@ -33,7 +33,7 @@ final class HeapCostTest {
     put("a", 10, 1);
     put("b", MIB, 0);
     put("b", 20_000, 1);
-    DStore.Loader loader = DStore.loaderAtOnce();
+    ImageReader loader = ImageReader.atOnce();
     for (var pieces = store.freeze().pieces(MIB); pieces.hasNext(); ) {
       loader.add(pieces.next());
     }
@@ -44,12 +44,12 @@ final class HeapCostTest {
 
   @Test
   void theHistoryShrinksAsTheTableGrows() throws Exception {
-    store.limitHistory(new HistoryLimits(MIB, 1_000, 50_000));
+    store.past().limitHistory(new HistoryLimits(MIB, 1_000, 50_000));
     for (int i = 0; i < 30; i++) {
       put("busy", 1_000, 0);
     }
-    assertThat(store.historyFloor()).isZero();
+    assertThat(store.past().historyFloor()).isZero();
     put("large", 40_000, 0);
-    assertThat(store.historyFloor()).isBetween(20L, 29L);
+    assertThat(store.past().historyFloor()).isBetween(20L, 29L);
   }
 }

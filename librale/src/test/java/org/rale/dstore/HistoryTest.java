@@ -173,12 +173,13 @@ final class HistoryTest {
     store.apply(1, put("a"));
     store.apply(2, put("b"));
     DStore loaded = Images.load(Images.pieces(store.freeze(), 500), SessionBounds.DEFAULT);
-    assertThat(store.historyFloor()).isZero();
-    assertThat(loaded.historyFloor()).isEqualTo(2);
-    assertThat(loaded.changes(KeyRange.ALL, 1, 1, 1, false)).isNull();
+    assertThat(store.past().historyFloor()).isZero();
+    assertThat(loaded.past().historyFloor()).isEqualTo(2);
+    assertThat(loaded.past().changes(KeyRange.ALL, 1, 1, 1, false)).isNull();
     loaded.apply(5, put("c"));
-    assertThat(revisions(loaded.changes(KeyRange.ALL, 2, BYTES, LOOKS, false))).containsExactly(5L);
-    assertThat(loaded.changes(KeyRange.ALL, 5, BYTES, LOOKS, false).revision()).isEqualTo(5);
+    assertThat(revisions(loaded.past().changes(KeyRange.ALL, 2, BYTES, LOOKS, false)))
+        .containsExactly(5L);
+    assertThat(loaded.past().changes(KeyRange.ALL, 5, BYTES, LOOKS, false).revision()).isEqualTo(5);
   }
 
   private static Bytes put(String key) {
@@ -188,7 +189,7 @@ final class HistoryTest {
   @Test
   void S_16_anOverfullTableDoesNotKeepTheRowsOfADeletedRange() throws Exception {
     DStore overfull = new DStore();
-    overfull.limitHistory(new HistoryLimits(5_000, 5_000, 20_000));
+    overfull.past().limitHistory(new HistoryLimits(5_000, 5_000, 20_000));
     for (int i = 1; i <= 100; i++) {
       overfull.apply(
           i,
@@ -202,8 +203,11 @@ final class HistoryTest {
         StoreCodec.encode(
             new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(delete)))));
 
-    assertThat(overfull.historyFloor()).isEqualTo(101);
-    assertThat(overfull.changes(KeyRange.ALL, 100, Long.MAX_VALUE, 1_000, /* previous= */ false))
+    assertThat(overfull.past().historyFloor()).isEqualTo(101);
+    assertThat(
+            overfull
+                .past()
+                .changes(KeyRange.ALL, 100, Long.MAX_VALUE, 1_000, /* previous= */ false))
         .as("a watcher learns that it has missed changes")
         .isNull();
   }

@@ -215,7 +215,7 @@ final class ImageTest {
       byte[] noise = new byte[random.nextInt(100)];
       random.nextBytes(noise);
       garbage.raw(noise, 0, noise.length);
-      DStore.Loader loader = new DStore.Loader(BOUNDS, false);
+      ImageReader loader = new ImageReader(BOUNDS, false);
       loader.add(pieces.get(0));
       assertThatThrownBy(() -> loader.add(garbage.toBytes()))
           .isInstanceOf(MalformedException.class);
@@ -235,7 +235,7 @@ final class ImageTest {
   void aNewerFormatIsRefusedWithWordsThatSaySo() {
     byte[] newer = pieces.get(0).toByteArray();
     newer[0] = 6;
-    assertThatThrownBy(() -> DStore.loader().add(Bytes.wrap(newer)))
+    assertThatThrownBy(() -> ImageReader.incremental().add(Bytes.wrap(newer)))
         .isInstanceOf(MalformedException.class)
         .hasMessage(
             "an image in format 6, newer than format 5 of this program:"
@@ -244,12 +244,12 @@ final class ImageTest {
 
   @Test
   void aLoaderIsOfNoUseAfterAFailureOrTheEnd() throws Exception {
-    DStore.Loader failed = new DStore.Loader(BOUNDS, false);
+    ImageReader failed = new ImageReader(BOUNDS, false);
     assertThatThrownBy(() -> failed.add(pieces.get(1))).isInstanceOf(MalformedException.class);
     assertThatThrownBy(() -> failed.add(pieces.get(0))).isInstanceOf(MalformedException.class);
     assertThatThrownBy(failed::finish).isInstanceOf(MalformedException.class);
 
-    DStore.Loader ended = new DStore.Loader(BOUNDS, false);
+    ImageReader ended = new ImageReader(BOUNDS, false);
     for (Bytes piece : pieces) {
       ended.add(piece);
     }

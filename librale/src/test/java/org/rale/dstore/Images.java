@@ -28,20 +28,20 @@ final class Images {
   static DStore load(List<Bytes> pieces, SessionBounds bounds) throws MalformedException {
     DStore atOnce;
     try {
-      atOnce = load(pieces, new DStore.Loader(bounds, true));
+      atOnce = load(pieces, new ImageReader(bounds, true));
     } catch (MalformedException e) {
-      assertThatThrownBy(() -> load(pieces, new DStore.Loader(bounds, false)))
+      assertThatThrownBy(() -> load(pieces, new ImageReader(bounds, false)))
           .isInstanceOf(MalformedException.class)
           .hasMessage(e.getMessage());
       throw e;
     }
-    DStore stepwise = load(pieces, new DStore.Loader(bounds, false));
+    DStore stepwise = load(pieces, new ImageReader(bounds, false));
     assertThat(stepwise.stateHash()).isEqualTo(atOnce.stateHash());
     assertThat(pieces(stepwise.freeze(), 100)).isEqualTo(pieces(atOnce.freeze(), 100));
     return pieces.size() % 2 == 0 ? stepwise : atOnce;
   }
 
-  private static DStore load(List<Bytes> pieces, DStore.Loader loader) throws MalformedException {
+  private static DStore load(List<Bytes> pieces, ImageReader loader) throws MalformedException {
     for (Bytes piece : pieces) {
       loader.add(piece);
     }

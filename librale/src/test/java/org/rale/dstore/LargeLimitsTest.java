@@ -132,9 +132,11 @@ final class LargeLimitsTest {
     assertThat(apply(nested(DELETE_ALL, new Step.Put(KEY, 0, Bytes.EMPTY, false))))
         .isInstanceOf(Outcome.NestedTxn.class);
     assertThat(store.keys(Bytes.EMPTY, 2)).containsExactly(KEY);
-    assertThat(store.changes(ALL, index - 1, MIB, 100, false)).as("too many to tell").isNull();
+    assertThat(store.past().changes(ALL, index - 1, MIB, 100, false))
+        .as("too many to tell")
+        .isNull();
     apply(new StoreCommand.Delete(Origin.NONE, KEY));
-    assertThat(store.changes(KeyRange.ALL, index - 1, MIB, 100, false).list()).hasSize(1);
+    assertThat(store.past().changes(KeyRange.ALL, index - 1, MIB, 100, false).list()).hasSize(1);
   }
 
   @Test
@@ -147,7 +149,7 @@ final class LargeLimitsTest {
     assertThat(store.lease(lease)).isNull();
     assertThat(store.resume(2_000)).isEqualTo(2_000);
     assertThat(store.size()).isEqualTo(3_000);
-    assertThat(store.changes(ALL, index - 1, 1, 1, false).list()).hasSize(5_000);
+    assertThat(store.past().changes(ALL, index - 1, 1, 1, false).list()).hasSize(5_000);
     assertThat(store.isUnfinished()).isFalse();
   }
 

@@ -30,7 +30,7 @@ final class OldChangesTest {
 
   @BeforeEach
   void limit() {
-    store.limitHistory(SMALL);
+    store.past().limitHistory(SMALL);
   }
 
   private static KeyRange key(String key) {
@@ -44,7 +44,7 @@ final class OldChangesTest {
   private long apply(StoreCommand command) throws MalformedException {
     long index = store.appliedIndex() + 1;
     store.apply(index, StoreCodec.encode(command));
-    made.addAll(store.changes(KeyRange.ALL, index - 1, Long.MAX_VALUE, 1_000, true).list());
+    made.addAll(store.past().changes(KeyRange.ALL, index - 1, Long.MAX_VALUE, 1_000, true).list());
     return index;
   }
 
@@ -58,7 +58,7 @@ final class OldChangesTest {
 
   @Test
   void aFloodOfOverwritesCostsOnlyItsOwnKeysTheirPast() throws MalformedException {
-    store.limitHistory(new HistoryLimits(4_000, HistoryLimits.DEFAULT.sparseBytes()));
+    store.past().limitHistory(new HistoryLimits(4_000, HistoryLimits.DEFAULT.sparseBytes()));
     put("/jobs/config", "1");
     long before = store.appliedIndex();
     Random random = new Random(1);
@@ -74,8 +74,9 @@ final class OldChangesTest {
             store.table().sparseHistory.entries().stream().filter(e -> e.until() > recent).count())
         .as("many rows of the flood are not even collected")
         .isLessThan(70);
-    assertThat(store.changes(key("/jobs/config"), before, 1 << 20, 1_000, true).list()).hasSize(3);
-    assertThat(store.changes(key("/jobs/1500"), before, 1 << 20, 1_000, false)).isNull();
+    assertThat(store.past().changes(key("/jobs/config"), before, 1 << 20, 1_000, true).list())
+        .hasSize(3);
+    assertThat(store.past().changes(key("/jobs/1500"), before, 1 << 20, 1_000, false)).isNull();
   }
 
   @Test
@@ -84,8 +85,8 @@ final class OldChangesTest {
     for (int i = 0; i <= 10_100; i++) {
       put("/service/" + i, "");
     }
-    assertThat(store.changes(SERVICE, before, 1_000, 1_000, false)).isNull();
-    assertThat(store.changes(SERVICE, before + 5_000, 1_000, 1_000, false)).isNotNull();
+    assertThat(store.past().changes(SERVICE, before, 1_000, 1_000, false)).isNull();
+    assertThat(store.past().changes(SERVICE, before + 5_000, 1_000, 1_000, false)).isNotNull();
   }
 
   /** Overwrites, creates and deletes keys on both sides of the watched ones, many times. */
@@ -102,7 +103,7 @@ final class OldChangesTest {
   private void reload(boolean withHistory) throws MalformedException {
     long hash = store.stateHash();
     store = Images.load(Images.pieces(store.freeze(withHistory), 700), SessionBounds.DEFAULT);
-    store.limitHistory(SMALL);
+    store.past().limitHistory(SMALL);
     assertThat(store.stateHash()).isEqualTo(hash);
   }
 
@@ -111,7 +112,7 @@ final class OldChangesTest {
     List<KeyChange> told = new ArrayList<>();
     long position = from;
     while (position < store.appliedIndex()) {
-      Changes changes = store.changes(range, position, 300, 10, previous);
+      Changes changes = store.past().changes(range, position, 300, 10, previous);
       if (changes == null) {
         return null;
       }
@@ -131,7 +132,7 @@ final class OldChangesTest {
   }
 
   private void assertTold(KeyRange range, long from, int count) {
-    assertThat(from).as("a revision before the history").isLessThan(store.historyFloor());
+    assertThat(from).as("a revision before the history").isLessThan(store.past().historyFloor());
     for (boolean previous : List.of(false, true)) {
       assertThat(follow(range, from, previous))
           .isEqualTo(madeAfter(range, from, previous))
@@ -236,8 +237,8 @@ final class OldChangesTest {
       store.table().put(i, Bytes.utf8("k" + (1_000_000 + i)), Bytes.EMPTY, 0);
     }
     store.skip(StoreLimits.MAX_READ_ROWS + 100);
-    assertThat(store.changes(prefix("k"), 0, 1, 1, false)).isNull();
-    assertThat(store.changes(prefix("k100"), 0, 1, 1, false).list()).hasSize(1);
+    assertThat(store.past().changes(prefix("k"), 0, 1, 1, false)).isNull();
+    assertThat(store.past().changes(prefix("k100"), 0, 1, 1, false).list()).hasSize(1);
   }
 
   @Test
@@ -272,7 +273,7 @@ final class OldChangesTest {
       assertThat(store.table().sparseHistory.entries().stream().mapToLong(PastEntry::bytes).sum())
           .isLessThanOrEqualTo(2 * SMALL.sparseBytes());
       KeyRange range = random.nextBoolean() ? key(randomKey(random)) : prefix(randomKey(random));
-      long from = Math.max(0, store.historyFloor() - 1 - random.nextInt(400));
+      long from = Math.max(0, store.past().historyFloor() - 1 - random.nextInt(400));
       boolean previous = random.nextInt(4) == 0;
       List<KeyChange> changes = follow(range, from, previous);
       if (changes == null) {

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteReader;
 import org.rale.dstore.DStore;
 import org.rale.dstore.ImageChecksum;
+import org.rale.dstore.ImageReader;
 import org.rale.dstore.Origin;
 import org.rale.raft.Message;
 import org.rale.raft.SnapshotMeta;
@@ -88,7 +89,7 @@ final class BackupsTest {
     node.hear(2, node.accepted(22));
     assertThat(node.replica().stateHash()).isNotEqualTo(hash);
 
-    DStore.Loader loader = DStore.loader();
+    ImageReader loader = ImageReader.incremental();
     ImageChecksum checksum = new ImageChecksum();
     long bytes = 0;
     int number = 0;
@@ -243,7 +244,7 @@ final class BackupsTest {
   @Test
   void anEmptyTableIsBackedUpToo() throws Exception {
     HandDriven node = HandDriven.inCluster();
-    DStore.Loader loader = DStore.loader();
+    ImageReader loader = ImageReader.incremental();
     for (BackupPart part : fetch(node, begin(node))) {
       loader.add(part.data());
     }

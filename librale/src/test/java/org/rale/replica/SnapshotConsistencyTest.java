@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.ImageReader;
 import org.rale.dstore.Origin;
 import org.rale.raft.Entry;
 import org.rale.raft.Message;
@@ -31,7 +32,7 @@ final class SnapshotConsistencyTest {
     node.hear(3, new Message.SnapshotResponse(2, index, SnapshotSender.WINDOW, false));
 
     List<Message.SnapshotPiece> pieces = node.messages(3, Message.SnapshotPiece.class);
-    DStore.Loader loader = DStore.loader();
+    ImageReader loader = ImageReader.incremental();
     for (Message.SnapshotPiece piece : pieces) {
       loader.add(piece.data());
     }

@@ -56,7 +56,7 @@ public final class NodeContext {
     this.disk = new DiskQueue(out);
     this.identity = recovered.identity();
     this.store = recovered.store();
-    store.limitHistory(config.history());
+    store.past().limitHistory(config.history());
     this.raft =
         new Raft(
             config.raft(),
@@ -124,7 +124,7 @@ public final class NodeContext {
   public void replaceStore(DStore other) {
     heap.storeReplaced();
     store = other;
-    store.limitHistory(config.history());
+    store.past().limitHistory(config.history());
   }
 
   /** The place in the log of the table as it is now, for a snapshot of it. */

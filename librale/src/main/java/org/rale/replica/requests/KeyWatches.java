@@ -162,8 +162,9 @@ public final class KeyWatches {
     long applied = context.store().appliedIndex();
     if (applied > seen && !waiting.isEmpty()) {
       // If the history does not go back that far, each request is looked at by itself.
-      boolean remembered = seen >= context.store().historyFloor();
-      ChangedKeys changed = remembered ? context.store().changedKeys(seen, waiting.size()) : null;
+      boolean remembered = seen >= context.store().past().historyFloor();
+      ChangedKeys changed =
+          remembered ? context.store().past().changedKeys(seen, waiting.size()) : null;
       List<Operation> concerned = new ArrayList<>();
       for (Operation operation : waiting.values()) {
         if (changed == null || changed.any(key(operation))) {
@@ -190,7 +191,7 @@ public final class KeyWatches {
    * answer.
    */
   private long serve(Operation operation) {
-    long floor = context.store().historyFloor();
+    long floor = context.store().past().historyFloor();
     long from = operation.index();
     if (from < floor && operation.request() instanceof Request.Wait wait) {
       operation.watching(context.store().appliedIndex());
@@ -224,7 +225,7 @@ public final class KeyWatches {
     Request.Watch watch = operation.request() instanceof Request.Watch each ? each : null;
     KeyRange range = watch == null ? KeyRange.of(key(operation)) : watch.range();
     boolean previous = watch != null && watch.previous();
-    return context.store().changes(range, operation.index(), answerBytes, looks, previous);
+    return context.store().past().changes(range, operation.index(), answerBytes, looks, previous);
   }
 
   private void answerOrAwait(Operation operation, @Nullable Response answer) {

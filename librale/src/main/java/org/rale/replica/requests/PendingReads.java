@@ -159,10 +159,10 @@ public final class PendingReads {
   /** How many changes had to be undone for the read. */
   private long undone(Request request) {
     if (request instanceof Request.Get get && get.at() != 0) {
-      return context.store().changesAfter(get.at());
+      return context.store().past().changesAfter(get.at());
     }
     return request instanceof Request.Read read && read.txn().oldestRead() != 0
-        ? context.store().changesAfter(read.txn().oldestRead())
+        ? context.store().past().changesAfter(read.txn().oldestRead())
         : 0;
   }
 

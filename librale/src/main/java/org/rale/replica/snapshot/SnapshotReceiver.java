@@ -4,6 +4,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.dstore.DStore;
+import org.rale.dstore.ImageReader;
 import org.rale.raft.Message.SnapshotPiece;
 import org.rale.raft.SnapshotMeta;
 
@@ -12,7 +13,7 @@ final class SnapshotReceiver {
   private final int from;
   private long movedAt;
   private final SnapshotMeta meta;
-  private final DStore.Loader loader = DStore.loader();
+  private final ImageReader loader = ImageReader.incremental();
   private final CRC32C hash = new CRC32C();
   private int next;
   private @Nullable DStore table;

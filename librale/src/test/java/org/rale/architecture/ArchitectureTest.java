@@ -1,4 +1,4 @@
-package org.rale.fences;
+package org.rale.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
@@ -26,18 +26,15 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * The fences between the rooms of the library: which package may see which, and which may see the
- * outside world. docs/ARCHITECTURE.md says why.
- *
- * <p>{@link #ROOMS} is the plan of the house. A new package gets a line in it; {@link
- * #everyPackageIsARoom} fails until it has one.
+ * Which package of librale may use which, and what each may use of the JDK and of libraries.
+ * docs/ARCHITECTURE.md says why. A new package needs a row in {@link #LAYERS}.
  */
 @AnalyzeClasses(packages = "org.rale", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
 
   /**
-   * What every room may see of the JDK: values and collections. No input or output, channels,
-   * clocks, threads or loggers; time and chance come in as arguments.
+   * What every package may use of the JDK: values and collections. No input or output, channels,
+   * clocks, threads or loggers; time and randomness are passed as arguments.
    */
   private static final DescribedPredicate<JavaClass> PURE =
       resideInAnyPackage(
@@ -65,7 +62,7 @@ final class ArchitectureTest {
                       Timer.class,
                       TimerTask.class)));
 
-  /** The file is here: the port is pure, its real side is not. */
+  /** For packages that read or write files. */
   private static final DescribedPredicate<JavaClass> PURE_AND_FILES =
       PURE.or(resideInAnyPackage("java.io..", "java.nio.."));
 
@@ -78,50 +75,48 @@ final class ArchitectureTest {
       PURE.or(resideInAnyPackage("com.fasterxml.jackson..", "java.io.."));
 
   private static final DescribedPredicate<JavaClass> ANYTHING =
-      resideOutsideOfPackage("org.rale..").as("anything of others");
+      resideOutsideOfPackage("org.rale..").as("anything outside RALE");
 
-  /**
-   * From the cellar up: a room, the rooms it may see besides itself, and what it may see outside.
-   */
-  private static final List<Room> ROOMS =
+  /** From the bottom up: a package, and what it may use inside and outside librale. */
+  private static final List<Layer> LAYERS =
       List.of(
-          new Room("org.rale.bytes", Set.of(), PURE),
-          new Room("org.rale.owner", Set.of(), ANYTHING),
-          new Room("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
-          new Room("org.rale.tls", Set.of(), ANYTHING),
-          new Room("org.rale.typo", Set.of(), PURE),
-          new Room("org.rale.postgres", Set.of("protocol", "bytes"), PURE_AND_JSON),
-          new Room("org.rale.dstore", Set.of("bytes"), PURE),
-          new Room("org.rale.raft", Set.of("bytes"), PURE),
-          new Room("org.rale.request", Set.of("dstore", "raft", "bytes"), PURE),
-          new Room("org.rale.wire", Set.of("raft", "dstore", "request", "bytes"), PURE),
-          new Room(
+          new Layer("org.rale.bytes", Set.of(), PURE),
+          new Layer("org.rale.owner", Set.of(), ANYTHING),
+          new Layer("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
+          new Layer("org.rale.tls", Set.of(), ANYTHING),
+          new Layer("org.rale.typo", Set.of(), PURE),
+          new Layer("org.rale.postgres", Set.of("protocol", "bytes"), PURE_AND_JSON),
+          new Layer("org.rale.dstore", Set.of("bytes"), PURE),
+          new Layer("org.rale.raft", Set.of("bytes"), PURE),
+          new Layer("org.rale.request", Set.of("dstore", "raft", "bytes"), PURE),
+          new Layer("org.rale.wire", Set.of("raft", "dstore", "request", "bytes"), PURE),
+          new Layer(
               "org.rale.clusterdb",
               Set.of("wire", "raft", "dstore", "owner", "bytes"),
               PURE_AND_FILES.or(resideInAnyPackage("java.security"))),
-          new Room(
+          new Layer(
               "org.rale.replica",
               Set.of("clusterdb", "wire", "request", "raft", "dstore", "bytes"),
               PURE),
-          new Room(
+          new Layer(
               "org.rale.protocol",
               Set.of("request", "dstore", "raft", "typo", "bytes"),
               PURE_AND_JSON),
-          new Room(
+          new Layer(
               "org.rale.access",
               Set.of("protocol", "request", "dstore", "raft", "bytes"),
               PURE.or(resideInAnyPackage("java.security..", "javax.crypto.."))),
-          new Room(
+          new Layer(
               "org.rale.loop",
               Set.of("replica", "clusterdb", "wire", "request", "raft", "dstore", "bytes"),
               ANYTHING));
 
-  private record Room(
+  private record Layer(
       String name, Set<String> mayUse, DescribedPredicate<JavaClass> mayUseOutside) {
-    ArchRule fence() {
+    ArchRule rule() {
       String[] packages =
-          Stream.concat(Stream.of(name), mayUse.stream().sorted().map(room -> "org.rale." + room))
-              .map(room -> room + "..")
+          Stream.concat(Stream.of(name), mayUse.stream().sorted().map(layer -> "org.rale." + layer))
+              .map(layer -> layer + "..")
               .toArray(String[]::new);
       return classes()
           .that()
@@ -133,22 +128,22 @@ final class ArchitectureTest {
   }
 
   @ArchTest
-  static void roomsSeeOnlyWhatThePlanSays(JavaClasses classes) {
-    for (Room room : ROOMS) {
-      room.fence().check(classes);
+  static void packagesUseOnlyTheirDeclaredDependencies(JavaClasses classes) {
+    for (Layer layer : LAYERS) {
+      layer.rule().check(classes);
     }
   }
 
-  /** The root, org.rale itself, is the roof: it sees all, and the fences hide it from all. */
+  /** The root package may use all others, and none may use it. */
   @ArchTest
-  static void everyPackageIsARoom(JavaClasses classes) {
-    String[] planned =
-        Stream.concat(Stream.of("org.rale"), ROOMS.stream().map(room -> room.name() + ".."))
+  static void everyPackageHasALayer(JavaClasses classes) {
+    String[] declared =
+        Stream.concat(Stream.of("org.rale"), LAYERS.stream().map(layer -> layer.name() + ".."))
             .toArray(String[]::new);
     classes()
         .should()
-        .resideInAnyPackage(planned)
-        .because("ROOMS is the plan of the whole house")
+        .resideInAnyPackage(declared)
+        .because("a new package needs a row in LAYERS")
         .allowEmptyShould(true)
         .check(classes);
   }
@@ -171,9 +166,9 @@ final class ArchitectureTest {
           .because("two nodes of one test live in one JVM")
           .allowEmptyShould(true);
 
-  /** The methods through which time and chance would come in unseen by the fences above. */
+  /** Clocks and sources of randomness in classes that the layers otherwise allow. */
   @ArchTest
-  static final ArchRule noHiddenTimeOrChance =
+  static final ArchRule noHiddenTimeOrRandomness =
       noClasses()
           .that(
               resideInAnyPackage(

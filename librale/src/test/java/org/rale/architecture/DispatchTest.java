@@ -1,4 +1,4 @@
-package org.rale.fences;
+package org.rale.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,9 +15,9 @@ class DispatchTest {
   @CsvSource({
     "raft.Input, raft.Raft",
     "raft.Message, raft.MessageHandler",
-    "raft.Effect, replica.Replica replica.snapshot.Snapshots",
-    "replica.ReplicaInput, replica.Replica",
-    "wire.PeerMessage, replica.Replica",
+    "raft.Effect, replica.RaftEffects replica.snapshot.Snapshots",
+    "replica.ReplicaInput, replica.Replica replica.PeerInputs",
+    "wire.PeerMessage, replica.PeerInputs",
     "clusterdb.DiskTask, clusterdb.ClusterDb"
   })
   void eachKindHasABranchWhereItIsDispatched(String sealed, String dispatchers)

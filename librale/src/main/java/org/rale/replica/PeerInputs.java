@@ -1,0 +1,155 @@
+package org.rale.replica;
+
+import org.rale.raft.Event;
+import org.rale.raft.Input;
+import org.rale.raft.Message;
+import org.rale.replica.membership.Bootstrap;
+import org.rale.replica.membership.MembershipGossip;
+import org.rale.replica.node.CutOff;
+import org.rale.replica.node.NodeContext;
+import org.rale.replica.requests.Lessor;
+import org.rale.replica.requests.Requester;
+import org.rale.wire.Identity;
+import org.rale.wire.PeerMessage;
+
+/**
+ * Passes messages from other nodes, and changes of the links to them, to the parts they concern.
+ */
+final class PeerInputs {
+  private final NodeContext context;
+  private final RequestRouter requests;
+  private final Lessor leases;
+  private final MembershipGossip gossip;
+  private final Bootstrap bootstrap;
+  private final CutOff cutOff;
+  private final Applier applier;
+
+  PeerInputs(
+      NodeContext context,
+      RequestRouter requests,
+      Lessor leases,
+      MembershipGossip gossip,
+      Bootstrap bootstrap,
+      CutOff cutOff,
+      Applier applier) {
+    this.context = context;
+    this.requests = requests;
+    this.leases = leases;
+    this.gossip = gossip;
+    this.bootstrap = bootstrap;
+    this.cutOff = cutOff;
+    this.applier = applier;
+  }
+
+  void step(ReplicaInput input) {
+    if (input instanceof ReplicaInput.FromPeer from) {
+      receive(from.sender(), from.message());
+    } else if (input instanceof ReplicaInput.LinkUp up) {
+      context.links.up(up.peer(), up.version());
+      gossip.tell(up.peer().nodeId());
+      context.capacities.tell(up.peer().nodeId());
+      leases.linkUp();
+      context.ask(new Input.PeerPriority(up.peer().nodeId(), up.priority()));
+    } else if (input instanceof ReplicaInput.LinkDown down) {
+      context.links.peer(down.nodeId()).ifPresent(gossip::forget);
+      context.links.down(down.nodeId());
+      context.ask(new Input.Unlinked(down.nodeId()));
+      requests.linkDown(down.nodeId());
+    } else if (input instanceof ReplicaInput.LinkBroke broke) {
+      context.ask(new Input.LinkBroken(broke.nodeId()));
+      requests.forwarder.linkBroke(broke.nodeId());
+      gossip.tell(broke.nodeId());
+      context.capacities.tell(broke.nodeId());
+    } else if (input instanceof ReplicaInput.PathChanged changed) {
+      context.ask(new Input.PathChanged(changed.nodeId()));
+    } else if (input instanceof ReplicaInput.ForwardDropped dropped) {
+      requests.forwarder.dropped(dropped.nodeId(), dropped.id());
+    } else if (input instanceof ReplicaInput.LinkFailed failed) {
+      context.links.failed(failed.nodeId(), failed.reason());
+    } else if (input instanceof ReplicaInput.LinkRefused refused) {
+      linkRefused(refused);
+    } else {
+      throw new IllegalStateException("unexpected input: " + input);
+    }
+  }
+
+  private void linkRefused(ReplicaInput.LinkRefused refused) {
+    // The other node may still have a link of its own to this one: a refusal concerns only the link
+    // that this node dialled.
+    if (context.links.refused(refused.nodeId(), refused.refused(), context.now())) {
+      context.note(
+          Event.Level.WARNING,
+          "no link to node " + refused.nodeId() + ": " + refused.refused().reason());
+    }
+  }
+
+  private void receive(Identity sender, PeerMessage message) {
+    int from = sender.nodeId();
+    if (isForeign(from) || !Admission.takes(context.membership(), sender, message)) {
+      return;
+    }
+    if (message instanceof PeerMessage.Raft raft) {
+      if (!context.identity().inCluster() && !joinsClusterOf(from, raft.message())) {
+        return;
+      }
+      if (raft.message() instanceof Message.AppendRequest append && !context.heap.admits(append)) {
+        return;
+      }
+      if (raft.message() instanceof Message.PreVoteResponse answer) {
+        cutOff.heard(from, answer);
+      }
+      context.ask(new Input.Received(from, raft.message()));
+    } else if (message instanceof PeerMessage.Forward forward) {
+      requests.submit(
+          new Requester.Node(from, forward.id(), forward.after()),
+          forward.connection(),
+          forward.request(),
+          forward.timeoutMs());
+    } else if (message instanceof PeerMessage.ForwardReply reply) {
+      requests.forwarder.answered(from, reply.id(), reply.response());
+    } else if (message instanceof PeerMessage.ForwardLost lost) {
+      requests.forwarder.lost(from, lost.id());
+    } else if (message instanceof PeerMessage.Leases aboutLeases) {
+      leases.receive(from, aboutLeases.message());
+    } else if (message instanceof PeerMessage.Members members) {
+      gossip.hear(sender, members);
+    } else if (message instanceof PeerMessage.Capacities report) {
+      context.capacities.hear(sender, report);
+    } else if (message instanceof PeerMessage.StateDigest digest) {
+      applier.compare(from, digest);
+    } else if (!(message instanceof PeerMessage.Parting
+        || message instanceof PeerMessage.KeepAlive)) {
+      // The transport handles those two itself.
+      throw new IllegalStateException("unexpected message: " + message);
+    }
+  }
+
+  /**
+   * Whether the node belongs to another cluster than this one. It can still be linked if it was let
+   * in before this node joined a cluster; its link is about to be closed (S-06).
+   */
+  private boolean isForeign(int from) {
+    Identity own = context.identity();
+    return own.inCluster()
+        && context
+            .links
+            .peer(from)
+            .filter(peer -> peer.inCluster() && peer.clusterId() != own.clusterId())
+            .isPresent();
+  }
+
+  /**
+   * Joins the sender's cluster if the message is an append request or a piece of a snapshot, and
+   * returns true. A node in no cluster ignores everything else.
+   */
+  private boolean joinsClusterOf(int from, Message message) {
+    boolean entries =
+        message instanceof Message.AppendRequest || message instanceof Message.SnapshotPiece;
+    Identity leader = context.links.peer(from).orElse(null);
+    if (!entries || leader == null || !leader.inCluster()) {
+      return false;
+    }
+    bootstrap.enter(leader.clusterId(), from);
+    return true;
+  }
+}
