@@ -1,91 +1,108 @@
 package org.rale.canary;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/**
- * A bug, and who must find it how soon.
- *
- * @param name of its file
- * @param rule of docs/SAFETY.md that it breaks
- * @param bug one sentence: what the program does wrong
- * @param trial what must find it
- * @param first the first seed that is run. 1, unless the bug shows so seldom that a build can't
- *     wait
- * @param last by which it is found
- * @param judges one of which must find it, as {@link Finding#judge} names them
- */
-record Canary(
-    String name,
-    String rule,
-    String bug,
-    Trial trial,
-    long first,
-    long last,
-    Set<String> judges,
-    Patch patch) {
+/** A known bug, and what must catch it. docs/TESTING.md describes the header. */
+record Canary(String name, Map<String, String> header, Patch patch) {
+  private static final Path RESOURCES = Path.of("src", "test", "resources");
 
-  private static final String ENDING = ".patch";
+  /** The search that follows an outdated hint tries the seeds from 1 to this one. */
+  private static final String SEARCH_LIMIT = "2000";
 
-  /** All of the directory, by name. */
-  static List<Canary> all(Path directory) {
-    try (Stream<Path> files = Files.list(directory)) {
+  /** The current module's canaries whose names match {@code -Drale.canary}. */
+  static List<Canary> selected() throws IOException {
+    Pattern wanted = Pattern.compile(System.getProperty("rale.canary", ""));
+    List<Canary> canaries = new ArrayList<>();
+    for (String name : resources("canary", ".patch")) {
+      if (wanted.matcher(name).find()) {
+        canaries.add(parse(name, Files.readString(RESOURCES.resolve("canary/" + name + ".patch"))));
+      }
+    }
+    return canaries;
+  }
+
+  /** The sorted names of the files in a directory of test resources, without their extension. */
+  static List<String> resources(String directory, String extension) throws IOException {
+    try (Stream<Path> files = Files.list(RESOURCES.resolve(directory))) {
       return files
-          .filter(file -> file.toString().endsWith(ENDING))
+          .map(file -> file.getFileName().toString())
+          .filter(file -> file.endsWith(extension))
+          .map(file -> file.substring(0, file.length() - extension.length()))
           .sorted()
-          .map(Canary::read)
           .toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 
-  private static Canary read(Path file) {
-    String name = file.getFileName().toString().replace(ENDING, "");
-    String text;
-    try {
-      text = Files.readString(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    Map<String, String> head =
+  static Canary parse(String name, String text) {
+    Map<String, String> header =
         text.lines()
             .takeWhile(line -> !line.isEmpty())
             .map(line -> line.split(": ", 2))
-            .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
-    Function<String, String> field =
-        key ->
-            Optional.ofNullable(head.get(key))
-                .orElseThrow(() -> new IllegalArgumentException(name + " has no line " + key));
-    String[] seeds = field.apply("Seeds").split(" to ");
-    return new Canary(
-        name,
-        field.apply("Rule"),
-        field.apply("Bug"),
-        Trial.named(field.apply("Trial")),
-        Long.parseLong(seeds[0]),
-        Long.parseLong(seeds[1]),
-        Arrays.stream(field.apply("Judges").split(", ")).collect(Collectors.toSet()),
-        new Patch(name, text));
+            .collect(Collectors.toUnmodifiableMap(pair -> pair[0], pair -> pair[1]));
+    return new Canary(name, header, new Patch(name, text));
   }
 
-  LongStream seeds() {
-    return LongStream.rangeClosed(first, last);
+  String field(String key) {
+    if (!header.containsKey(key)) {
+      throw new IllegalArgumentException("canary " + name + " has no line \"" + key + ": ...\"");
+    }
+    return header.get(key);
+  }
+
+  /** The scenario and the test that the header names. Each must catch the bug. */
+  List<Trial> directedTrials() {
+    List<Trial> trials = new ArrayList<>();
+    if (header.containsKey("Scenario")) {
+      trials.add(new Trial.Scenario(field("Scenario")));
+    }
+    if (header.containsKey("Test")) {
+      String[] parts = field("Test").split("#", 2);
+      trials.add(new Trial.UnitTest(parts[0], parts[1]));
+    }
+    return trials;
+  }
+
+  /** The hinted seeds, then those of the search. */
+  List<Trial> randomTrials() {
+    String[] hint = header.getOrDefault("Seeds", "1").split(" to ");
+    return LongStream.concat(
+            LongStream.rangeClosed(Long.parseLong(hint[0]), Long.parseLong(hint[hint.length - 1])),
+            LongStream.rangeClosed(1, Long.parseLong(header.getOrDefault("Search", SEARCH_LIMIT))))
+        .distinct()
+        .<Trial>mapToObj(seed -> new Trial.Seed(field("Trial"), seed))
+        .toList();
+  }
+
+  boolean isExpectedJudge(Throwable failure) {
+    return List.of(field("Judges").split(", ")).contains(judge(failure));
+  }
+
+  /** The class that threw, relative to org.rale, such as {@code sim.LogMatching}. */
+  static String judge(Throwable failure) {
+    return Arrays.stream(rootCause(failure).getStackTrace())
+        .map(StackTraceElement::getClassName)
+        .filter(type -> type.startsWith(Program.PREFIX))
+        .findFirst()
+        .map(type -> type.substring(Program.PREFIX.length()).replaceFirst("\\$.*", ""))
+        .orElse("unknown");
+  }
+
+  static Throwable rootCause(Throwable failure) {
+    return failure.getCause() == null ? failure : rootCause(failure.getCause());
   }
 
   @Override
   public String toString() {
-    return rule + " " + name;
+    return name + " (" + field("Rule") + ")";
   }
 }

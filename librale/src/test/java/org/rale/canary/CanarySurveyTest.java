@@ -1,58 +1,50 @@
 package org.rale.canary;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.platform.commons.annotation.Testable;
+import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * How easily each canary is found, and by which seeds: with {@code -Drale.canary.seeds=300} so many
- * seeds of each are run, and the table is written to target/canaries.md.
+ * Lists what catches each canary, in target/canaries.txt. {@code -Drale.canary.survey} is the word
+ * {@code scenarios}, a number of seeds, or a test class such as {@code raft.ElectionTest}.
  */
-@EnabledIfSystemProperty(named = "rale.canary.seeds", matches = "\\d+")
+@EnabledIfSystemProperty(named = "rale.canary.survey", matches = ".+")
 public class CanarySurveyTest {
-  private static final Path TABLE = Path.of("target", "canaries.md");
-
   @Test
-  void theSurveyTellsHowOftenEachCanaryIsCaught() throws Exception {
-    int seeds = Integer.getInteger("rale.canary.seeds");
+  void listsWhatCatchesEachCanary() throws IOException {
     List<String> lines = new ArrayList<>();
-    lines.add("| canary | rule | trial | first seed | found at, of " + seeds + " | by |");
-    lines.add("|---|---|---|---|---|---|");
-    Files.write(TABLE, lines);
-    for (Canary canary : CanaryTest.canaries()) {
-      lines.add(row(canary, seeds));
-      Files.write(TABLE, lines);
+    for (Canary canary : Canary.selected()) {
+      lines.add(canary.name());
+      Program patched = Program.with(canary.patch());
+      for (Trial trial : candidates(canary, patched)) {
+        trial.run(patched).ifPresent(e -> lines.add("  " + trial + "  by " + Canary.judge(e)));
+      }
+      Files.write(Path.of("target", "canaries.txt"), lines);
     }
   }
 
-  private static String row(Canary canary, int seeds) {
-    Program program = Program.with(canary.patch(), Path.of(".."));
-    Map<String, Integer> judges = new TreeMap<>();
-    long first = 0;
-    int found = 0;
-    for (long seed = 1; seed <= seeds; seed++) {
-      Optional<Finding> finding = canary.trial().run(program, seed);
-      if (finding.isPresent()) {
-        first = first == 0 ? seed : first;
-        found++;
-        judges.merge(finding.get().judge(), 1, Integer::sum);
-      }
+  private static List<? extends Trial> candidates(Canary canary, Program program)
+      throws IOException {
+    String survey = System.getProperty("rale.canary.survey");
+    if (survey.equals("scenarios")) {
+      return Canary.resources("scenarios", ".scenario").stream().map(Trial.Scenario::new).toList();
     }
-    return String.format(
-        Locale.ROOT,
-        "| %s | %s | %s | %s | %d | %s |",
-        canary.name(),
-        canary.rule(),
-        canary.trial().name().toLowerCase(Locale.ROOT),
-        first == 0 ? "none" : first,
-        found,
-        judges);
+    if (survey.matches("\\d+")) {
+      return LongStream.rangeClosed(1, Long.parseLong(survey))
+          .mapToObj(seed -> new Trial.Seed(canary.field("Trial"), seed))
+          .toList();
+    }
+    return Arrays.stream(program.find(survey).getDeclaredMethods())
+        .filter(method -> AnnotationSupport.isAnnotated(method, Testable.class))
+        .map(method -> new Trial.UnitTest(survey, method.getName()))
+        .toList();
   }
 }

@@ -2,76 +2,89 @@ package org.rale.canary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
-import java.util.List;
+import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Every canary is caught, by those who should, and nothing is where there is none. {@code
- * -Drale.canary=vote} tries those alone whose names match. The patches are those of the module that
- * runs the test, so another module only needs a subclass.
- */
+/** Checks the canaries of the module that runs it, so another module needs only a subclass. */
 @Execution(ExecutionMode.CONCURRENT)
 public class CanaryTest {
-  private static final Path ROOT = Path.of("..");
-  private static final Path PATCHES = Path.of("src", "test", "resources", "canary");
+  private static final String CANARIES = "org.rale.canary.Canary#selected";
+  private static final Program UNPATCHED = Program.unpatched();
 
-  static List<Canary> canaries() {
-    Pattern wanted = Pattern.compile(System.getProperty("rale.canary", ""));
-    return Canary.all(PATCHES).stream()
-        .filter(canary -> wanted.matcher(canary.name()).find())
-        .toList();
-  }
-
-  /** Some bugs have nodes run in circles for ever. */
-  @ParameterizedTest(name = "{0}")
-  @MethodSource("canaries")
-  @Timeout(value = 5, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
-  void eachCanaryIsCaughtByOneOfItsJudges(Canary canary) {
-    Program program = Program.with(canary.patch(), ROOT);
-    for (long seed = canary.first(); seed <= canary.last(); seed++) {
-      Optional<Finding> found = canary.trial().run(program, seed);
-      if (found.isPresent()) {
-        assertThat(canary.judges())
-            .as("who finds %s, at seed %d: %s", canary, seed, found.get().sentence())
-            .contains(found.get().judge());
-        return;
+  /** Compiles and runs nothing, so every build can afford it. */
+  @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
+  @MethodSource(CANARIES)
+  void isUpToDate(Canary canary) throws IOException {
+    assertThat(Program.patchedSources(canary.patch())).isNotEmpty();
+    assertThat(canary.header().keySet())
+        .as("the header of %s", canary)
+        .contains("Rule", "Bug")
+        .containsAnyOf("Scenario", "Test", "Trial")
+        .isSubsetOf(
+            "Rule", "Bug", "Scenario", "Test", "Trial", "Seeds", "Search", "Judges", "Note");
+    for (Trial trial : canary.directedTrials()) {
+      if (trial instanceof Trial.Scenario scenario) {
+        assertThat(Canary.resources("scenarios", ".scenario")).contains(scenario.name());
+      } else if (trial instanceof Trial.UnitTest test) {
+        assertThat(Program.methods(UNPATCHED.find(test.className()), test.method()))
+            .as("%s, in canary %s", test, canary)
+            .isNotEmpty();
       }
     }
-    throw new AssertionError(
-        "nobody finds "
-            + canary
-            + " by seeds "
-            + canary.first()
-            + " to "
-            + canary.last()
-            + ": "
-            + canary.bug());
   }
 
-  /**
-   * A finding must come from the patch, not from the seed or the class loader. SimulationTest runs
-   * each simulator's first seeds without a patch, so a few of those are enough here.
-   */
-  @ParameterizedTest
-  @EnumSource(Trial.class)
-  void nothingIsFoundWhereNoBugIs(Trial trial) {
-    Program program = Program.whole();
-    canaries().stream()
-        .filter(canary -> canary.trial() == trial)
-        .flatMapToLong(Canary::seeds)
-        .distinct()
-        .filter(seed -> trial != Trial.SIMULATION || seed <= 3 || seed > 300)
-        .limit(trial == Trial.AGENT ? 3 : Long.MAX_VALUE)
-        .forEach(seed -> assertThat(trial.run(program, seed)).isEmpty());
+  /** The timeout is for bugs that cause an endless loop. */
+  @Tag("release")
+  @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
+  @MethodSource(CANARIES)
+  @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
+  void isCaught(Canary canary) throws IOException {
+    Program patched = Program.with(canary.patch());
+    for (Trial trial : canary.directedTrials()) {
+      Throwable failure =
+          trial.run(patched).orElseThrow(() -> new AssertionError(trial + " misses " + canary));
+      requireCausedByBug(canary, trial, failure);
+    }
+    if (canary.header().containsKey("Trial")
+        && (canary.directedTrials().isEmpty() || Boolean.getBoolean("rale.canary.judges"))) {
+      search(canary, patched);
+    }
+  }
+
+  private static void search(Canary canary, Program patched) {
+    Set<String> otherJudges = new TreeSet<>();
+    int runs = 0;
+    for (Trial trial : canary.randomTrials()) {
+      runs++;
+      Optional<Throwable> failure = trial.run(patched);
+      if (failure.filter(canary::isExpectedJudge).isPresent()) {
+        requireCausedByBug(canary, trial, failure.get());
+        if (runs > 1) {
+          System.out.printf("%s took %d runs; the best hint is \"%s\"%n", canary, runs, trial);
+        }
+        return;
+      }
+      failure.map(Canary::judge).ifPresent(otherJudges::add);
+    }
+    throw new AssertionError(
+        "%s missed %s in %d seeds; other judges that objected: %s"
+            .formatted(canary.field("Judges"), canary, runs, otherJudges));
+  }
+
+  private static void requireCausedByBug(Canary canary, Trial trial, Throwable failure) {
+    assertThat(Canary.rootCause(failure))
+        .as("%s must link with the classes that it doesn't patch", canary)
+        .isNotInstanceOf(LinkageError.class);
+    assertThat(trial.run(UNPATCHED)).as("%s, without %s", trial, canary).isEmpty();
   }
 }

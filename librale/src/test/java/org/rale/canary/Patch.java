@@ -6,9 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A change of sources, in the form in which git writes and applies it. The line numbers in it are
- * not believed: what a hunk takes out must stand in the source exactly once, wherever that is. So a
- * patch survives changes around it, and fails when its own place changes.
+ * A diff in git's format. Line numbers are ignored: the old lines of each hunk must occur exactly
+ * once in the file. A patch therefore survives changes elsewhere in that file.
  */
 final class Patch {
   private static final String OLD_FILE = "--- a/";
@@ -21,7 +20,7 @@ final class Patch {
   private final Map<String, List<Hunk>> byFile = new LinkedHashMap<>();
 
   /**
-   * @param text what stands before the first file is left alone
+   * @param text anything before the first file is ignored
    */
   Patch(String name, String text) {
     this.name = name;
@@ -42,7 +41,7 @@ final class Patch {
     }
   }
 
-  /** What the lines hold up to the next hunk or file. */
+  /** Reads up to the next hunk or file. */
   private static Hunk hunk(List<String> lines) {
     StringBuilder before = new StringBuilder();
     StringBuilder after = new StringBuilder();
@@ -76,7 +75,7 @@ final class Patch {
   }
 
   private String replace(String file, String source, Hunk hunk) {
-    // A line begins behind a line end, the first one too.
+    // The leading newline makes only whole lines match.
     String lines = "\n" + source;
     String wanted = "\n" + hunk.before();
     int at = lines.indexOf(wanted);
@@ -84,11 +83,11 @@ final class Patch {
       throw new IllegalStateException(
           "the canary "
               + name
-              + " is out of date: what it replaces stands "
+              + " is out of date: its old lines occur "
               + (at < 0 ? "nowhere" : "more than once")
               + " in "
               + file
-              + ". Make the patch anew:\n"
+              + ". Update this hunk:\n"
               + hunk.before());
     }
     return source.substring(0, at) + hunk.after() + source.substring(at + hunk.before().length());

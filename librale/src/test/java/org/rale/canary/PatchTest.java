@@ -33,7 +33,7 @@ final class PatchTest {
   private final Patch patch = new Patch("sample", TEXT.replace("ten\n\n", "ten\n \n"));
 
   @Test
-  void eachFileGetsItsHunksWhereverTheirLinesStand() {
+  void hunksApplyRegardlessOfLineNumbers() {
     assertThat(patch.files()).containsExactly("A.java", "B.java");
     assertThat(patch.applyTo("A.java", "zero\none\ntwo\nthree\nfour\nten\n\nmore\n"))
         .isEqualTo("zero\none\n2\nfour\nten\n\neleven\nmore\n");
@@ -46,12 +46,20 @@ final class PatchTest {
   }
 
   @Test
-  void whatStandsNowhereOrTwiceIsOutOfDate() {
+  void aMissingOrAmbiguousHunkIsOutOfDate() {
     assertThatThrownBy(() -> patch.applyTo("B.java", "c\n"))
         .hasMessageContaining("sample is out of date")
         .hasMessageContaining("nowhere in B.java");
     assertThatThrownBy(() -> patch.applyTo("B.java", "b\nc\nb\n"))
         .hasMessageContaining("more than once in B.java");
+  }
+
+  @Test
+  void aSearchTriesTheHintFirstAndIsBounded() {
+    Canary canary = Canary.parse("sample", "Trial: rules\nSeeds: 3 to 4\nSearch: 5\n" + TEXT);
+    assertThat(canary.randomTrials())
+        .map(trial -> ((Trial.Seed) trial).seed())
+        .containsExactly(3L, 4L, 1L, 2L, 5L);
   }
 
   @Test

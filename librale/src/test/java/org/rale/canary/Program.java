@@ -5,14 +5,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
@@ -22,12 +27,11 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
 /**
- * RALE and its tests once more, with some classes replaced: all of org.rale is loaded anew, so that
- * the replaced classes are the ones that the others see.
+ * A copy of RALE and its tests with some classes replaced. All of org.rale is loaded again, so that
+ * the other classes link to the replacements.
  */
 final class Program extends ClassLoader {
-  private static final String OURS = "org.rale.";
-  private static final String SOURCES = "/src/main/java/";
+  static final String PREFIX = "org.rale.";
 
   /** Opening the jars of the class path takes longer than compiling a patch. Not thread-safe. */
   private static final JavaFileManager CLASS_PATH =
@@ -40,35 +44,59 @@ final class Program extends ClassLoader {
     this.replaced = replaced;
   }
 
-  /** As it is. */
-  static Program whole() {
+  static Program unpatched() {
     return new Program(Map.of());
   }
 
-  /**
-   * With the patch, compiled against the classes of the build.
-   *
-   * @param root of the repository
-   */
-  static Program with(Patch patch, Path root) {
+  /** Compiles the patched files, which may belong to any module, against the build's classes. */
+  static Program with(Patch patch) throws IOException {
+    return new Program(compile(patchedSources(patch)));
+  }
+
+  static List<JavaFileObject> patchedSources(Patch patch) throws IOException {
     List<JavaFileObject> sources = new ArrayList<>();
     for (String file : patch.files()) {
-      String source;
-      try {
-        source = Files.readString(root.resolve(file));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      String path = file.substring(file.indexOf(SOURCES) + SOURCES.length());
-      sources.add(new Source(path, patch.applyTo(file, source)));
+      sources.add(new Source(file, patch.applyTo(file, Files.readString(Path.of("..", file)))));
     }
-    return new Program(compile(sources));
+    return sources;
+  }
+
+  /** Loads a class, named relative to org.rale. */
+  Class<?> find(String name) {
+    try {
+      return loadClass(PREFIX + name);
+    } catch (ClassNotFoundException e) {
+      throw new IllegalArgumentException("this module has no class " + PREFIX + name, e);
+    }
+  }
+
+  static Stream<Method> methods(Class<?> type, String name) {
+    return Arrays.stream(type.getDeclaredMethods()).filter(method -> method.getName().equals(name));
+  }
+
+  /** Calls the static method {@code run} of a class, and returns what it throws. */
+  Optional<Throwable> run(String className, Object... arguments) {
+    Method run =
+        methods(find(className), "run")
+            .filter(method -> Modifier.isStatic(method.getModifiers()))
+            .filter(method -> method.getParameterCount() == arguments.length)
+            .findFirst()
+            .orElseThrow();
+    run.setAccessible(true);
+    try {
+      run.invoke(null, arguments);
+      return Optional.empty();
+    } catch (InvocationTargetException e) {
+      return Optional.of(e.getCause());
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private static synchronized Map<String, byte[]> compile(List<JavaFileObject> sources) {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
     Map<String, Compiled> classes = new HashMap<>();
-    StringWriter complaints = new StringWriter();
+    StringWriter errors = new StringWriter();
     JavaFileManager files =
         new ForwardingJavaFileManager<>(CLASS_PATH) {
           @Override
@@ -78,8 +106,8 @@ final class Program extends ClassLoader {
           }
         };
     List<String> options = List.of("-proc:none", "-nowarn");
-    if (!javac.getTask(complaints, files, null, options, null, sources).call()) {
-      throw new IllegalStateException("the patched sources do not compile:\n" + complaints);
+    if (!javac.getTask(errors, files, null, options, null, sources).call()) {
+      throw new IllegalStateException("the patched sources do not compile:\n" + errors);
     }
     Map<String, byte[]> bytes = new HashMap<>();
     classes.forEach((name, compiled) -> bytes.put(name, compiled.bytes.toByteArray()));
@@ -88,7 +116,7 @@ final class Program extends ClassLoader {
 
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (!name.startsWith(OURS)) {
+    if (!name.startsWith(PREFIX)) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {

@@ -1,63 +1,76 @@
 package org.rale.canary;
 
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.util.Arrays;
-import java.util.Locale;
+import java.util.List;
 import java.util.Optional;
+import org.junit.platform.engine.DiscoverySelector;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** What is run, seed by seed, to find a bug. */
-enum Trial {
-  /** Whole nodes in a virtual world. */
-  SIMULATION("org.rale.sim.Simulation"),
+/** One deterministic run that may expose a bug. It prints as it appears in a canary's header. */
+sealed interface Trial {
+  /** Returns the failure, or nothing if the program passes. */
+  Optional<Throwable> run(Program program);
 
-  /** The bare rules, in clusters of three and five. */
-  RULES("org.rale.raft.RandomClusterTest") {
+  /** A file in ralectrl's src/test/resources/scenarios, without its extension. */
+  record Scenario(String name) implements Trial {
     @Override
-    Object[] arguments(long seed) {
-      return new Object[] {seed, seed % 2 == 0 ? 3 : 5};
+    public Optional<Throwable> run(Program program) {
+      return program.run("pg.sim.Scenario", name);
     }
-  },
 
-  /** One node's rules, and messages that no sound node sends. */
-  GARBAGE("org.rale.raft.GarbageTest"),
-
-  /** The agents of rale-pg and a model of PostgreSQL. Only ralectrl can run it. */
-  AGENT("org.rale.pg.sim.Simulation");
-
-  private final String className;
-
-  Trial(String className) {
-    this.className = className;
+    @Override
+    public String toString() {
+      return "Scenario: " + name;
+    }
   }
 
-  static Trial named(String name) {
-    return valueOf(name.toUpperCase(Locale.ROOT));
+  /** A JUnit test. The class is named relative to org.rale. */
+  record UnitTest(String className, String method) implements Trial {
+    @Override
+    public Optional<Throwable> run(Program program) {
+      Class<?> type = program.find(className);
+      List<? extends DiscoverySelector> methods =
+          Program.methods(type, method).map(m -> DiscoverySelectors.selectMethod(type, m)).toList();
+      SummaryGeneratingListener listener = new SummaryGeneratingListener();
+      LauncherFactory.create()
+          .execute(
+              LauncherDiscoveryRequestBuilder.request()
+                  .selectors(methods)
+                  .enableImplicitConfigurationParameters(false)
+                  .build(),
+              listener);
+      TestExecutionSummary summary = listener.getSummary();
+      if (summary.getTestsSucceededCount() + summary.getTotalFailureCount() == 0) {
+        throw new IllegalArgumentException(this + " ran no test");
+      }
+      return summary.getFailures().stream().map(failure -> failure.getException()).findFirst();
+    }
+
+    @Override
+    public String toString() {
+      return "Test: " + className + "#" + method;
+    }
   }
 
-  Object[] arguments(long seed) {
-    return new Object[] {seed};
-  }
+  /** One run of a simulator. */
+  record Seed(String simulator, long seed) implements Trial {
+    @Override
+    public Optional<Throwable> run(Program program) {
+      return switch (simulator) {
+        case "simulation" -> program.run("sim.Simulation", seed);
+        case "rules" -> program.run("raft.RandomClusterTest", seed, seed % 2 == 0 ? 3 : 5);
+        case "garbage" -> program.run("raft.GarbageTest", seed);
+        case "agent" -> program.run("pg.sim.Simulation", seed);
+        default -> throw new IllegalArgumentException("unknown simulator: " + simulator);
+      };
+    }
 
-  /** Runs the seed with the loader's classes; what it fails with, if it does. */
-  Optional<Finding> run(ClassLoader program, long seed) {
-    try {
-      Class<?> trial = Class.forName(className, true, program);
-      Method run =
-          Arrays.stream(trial.getDeclaredMethods())
-              .filter(
-                  method ->
-                      method.getName().equals("run")
-                          && method.getParameterCount() == arguments(seed).length)
-              .findFirst()
-              .orElseThrow();
-      run.setAccessible(true);
-      run.invoke(null, arguments(seed));
-      return Optional.empty();
-    } catch (InvocationTargetException e) {
-      return Optional.of(new Finding(seed, e.getCause()));
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(className + " can't be run", e);
+    @Override
+    public String toString() {
+      return "Seeds: " + seed;
     }
   }
 }

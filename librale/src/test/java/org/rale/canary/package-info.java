@@ -1,12 +1,11 @@
 /**
  * Known bugs that are put back, to check that the tests would find them. The program has no
  * switches for this: a canary is a patch in src/test/resources/canary, and {@link
- * org.rale.canary.CanaryTest} compiles the patched sources into memory and runs seeds until one
- * fails.
+ * org.rale.canary.CanaryTest} compiles the patched sources into memory and runs the test, scenario
+ * or simulator that the patch names.
  *
- * <p>The following bugs are not canaries, because random runs find them seldom or never. Each was
- * put back, and the unit tests named here failed. Don't weaken these tests: nothing stands behind
- * them.
+ * <p>The following bugs have no patch, and random runs find them seldom or never. Each was put
+ * back, and the unit tests named here failed. Don't weaken these tests: nothing stands behind them.
  *
  * <ul>
  *   <li>S-04, {@code CompactionTest}: entries that are replaced while the file is rewritten stay in
@@ -58,29 +57,6 @@
  *       has begun again. Nothing may be committed in between.
  * </ul>
  *
- * <h2>Adding a canary</h2>
- *
- * <p>A patch begins with five lines: Rule, Bug, Trial, Seeds and Judges. The trial is {@code
- * simulation}, {@code rules} (the consensus rules alone), {@code garbage} (one node that receives
- * impossible messages) or {@code agent}. One of the named judges must object to one of the seeds.
- *
- * <p>Save the change that causes the bug as NAME.patch, below those lines and an empty one. If your
- * last commit fixed the bug, that change is {@code git diff HEAD HEAD~1 -- librale/src/main}. Run
- * the first command below, copy the seeds and judges from librale/target/canaries.md into the
- * patch, and check it with the second:
- *
- * <pre>
- * mvn -q -pl librale test -Dtest=CanarySurveyTest -Drale.canary=NAME -Drale.canary.seeds=300
- * mvn -q -pl librale test -Dtest=CanaryTest -Drale.canary=NAME
- * </pre>
- *
- * <p>After a change to the simulator, update the seeds of all canaries in the same way, without
- * {@code -Drale.canary}. If no seed finds a bug, the simulator lacks a fault or a judge, or the bug
- * belongs in the list above.
- *
- * <p>For the agent's canaries, use {@code -pl ralectrl -am
- * -Dsurefire.failIfNoSpecifiedTests=false}, {@code AgentCanarySurveyTest} and {@code
- * AgentCanaryTest}. Their seeds are the block of the theme that finds them, so they survive changes
- * to the agent.
+ * <p>docs/TESTING.md describes the header of a patch, and how to add one.
  */
 package org.rale.canary;
