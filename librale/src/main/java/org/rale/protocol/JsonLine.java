@@ -32,6 +32,16 @@ public final class JsonLine {
     out = new ByteWriter(capacity);
   }
 
+  /** Begins a line that is one object. Finish it with {@link #end}. */
+  public static JsonLine object() {
+    return new JsonLine(256).open('{');
+  }
+
+  /** Closes the outermost object, and returns the line. */
+  public String end() {
+    return new String(close('}').toByteArray(), StandardCharsets.UTF_8);
+  }
+
   public JsonLine open(char bracket) {
     separate();
     out.u8(bracket);
@@ -97,6 +107,25 @@ public final class JsonLine {
     return Utf8.firstMalformed(bytes, 0, bytes.length) < 0
         ? utf8(bytes)
         : open('{').base64(name, bytes).close('}');
+  }
+
+  /** Writes null in place of an empty string. */
+  public JsonLine fieldOrNull(String name, String value) {
+    return value.isEmpty() ? name(name).raw("null") : field(name, value);
+  }
+
+  /** Writes null in place of a negative number. */
+  public JsonLine fieldOrNull(String name, long value) {
+    return value < 0 ? name(name).raw("null") : field(name, value);
+  }
+
+  /** Writes a member that is an array of strings. */
+  public JsonLine strings(String name, List<String> values) {
+    name(name).open('[');
+    for (String value : values) {
+      string(value);
+    }
+    return close(']');
   }
 
   public JsonLine string(String text) {

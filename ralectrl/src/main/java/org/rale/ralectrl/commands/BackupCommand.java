@@ -1,7 +1,6 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -84,7 +83,7 @@ final class BackupCommand implements Command {
               .field("cluster_id", cluster)
               .field("index", backup.index())
               .field("keys", backup.keys());
-      context.output().line(new String(line.close('}').toByteArray(), StandardCharsets.UTF_8));
+      context.output().line(line.end());
     } else {
       context
           .output()

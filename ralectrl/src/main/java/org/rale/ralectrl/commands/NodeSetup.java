@@ -2,7 +2,6 @@ package org.rale.ralectrl.commands;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -350,11 +349,6 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
   }
 
   void print(JsonLine json, String text) throws IOException {
-    context
-        .output()
-        .line(
-            context.output().isJson()
-                ? new String(json.close('}').toByteArray(), StandardCharsets.UTF_8)
-                : text);
+    context.output().line(context.output().isJson() ? json.end() : text);
   }
 }

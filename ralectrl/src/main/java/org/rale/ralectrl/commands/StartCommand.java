@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Root;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.ExitCode;
@@ -51,7 +52,7 @@ final class StartCommand implements Command {
         .output()
         .line(
             context.output().isJson()
-                ? "{\"status\":\"ok\",\"node_id\":%d}".formatted(node.id())
+                ? JsonLine.object().field("status", "ok").field("node_id", node.id()).end()
                 : "node %d started".formatted(node.id()));
   }
 

@@ -3,6 +3,7 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
@@ -31,7 +32,7 @@ final class StopCommand implements Command {
         .output()
         .line(
             context.output().isJson()
-                ? "{\"status\":\"ok\",\"node_id\":%d}".formatted(node.id())
+                ? JsonLine.object().field("status", "ok").field("node_id", node.id()).end()
                 : "node %d stopped".formatted(node.id()));
   }
 

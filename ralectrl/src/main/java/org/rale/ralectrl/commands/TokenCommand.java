@@ -3,6 +3,7 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
@@ -42,8 +43,12 @@ final class TokenCommand implements Command {
     Output output = context.output();
     if (output.isJson()) {
       output.line(
-          "{\"status\":\"ok\",\"changed\":true,\"token\":%s,\"expires\":%s}"
-              .formatted(Output.quoted(token.token().text()), Output.quoted(token.expires())));
+          JsonLine.object()
+              .field("status", "ok")
+              .field("changed", true)
+              .field("token", token.token().text())
+              .field("expires", token.expires())
+              .end());
     } else {
       output.line(token.token().text());
       output.note(

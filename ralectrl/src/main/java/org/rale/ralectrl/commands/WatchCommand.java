@@ -1,7 +1,6 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.rale.InstalledFiles;
 import org.rale.bytes.Bytes;
@@ -111,6 +110,6 @@ final class WatchCommand implements Command {
     if (item != null) {
       line.field("created_revision", item.createdRevision()).field("version", item.version());
     }
-    return new String(line.close('}').toByteArray(), StandardCharsets.UTF_8);
+    return line.end();
   }
 }

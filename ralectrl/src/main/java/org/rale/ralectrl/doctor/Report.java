@@ -3,7 +3,7 @@ package org.rale.ralectrl.doctor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Collectors;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.ralectrl.output.Output;
 
@@ -39,18 +39,15 @@ public final class Report {
 
   /** Returns one line with the worst status and all findings. */
   public String json() {
-    return findings.stream()
-        .map(Report::json)
-        .collect(
-            Collectors.joining(",", "{\"status\":\"" + worst().word() + "\",\"checks\":[", "]}"));
-  }
-
-  private static String json(Finding finding) {
-    return "{\"check\":\"%s\",\"status\":\"%s\",\"message\":%s%s}"
-        .formatted(
-            finding.check(),
-            finding.level().word(),
-            Output.quoted(finding.message()),
-            finding.hint().isEmpty() ? "" : ",\"hint\":" + Output.quoted(finding.hint()));
+    JsonLine json = JsonLine.object().field("status", worst().word()).name("checks").open('[');
+    for (Finding finding : findings) {
+      json.open('{').field("check", finding.check()).field("status", finding.level().word());
+      json.field("message", finding.message());
+      if (!finding.hint().isEmpty()) {
+        json.field("hint", finding.hint());
+      }
+      json.close('}');
+    }
+    return json.close(']').end();
   }
 }

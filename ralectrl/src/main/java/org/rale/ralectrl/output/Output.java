@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import org.rale.bytes.Bytes;
+import org.rale.protocol.JsonLine;
 
 /**
  * Writes to standard output and standard error.
@@ -103,17 +104,16 @@ public final class Output {
     if (reply != null) {
       return reply + "\n";
     }
-    StringBuilder json = new StringBuilder(160);
-    json.append("{\"status\":\"error\",\"code\":\"").append(failure.code());
-    json.append("\",\"message\":").append(quoted(failure.text()));
+    JsonLine json = JsonLine.object().field("status", "error");
+    json.field("code", failure.code().toString()).field("message", failure.text());
     if (!failure.details().isEmpty()) {
-      json.append(",\"detail\":").append(quoted(String.join("; ", failure.details())));
+      json.field("detail", String.join("; ", failure.details()));
     }
     String hint = failure.hint();
     if (hint != null) {
-      json.append(",\"hint\":").append(quoted(hint));
+      json.field("hint", hint);
     }
-    return json.append("}\n").toString();
+    return json.end() + "\n";
   }
 
   /** Returns the text as a JSON string. */
