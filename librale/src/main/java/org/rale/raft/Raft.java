@@ -24,9 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 public final class Raft {
-  /**
-   * The incarnation of a node without a disk, for tests and rehearsals. It matches every member.
-   */
+  /** The incarnation of a node without a disk, for tests. It matches every member. */
   public static final long ANY_INCARNATION = 0;
 
   private final Core core;

@@ -1,9 +1,6 @@
 package org.rale.raled.process;
 
-import org.rale.raft.Rehearsal;
 import org.rale.raled.security.seal.SealWarmup;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Warms up the node in the first seconds after it is ready, on a separate thread. The work is
@@ -11,9 +8,7 @@ import org.slf4j.LoggerFactory;
  * processors first. The thread then runs {@link HeapHeadroom}.
  */
 public final class Warmup {
-  private static final Logger log = LoggerFactory.getLogger(Warmup.class);
-
-  private static final long REHEARSAL_DELAY_MS = 2_000;
+  private static final long START_DELAY_MS = 2_000;
   private static final long COLLECTION_DELAY_MS = 5_000;
 
   /** Reading a shorter file leaves little garbage. */
@@ -33,13 +28,12 @@ public final class Warmup {
 
   private static void run(long fileBytes, boolean sealed) {
     try {
-      Thread.sleep(REHEARSAL_DELAY_MS);
-      rehearse();
+      Thread.sleep(START_DELAY_MS);
       if (sealed) {
         SealWarmup.run();
       }
       if (fileBytes >= LONG_FILE_BYTES) {
-        Thread.sleep(COLLECTION_DELAY_MS - REHEARSAL_DELAY_MS);
+        Thread.sleep(COLLECTION_DELAY_MS - START_DELAY_MS);
         // Reading a long file leaves a third of the node's memory as garbage until the next regular
         // collection. Directly after the start, the collector can't tell yet what will stay in use.
         // The launcher configures a concurrent collection, so only this thread waits.
@@ -50,18 +44,5 @@ public final class Warmup {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /** Runs simulated elections, so that the code is already warm when the next real one begins. */
-  private static void rehearse() {
-    long begin = System.nanoTime();
-    try {
-      Rehearsal.run(Rehearsal.ROUNDS);
-    } catch (RuntimeException e) {
-      // The failure does not affect this node. Only its first election may be slower.
-      log.warn("election warm-up failed; please report this", e);
-      return;
-    }
-    log.debug("rehearsed elections for {} ms", (System.nanoTime() - begin) / 1_000_000);
   }
 }
