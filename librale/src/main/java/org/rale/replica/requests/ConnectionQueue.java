@@ -101,16 +101,16 @@ public final class ConnectionQueue {
     underWay.add(operation);
     changes += isChange(operation) ? 1 : 0;
     operation.setQueue(this);
-    part.asks(underWay.size());
+    part.setDemand(underWay.size());
   }
 
   /** Removes a request that is about to be answered, or that nobody waits for any more. */
   void remove(Operation operation) {
     operation.setQueue(null);
     if (!operation.isIdle()) {
-      part.rests();
+      part.end();
     }
-    part.asks(underWay.size());
+    part.setDemand(underWay.size());
     part.answered();
     underWay.remove(operation);
     changes -= isChange(operation) ? 1 : 0;
@@ -142,10 +142,10 @@ public final class ConnectionQueue {
         forgetIfNewest(operation);
       }
       if (!operation.isIdle()) {
-        part.rests();
+        part.end();
       }
     } else if (operation.isIdle()) {
-      part.begins();
+      part.begin();
       Operation before = newestBegunChange();
       removeIdle(operation);
       askedAgain |= !isChange(operation) && operation.attempt() > 0;

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.replica.FairnessLimits;
 
-/** Who floods is held while others ask for little; nobody else is, and nothing for ever. */
+/** Only heavy connections are limited, and only while a light one is active. */
 final class FairSchedulerTest {
   private static final int MEMORY = 20;
 
@@ -15,7 +15,7 @@ final class FairSchedulerTest {
   private long tick;
   private final FairScheduler share = new FairScheduler(FairnessLimits.DEFAULT, MEMORY);
 
-  /** A pipeline that always wants so much. */
+  /** A pipeline that keeps a fixed number of requests outstanding. */
   private final class Client {
     final FairScheduler.Part part = share.part(new ConnectionId(0, ++lines));
     final int wants;
@@ -23,39 +23,39 @@ final class FairSchedulerTest {
 
     Client(int wants) {
       this.wants = wants;
-      goOn();
+      send();
     }
 
-    void goOn() {
-      part.asks(wants);
+    void send() {
+      part.setDemand(wants);
       while (begun < wants && part.admits()) {
-        part.begins();
+        part.begin();
         begun++;
       }
     }
 
     /** All are answered, and no more come. */
-    void leaves() {
+    void close() {
       while (begun > 0) {
-        part.rests();
+        part.end();
         begun--;
       }
       part.close();
     }
 
-    /** So many are answered, and as many come. */
-    void hears(int answers) {
+    /** Receives replies, and sends as many new requests. */
+    void receive(int answers) {
       for (int i = 0; i < answers && begun > 0; i++) {
-        part.rests();
+        part.end();
         begun--;
-        part.asks(wants);
+        part.setDemand(wants);
         part.answered();
       }
-      goOn();
+      send();
     }
   }
 
-  private List<Client> askers(int count, int wants) {
+  private List<Client> clients(int count, int wants) {
     List<Client> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       all.add(new Client(wants));
@@ -67,66 +67,66 @@ final class FairSchedulerTest {
     return all.stream().mapToInt(each -> each.begun).sum();
   }
 
-  private static void goOn(List<Client> all, int turns) {
+  private static void run(List<Client> all, int turns) {
     for (int turn = 0; turn < turns; turn++) {
-      all.forEach(each -> each.hears(5));
+      all.forEach(each -> each.receive(5));
     }
   }
 
   @Test
-  void connectionsThatAskAlikeAreNotLimited() {
+  void connectionsWithEqualLoadAreNotLimited() {
     for (int[] each : new int[][] {{1, 500}, {20, 500}, {500, 1}}) {
-      List<Client> all = askers(each[0], each[1]);
-      goOn(all, 100);
+      List<Client> all = clients(each[0], each[1]);
+      run(all, 100);
       assertThat(begun(all)).isEqualTo(each[0] * each[1]);
-      all.forEach(asker -> asker.hears(0));
-      all.forEach(Client::leaves);
+      all.forEach(client -> client.receive(0));
+      all.forEach(Client::close);
       share.tick(++tick * MEMORY);
     }
   }
 
   @Test
-  void S_16_thoseThatFloodShareAPartWhileSomebodyAsksForLittle() {
-    List<Client> floods = askers(4, 500);
-    Client little = new Client(16);
+  void S_16_floodsShareTheLimitWhileALightConnectionIsActive() {
+    List<Client> floods = clients(4, 500);
+    Client light = new Client(16);
     for (int turn = 0; turn < 500; turn++) {
-      little.hears(1);
-      goOn(floods, 1);
+      light.receive(1);
+      run(floods, 1);
     }
-    assertThat(little.begun).isEqualTo(16);
+    assertThat(light.begun).isEqualTo(16);
     assertThat(begun(floods)).isBetween(22, 30);
     assertThat(floods).allSatisfy(each -> assertThat(each.begun).isBetween(5, 8));
 
     share.tick(MEMORY - 1);
-    goOn(floods, 1);
+    run(floods, 1);
     assertThat(begun(floods)).isLessThan(40);
     share.tick(MEMORY);
-    goOn(floods, 1);
+    run(floods, 1);
     assertThat(begun(floods)).as("nobody else has asked for a while").isEqualTo(4 * 500);
   }
 
   @Test
   void everyConnectionMayBeginOneRequest() {
-    Client little = new Client(1);
-    little.hears(1);
-    List<Client> floods = askers(50, 500);
+    Client light = new Client(1);
+    light.receive(1);
+    List<Client> floods = clients(50, 500);
     assertThat(floods).allSatisfy(each -> assertThat(each.begun).isPositive());
-    goOn(floods, 200);
+    run(floods, 200);
     assertThat(floods).allSatisfy(each -> assertThat(each.begun).isPositive());
     assertThat(begun(floods)).isLessThan(100);
   }
 
   @Test
   void theLimitOfALightConnectionDependsOnTheirNumber() {
-    List<Client> crowd = askers(100, 5);
+    List<Client> crowd = clients(100, 5);
     Client one = new Client(1);
     for (int turn = 0; turn < 100; turn++) {
-      one.hears(1);
-      goOn(crowd, 1);
+      one.receive(1);
+      run(crowd, 1);
     }
     assertThat(begun(crowd)).isEqualTo(100);
 
-    crowd.forEach(Client::leaves);
+    crowd.forEach(Client::close);
     Client another = new Client(32);
     assertThat(another.begun).isEqualTo(32);
   }
@@ -135,32 +135,32 @@ final class FairSchedulerTest {
   void noConnectionIsLimitedForItsOwnSake() {
     ConnectionId line = new ConnectionId(0, 1_000);
     FairScheduler.Part single = share.part(line);
-    single.asks(1);
-    single.begins();
-    single.rests();
+    single.setDemand(1);
+    single.begin();
+    single.end();
     single.answered();
     single.close();
 
     FairScheduler.Part burst = share.part(line);
-    burst.asks(500);
+    burst.setDemand(500);
     for (int i = 0; i < 500; i++) {
       assertThat(burst.admits()).isTrue();
-      burst.begins();
+      burst.begin();
     }
-    new Client(1).hears(1);
+    new Client(1).receive(1);
     assertThat(burst.admits()).as("another one").isFalse();
   }
 
   @Test
   void theEndOfABurstDoesNotCountAsLight() {
     FairScheduler.Part burst = share.part(new ConnectionId(0, 1_000));
-    burst.asks(33);
-    burst.asks(1);
+    burst.setDemand(33);
+    burst.setDemand(1);
     burst.answered();
     Client flood = new Client(500);
     assertThat(flood.begun).isEqualTo(500);
     share.answeredAlone();
-    flood.hears(500);
+    flood.receive(500);
     assertThat(flood.begun).isEqualTo(FairnessLimits.DEFAULT.together() / 2);
   }
 
@@ -168,20 +168,20 @@ final class FairSchedulerTest {
   void aFloodThatIsAnsweredInBatchesStaysHeavy() {
     ConnectionId line = new ConnectionId(0, 1_000);
     FairScheduler.Part batch = share.part(line);
-    batch.asks(500);
+    batch.setDemand(500);
     batch.close();
     share.tick(MEMORY - 1);
     FairScheduler.Part next = share.part(line);
-    next.asks(1);
+    next.setDemand(1);
     next.answered();
     next.close();
-    assertThat(new Client(500).begun).as("nobody asked for little").isEqualTo(500);
+    assertThat(new Client(500).begun).as("no connection is light").isEqualTo(500);
 
     share.tick(MEMORY);
     FairScheduler.Part later = share.part(line);
-    later.asks(1);
+    later.setDemand(1);
     later.answered();
     Client flood = new Client(500);
-    assertThat(flood.begun).as("by now it did").isLessThan(500);
+    assertThat(flood.begun).as("it is light again").isLessThan(500);
   }
 }

@@ -4,24 +4,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
 import org.rale.dstore.TxnOp;
+import org.rale.replica.requests.FloodLimiter;
 import org.rale.request.Request;
 
 /**
- * Limits the requests that all clients of this node have in flight, so that a flood from one client
- * does not delay the others. The node serves requests in the order of their arrival, so a new
- * request waits for all that are in flight.
+ * Weighs the requests of this node's clients, and bounds the total in flight.
  *
- * <p>A connection may have as much in flight as the limit leaves free, and always one request
- * (dynamic thresholds, Choudhury and Hahne 1998). So each of n busy connections gets one part in n
- * + 1, and the last part stays free for a newcomer. A connection waits only for its own replies, so
- * a node without a leader blocks no queue.
- *
- * <p>Many requests in flight make large batches, which are cheap but slow. So while a <i>light</i>
- * connection is active, one that wants no more than {@link #LIGHT}, all others get only that many.
+ * <p>It also applies the {@link FloodLimiter}, because a flood's large batches of replies delay the
+ * other connections of its event loop, where the node can't see it.
  */
 public final class FairShare {
   /**
@@ -33,10 +26,13 @@ public final class FairShare {
   /** A range counts as this many requests, because its reply may take long to build. */
   private static final int RANGE_WEIGHT = 16;
 
-  /** Enough for a batch that is being synced, and for the next one. */
+  /**
+   * The most that a light connection wants, and what a single flood gets beside it: enough for a
+   * batch that is being synced, and for the next one.
+   */
   static final int LIGHT = 32;
 
-  /** How long a connection counts as light or busy. A client that pauses longer is in no hurry. */
+  /** How long a connection counts as light or heavy. A client that pauses longer is in no hurry. */
   static final long MEMORY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** More would only lengthen the batches that a short request waits for. */
@@ -45,13 +41,7 @@ public final class FairShare {
   private final long bytesPerRequest;
   private final int txnReadWeight;
   private final LongSupplier nanoClock;
-
-  /** The light connection that was answered last, and when; and the same time for any other one. */
-  private volatile @Nullable Part lastLight;
-
-  private volatile long lastLightNanos;
-  private volatile long otherLightNanos;
-
+  private final FloodLimiter limiter;
   private final AtomicInteger total = new AtomicInteger();
 
   /**
@@ -59,8 +49,7 @@ public final class FairShare {
    */
   public FairShare(long memoryBytes, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
-    this.lastLightNanos = nanoClock.getAsLong() - MEMORY_NANOS;
-    this.otherLightNanos = lastLightNanos;
+    this.limiter = new FloodLimiter(2 * LIGHT, MEMORY_NANOS, nanoClock.getAsLong());
     this.bytesPerRequest = Math.min(MAX_BYTES_IN_FLIGHT, memoryBytes / 4) / SIZE;
     this.txnReadWeight = 1 + (int) (StoreLimits.MAX_TXN_READ_BYTES / (memoryBytes / 2 / SIZE));
   }
@@ -83,55 +72,46 @@ public final class FairShare {
 
   /** The share of one connection. Confined to its event loop. */
   public final class Part {
-    private int inFlight;
-    private long busyNanos = nanoClock.getAsLong() - MEMORY_NANOS;
+    private final FloodLimiter.Connection connection = limiter.new Connection(this);
 
-    /** Whether the connection has wanted more than a light one since its last batch of replies. */
-    private boolean busy;
+    /** Read at most twice for a batch, because a reading for each request slows GET measurably. */
+    private long now;
 
-    /** Whether another, light connection was active when this one became busy. */
-    private boolean yields;
+    private boolean heavyInThisBatch;
 
     /** Whether another request may begin. */
     public boolean hasRoom() {
-      boolean free = inFlight == 0 || inFlight < SIZE - total.get();
-      if (free && inFlight < LIGHT) {
+      int inFlight = connection.inFlight();
+      boolean fits = FloodLimiter.fits(inFlight, total.get(), SIZE);
+      if (fits && inFlight < LIGHT && connection.admits(now)) {
         return true;
       }
-      if (!busy) {
-        busy = true;
-        busyNanos = nanoClock.getAsLong();
-        yields = busyNanos - (lastLight == this ? otherLightNanos : lastLightNanos) < MEMORY_NANOS;
+      if (!heavyInThisBatch) {
+        heavyInThisBatch = true;
+        now = nanoClock.getAsLong();
+        connection.markHeavy(now);
       }
-      return free && !yields;
+      return fits && connection.admits(now);
     }
 
     /** Counts a request that begins. */
     public void begin(int weight) {
-      inFlight += weight;
+      connection.add(weight);
       total.addAndGet(weight);
     }
 
     /** Counts a request that was answered. */
     public void end(int weight) {
-      inFlight -= weight;
+      connection.add(-weight);
       total.addAndGet(-weight);
     }
 
-    /**
-     * Called after a batch of replies. Only now is it known whether the connection is light: a
-     * flood, too, begins with few requests.
-     */
+    /** Called after a batch of replies. */
     public void endBatch() {
-      busy = false;
-      long now = nanoClock.getAsLong();
-      if (now - busyNanos >= MEMORY_NANOS) {
-        if (lastLight != this) {
-          otherLightNanos = lastLightNanos;
-          lastLight = this;
-        }
-        lastLightNanos = now;
-      }
+      heavyInThisBatch = false;
+      now = nanoClock.getAsLong();
+      connection.expire(now);
+      connection.answered(now);
     }
   }
 }

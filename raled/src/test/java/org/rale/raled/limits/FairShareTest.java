@@ -16,115 +16,135 @@ import org.rale.request.Request;
 /** What a connection may have under way beside others. */
 final class FairShareTest {
   private long nanos;
-  private final FairShare window = new FairShare(32 << 20, () -> nanos);
+  private final FairShare share = new FairShare(32 << 20, () -> nanos);
 
   /** A connection that asks as much as it may. */
-  private static final class Greedy {
+  private static final class Client {
     final FairShare.Part part;
-    int underWay;
+    int inFlight;
 
-    Greedy(FairShare window) {
-      part = window.new Part();
+    Client(FairShare share) {
+      part = share.new Part();
     }
 
-    void asks(int most) {
+    void send(int most) {
       for (int i = 0; i < most && part.hasRoom(); i++) {
         part.begin(1);
-        underWay++;
+        inFlight++;
       }
     }
 
-    void hears(int answers) {
-      for (int i = 0; i < answers && underWay > 0; i++) {
+    void receive(int answers) {
+      for (int i = 0; i < answers && inFlight > 0; i++) {
         part.end(1);
-        underWay--;
+        inFlight--;
       }
       part.endBatch();
     }
   }
 
-  private List<Greedy> greedy(int count) {
-    List<Greedy> all = new ArrayList<>();
+  private List<Client> clients(int count) {
+    List<Client> all = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      all.add(new Greedy(window));
+      all.add(new Client(share));
     }
     return all;
   }
 
   /** Answers come in turn, and make room for more. */
-  private static void goOn(List<Greedy> all, int rounds) {
+  private static void run(List<Client> all, int rounds) {
     for (int round = 0; round < rounds; round++) {
-      for (Greedy each : all) {
-        each.hears(5);
-        each.asks(Integer.MAX_VALUE);
+      for (Client each : all) {
+        each.receive(5);
+        each.send(Integer.MAX_VALUE);
       }
     }
   }
 
   @Test
-  void oneAloneHasHalf() {
-    Greedy only = new Greedy(window);
-    only.asks(Integer.MAX_VALUE);
-    assertThat(only.underWay).isEqualTo(FairShare.SIZE / 2);
+  void aSingleConnectionGetsHalf() {
+    Client only = new Client(share);
+    only.send(Integer.MAX_VALUE);
+    assertThat(only.inFlight).isEqualTo(FairShare.SIZE / 2);
   }
 
   @Test
-  void S_16_thoseThatFloodComeToHaveEqualPartsAndOnePartStaysFree() {
+  void S_16_floodsConvergeToEqualPartsAndOnePartStaysFree() {
     for (int count : new int[] {1, 2, 4, 9}) {
-      List<Greedy> all = greedy(count);
-      all.forEach(each -> each.asks(Integer.MAX_VALUE));
-      goOn(all, 1_000);
+      List<Client> all = clients(count);
+      all.forEach(each -> each.send(Integer.MAX_VALUE));
+      run(all, 1_000);
       int part = FairShare.SIZE / (count + 1);
-      assertThat(all).allSatisfy(each -> assertThat(each.underWay).isBetween(part - 5, part + 5));
-      Greedy light = new Greedy(window);
-      light.asks(16);
-      assertThat(light.underWay).isEqualTo(16);
-      light.hears(16);
-      all.forEach(each -> each.hears(Integer.MAX_VALUE));
+      assertThat(all).allSatisfy(each -> assertThat(each.inFlight).isBetween(part - 5, part + 5));
+      Client light = new Client(share);
+      light.send(16);
+      assertThat(light.inFlight).isEqualTo(16);
+      light.receive(16);
+      all.forEach(each -> each.receive(Integer.MAX_VALUE));
       nanos += FairShare.MEMORY_NANOS;
     }
   }
 
   @Test
-  void thoseThatAskForLittleCostAFloodNoMoreThanTheyTake() {
-    List<Greedy> light = greedy(100);
-    light.forEach(each -> each.asks(1));
-    Greedy flood = new Greedy(window);
-    flood.asks(Integer.MAX_VALUE);
-    assertThat(flood.underWay).isEqualTo((FairShare.SIZE - 100) / 2);
+  void lightConnectionsReserveOnlyWhatTheyUse() {
+    List<Client> light = clients(100);
+    light.forEach(each -> each.send(1));
+    Client flood = new Client(share);
+    flood.send(Integer.MAX_VALUE);
+    assertThat(flood.inFlight).isEqualTo((FairShare.SIZE - 100) / 2);
   }
 
   @Test
   void S_16_aFloodGetsSmallBatchesOnlyWhileALightConnectionIsActive() {
-    Greedy flood = new Greedy(window);
-    Greedy light = new Greedy(window);
-    flood.asks(1);
-    flood.hears(1);
-    flood.asks(Integer.MAX_VALUE);
-    assertThat(flood.underWay).as("its own first request").isEqualTo(FairShare.SIZE / 2);
+    Client flood = new Client(share);
+    Client light = new Client(share);
+    flood.send(1);
+    flood.receive(1);
+    flood.send(Integer.MAX_VALUE);
+    assertThat(flood.inFlight).as("its own first request").isEqualTo(FairShare.SIZE / 2);
 
-    light.asks(1);
-    light.hears(1);
-    goOn(List.of(flood), 100);
-    assertThat(flood.underWay).isEqualTo(FairShare.LIGHT);
+    light.send(1);
+    light.receive(1);
+    run(List.of(flood), 100);
+    assertThat(flood.inFlight).isEqualTo(FairShare.LIGHT);
 
-    flood.asks(1);
+    flood.send(1);
     nanos += FairShare.MEMORY_NANOS / 2;
-    goOn(List.of(flood), 1);
+    run(List.of(flood), 1);
     nanos += FairShare.MEMORY_NANOS / 2;
-    flood.hears(1);
-    flood.asks(Integer.MAX_VALUE);
-    assertThat(flood.underWay).isEqualTo(FairShare.SIZE / 2);
+    flood.receive(1);
+    flood.send(Integer.MAX_VALUE);
+    assertThat(flood.inFlight).isEqualTo(FairShare.SIZE / 2);
   }
 
   @Test
-  void oneIsUnderWayAlways() {
-    List<Greedy> all = greedy(2 * FairShare.SIZE);
-    all.forEach(each -> each.asks(3));
-    assertThat(all).allSatisfy(each -> assertThat(each.underWay).isPositive());
-    Greedy late = new Greedy(window);
-    late.asks(3);
-    assertThat(late.underWay).isEqualTo(1);
+  void S_16_floodsShareOneLimitBesideALightConnectionAndRecoverWithoutIt() {
+    List<Client> floods = clients(3);
+    floods.forEach(each -> each.send(Integer.MAX_VALUE));
+    Client light = new Client(share);
+    for (int round = 0; round < 200; round++) {
+      nanos += FairShare.MEMORY_NANOS / 10;
+      light.receive(1);
+      light.send(1);
+      run(floods, 1);
+    }
+    assertThat(floods).allSatisfy(each -> assertThat(each.inFlight).isBetween(14, 18));
+
+    for (int round = 0; round < 200; round++) {
+      nanos += FairShare.MEMORY_NANOS / 10;
+      run(floods, 1);
+    }
+    assertThat(floods).allSatisfy(each -> assertThat(each.inFlight).isBetween(123, 133));
+  }
+
+  @Test
+  void everyConnectionMayBeginOneRequest() {
+    List<Client> all = clients(2 * FairShare.SIZE);
+    all.forEach(each -> each.send(3));
+    assertThat(all).allSatisfy(each -> assertThat(each.inFlight).isPositive());
+    Client late = new Client(share);
+    late.send(3);
+    assertThat(late.inFlight).isEqualTo(1);
   }
 
   @Test
@@ -133,15 +153,15 @@ final class FairShareTest {
     Request put =
         new Request.Change(
             new StoreCommand.Put(Origin.NONE, key, Bytes.wrap(new byte[1 << 20]), 0));
-    assertThat(window.weight(new Request.Get(key, false))).isEqualTo(1);
-    assertThat(window.weight(put)).isEqualTo(65);
-    assertThat(window.weight(read(KeyRange.of(key)))).isEqualTo(1);
-    assertThat(window.weight(read(KeyRange.startingWith(key)))).isEqualTo(16);
+    assertThat(share.weight(new Request.Get(key, false))).isEqualTo(1);
+    assertThat(share.weight(put)).isEqualTo(65);
+    assertThat(share.weight(read(KeyRange.of(key)))).isEqualTo(1);
+    assertThat(share.weight(read(KeyRange.startingWith(key)))).isEqualTo(16);
     Request txn =
         new Request.Change(
             new StoreCommand.Txn(Origin.NONE, List.of(), List.of(new TxnOp.Get(key)), List.of()));
-    assertThat(window.weight(txn)).as("its reply may have 1.5 MiB").isEqualTo(49);
-    assertThat(window.weight(new Request.WatchLeader(1, 1))).isZero();
+    assertThat(share.weight(txn)).as("its reply may have 1.5 MiB").isEqualTo(49);
+    assertThat(share.weight(new Request.WatchLeader(1, 1))).isZero();
   }
 
   private static Request read(KeyRange range) {
