@@ -385,7 +385,7 @@ final class Engine {
     if (failure == null) {
       failure = e;
       if (e instanceof FileLostException) {
-        LOG.error("node {} stops, and tries to save its data: {}", nodeId, e.getMessage());
+        LOG.error("node {} is stopping and trying to save its data: {}", nodeId, e.getMessage());
       } else {
         LOG.error("node {} stops at once: {}", nodeId, e.toString(), e);
       }

@@ -195,7 +195,7 @@ public final class Rale implements AutoCloseable {
   public void submit(long connection, Request request, int timeoutMs, Consumer<Response> reply) {
     if (connection < 0) {
       // A leader would take a negative number for a damaged message and close the link.
-      throw new IllegalArgumentException("no number of a connection: " + connection);
+      throw new IllegalArgumentException("invalid connection number: " + connection);
     }
     Failed refusal = Bounds.refuse(request, config.maxValueBytes());
     if (refusal == null) {

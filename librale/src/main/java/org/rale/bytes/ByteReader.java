@@ -51,7 +51,7 @@ public final class ByteReader {
   public boolean bool() throws MalformedException {
     int value = u8();
     if (value > 1) {
-      throw new MalformedException("a truth value of " + value);
+      throw new MalformedException("a boolean with value " + value);
     }
     return value == 1;
   }
@@ -78,7 +78,7 @@ public final class ByteReader {
   public int count(int max) throws MalformedException {
     int value = i32();
     if (value < 0 || value > max) {
-      throw new MalformedException("a count of " + value + " where at most " + max + " may stand");
+      throw new MalformedException("a count of " + value + ", above the limit of " + max);
     }
     return value;
   }

@@ -157,8 +157,7 @@ final class Appender {
     long expected = 0;
     for (Entry entry : batch.entries()) {
       if (expected != 0 && entry.index() != expected) {
-        throw new IllegalStateException(
-            "entry " + entry.index() + " where " + expected + " was due");
+        throw new IllegalStateException("entry " + entry.index() + " instead of " + expected);
       }
       expected = entry.index() + 1;
       index.put(entry.index(), target.position());

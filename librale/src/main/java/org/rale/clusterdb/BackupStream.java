@@ -121,7 +121,7 @@ public final class BackupStream {
 
     @Override
     public void truncate(long size) {
-      throw new UnsupportedOperationException("a stream can't be taken back");
+      throw new UnsupportedOperationException("a stream can't be truncated");
     }
 
     @Override

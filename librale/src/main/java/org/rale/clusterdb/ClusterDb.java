@@ -149,7 +149,7 @@ public final class ClusterDb implements Closeable {
       } else if (task instanceof DiskTask.Install install) {
         install(install.meta(), install.store(), install.hardState());
       } else {
-        throw new IllegalStateException("nobody handles " + task);
+        throw new IllegalStateException("unexpected " + task);
       }
     } catch (NoRoomException e) {
       appender.rollBack(formerState, formerCommit);
@@ -266,7 +266,7 @@ public final class ClusterDb implements Closeable {
         || identity.inCluster()
         || appender.positions().last() != 0
         || compaction != null) {
-      throw new IllegalStateException(identity + " can't enter cluster " + clusterId);
+      throw new IllegalStateException(identity + " can't join cluster " + clusterId);
     }
     Identity joined = identity.inCluster(clusterId);
     EntryPositions index = new EntryPositions(1);

@@ -364,7 +364,7 @@ public final class FileStorage implements Storage {
     if (cause instanceof AccessDeniedException) {
       reason = "Permission denied";
     } else if (cause instanceof FileAlreadyExistsException) {
-      reason = "It exists, and is something else";
+      reason = "It exists, but has the wrong file type";
     } else if (cause instanceof NoSuchFileException) {
       reason = "No such file or directory";
     } else if (cause instanceof FileSystemException e && e.getReason() != null) {

@@ -90,12 +90,12 @@ final class LogTail {
 
   void append(Entry entry) throws MalformedException {
     if (entry.index() != last() + 1) {
-      throw new MalformedException("entry " + entry.index() + " behind entry " + last());
+      throw new MalformedException("entry " + entry.index() + " after entry " + last());
     }
     long lastTerm = open.isEmpty() ? appliedTerm : open.getLast().term();
     if (entry.term() < lastTerm) {
       throw new MalformedException(
-          "entry " + entry.index() + " of term " + entry.term() + " behind term " + lastTerm);
+          "entry " + entry.index() + " of term " + entry.term() + " after term " + lastTerm);
     }
     open.add(entry);
     openHeapBytes += HeapCost.ofArray(entry.memoryBytes());

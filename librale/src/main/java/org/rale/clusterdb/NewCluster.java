@@ -81,7 +81,7 @@ public final class NewCluster {
     if (!source.identity().inCluster()) {
       throw ClusterDbException.refused(
           name,
-          "file \"" + name + "\" is of no cluster",
+          "file \"" + name + "\" belongs to no cluster",
           "Node " + nodeId + " never joined one, so it has no majority to lose.",
           "Start it without --force-new-cluster.");
     }
@@ -142,7 +142,7 @@ public final class NewCluster {
     if (storage.exists(Layout.FILE)) {
       throw ClusterDbException.refused(
           name,
-          "there is a file \"" + name + "\" already",
+          "file \"" + name + "\" already exists",
           "A restore never overwrites an existing file.",
           "If the backup was restored before, start without --restore. Otherwise add --replace,"
               + " which sets the file aside.");
@@ -158,7 +158,7 @@ public final class NewCluster {
     }
     Survey.Held held = survey.held();
     if (held == null) {
-      throw new IllegalStateException("a sound file without a snapshot");
+      throw new IllegalStateException("a valid file without a snapshot");
     }
     return new Source(
         file.identity(),

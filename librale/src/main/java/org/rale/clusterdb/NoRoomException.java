@@ -16,7 +16,7 @@ public final class NoRoomException extends IOException {
     this(
         "after "
             + written
-            + " bytes of the new file, the old one taking "
+            + " bytes of the new file; the old one takes "
             + bytes
             + ": "
             + cause.getMessage(),

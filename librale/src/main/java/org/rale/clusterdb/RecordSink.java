@@ -31,7 +31,7 @@ final class RecordSink implements FrameSink {
           case HARD_STATE ->
               new FileRecord.TermAndVote(position, batch, EntryCodec.readHardState(in));
           case ENTRY -> new FileRecord.LogEntry(position, batch, EntryCodec.readEntry(in));
-          case END -> throw new IllegalStateException("an end mark is no content");
+          case END -> throw new IllegalStateException("unexpected end mark");
         };
     in.finish();
     target.accept(record);

@@ -265,7 +265,7 @@ final class Recovery {
           frames = 0;
           chain.reset();
         } else {
-          fault = "the end mark is not that of the frames before it";
+          fault = "the end mark does not match the preceding frames";
           return position;
         }
       } catch (MalformedException e) {

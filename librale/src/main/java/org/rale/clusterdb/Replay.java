@@ -62,10 +62,10 @@ final class Replay implements FrameSink {
   public void frame(FrameType type, ByteReader in, long position) throws MalformedException {
     boolean inSnapshot = store == null;
     if (inSnapshot && (type == FrameType.SNAPSHOT_META) == snapshotBegun) {
-      throw new MalformedException("a snapshot that does not begin with its place in the log");
+      throw new MalformedException("a snapshot that does not begin with its log position");
     }
     if (inSnapshot != (type != FrameType.ENTRY) && type != FrameType.HARD_STATE) {
-      throw new MalformedException("a frame of type " + type + " where none may stand");
+      throw new MalformedException("an unexpected frame of type " + type);
     }
     switch (type) {
       case SNAPSHOT_META -> {
@@ -83,7 +83,7 @@ final class Replay implements FrameSink {
         newEntriesHeapBytes += HeapCost.ofArray(entry.memoryBytes());
         newPositions.add(position);
       }
-      case END -> throw new IllegalStateException("an end mark is no content");
+      case END -> throw new IllegalStateException("unexpected end mark");
     }
     in.finish();
   }
@@ -94,7 +94,7 @@ final class Replay implements FrameSink {
     if (newHardState != null) {
       if (newHardState.term() < hardState.term()) {
         throw new MalformedException(
-            "term " + newHardState.term() + " behind term " + hardState.term());
+            "term " + newHardState.term() + " after term " + hardState.term());
       }
       hardState = newHardState;
       newHardState = null;

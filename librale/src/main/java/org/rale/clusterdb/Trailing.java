@@ -50,7 +50,7 @@ record Trailing(SnapshotMeta base, List<Entry> entries) {
       throws IOException, MalformedException {
     if (!reader.read(position, end)) {
       // The entry was good at the first reading, so the disk returned different bytes now.
-      throw new MalformedException("an entry that is bad when it is read again: " + reader.fault());
+      throw new MalformedException("an entry is invalid on a second reading: " + reader.fault());
     }
     return EntryCodec.readEntry(reader.content());
   }

@@ -63,7 +63,7 @@ public record Compare(Bytes key, Target target, Relation relation, long number, 
             && (target != Target.EXISTS || number <= 1)
             && (target == Target.VALUE ? number == 0 : value.isEmpty());
     if (!good) {
-      throw new IllegalArgumentException("no condition: " + target + " " + relation);
+      throw new IllegalArgumentException("invalid condition: " + target + " " + relation);
     }
   }
 

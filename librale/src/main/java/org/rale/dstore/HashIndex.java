@@ -77,7 +77,7 @@ final class HashIndex {
    */
   void load(long[] hashes, int count) {
     if (!(root instanceof HashLeaf leaf) || leaf.size() > 0) {
-      throw new IllegalStateException("to be filled at once, and holds rows");
+      throw new IllegalStateException("bulk loading needs an empty index");
     }
     root = new BulkLoad(hashes, count).node(0, count, 0);
   }

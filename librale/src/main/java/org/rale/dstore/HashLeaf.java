@@ -141,7 +141,7 @@ final class HashLeaf implements HashIndex.Node {
   void remove(RowHeap rows, long hash, byte[] key) {
     int at = search(rows, hash, key);
     if (at < 0) {
-      throw new IllegalStateException("no row to take out, with hash " + hash);
+      throw new IllegalStateException("no row to remove, with hash " + hash);
     }
     size--;
     System.arraycopy(hashes, at + 1, hashes, at, size - at);

@@ -54,7 +54,7 @@ public final class ImagePieces {
    */
   public ByteWriter next() {
     if (ended) {
-      throw new NoSuchElementException("the last piece was given");
+      throw new NoSuchElementException("no more pieces");
     }
     if (number == 0) {
       writeHead();

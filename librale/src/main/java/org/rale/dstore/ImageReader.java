@@ -108,7 +108,7 @@ public final class ImageReader {
     check(!failed, "an image that was found damaged before");
     check(lastKind == ImageFormat.END, "an image that ends after " + pieces + " pieces");
     if (finished) {
-      throw new IllegalStateException("a store has one owner: its loader gave it away before");
+      throw new IllegalStateException("finish was already called");
     }
     finished = true;
     return store;
@@ -122,7 +122,7 @@ public final class ImageReader {
       readVersion(pieceVersion);
     }
     int number = reader.i32();
-    check(number == pieces, "piece " + number + " of an image where " + pieces + " was due");
+    check(number == pieces, "piece " + number + " of an image instead of " + pieces);
     int last = version >= ImageFormat.LEASES_SINCE_VERSION ? ImageFormat.LEASES : ImageFormat.END;
     check(
         isHistory || (kind >= ImageFormat.HEAD && kind <= last),
@@ -181,7 +181,7 @@ public final class ImageReader {
   }
 
   private void readRow(ByteReader reader) throws MalformedException {
-    check(rowsLeft > 0, "an image with more keys than its head says");
+    check(rowsLeft > 0, "an image with more keys than its header declares");
     rowsLeft--;
     int keyBytes = reader.u16();
     if (keyBytes < 1 || keyBytes > StoreLimits.MAX_KEY_BYTES) {
@@ -221,7 +221,7 @@ public final class ImageReader {
   }
 
   private void readSession(ByteReader reader) throws MalformedException {
-    check(sessionsLeft > 0, "an image with more clients than its head says");
+    check(sessionsLeft > 0, "an image with more clients than its header declares");
     sessionsLeft--;
     ClientId client = new ClientId(reader.i64(), reader.i64());
     long forgottenBefore = reader.position();
@@ -242,7 +242,7 @@ public final class ImageReader {
       check(!(outcome instanceof Outcome.Forgotten), "a forgotten outcome");
       session.remember(sequence, outcome, bounds.sessionOutcomes());
     }
-    check(store.sessions().restore(session), "a client that stands twice, or too many outcomes");
+    check(store.sessions().restore(session), "a duplicate client ID, or too many outcomes");
   }
 
   private void readLease(ByteReader reader) throws MalformedException {
@@ -264,13 +264,13 @@ public final class ImageReader {
       check(last.compareTo(key) < 0, "keys of a lease that are not in order");
       last = key;
       check(store.table().isRestored(key), "a key of a lease that is not in the table");
-      check(store.table().restoreLease(key, id), "a key that hangs on two leases");
+      check(store.table().restoreLease(key, id), "a key attached to two leases");
     }
     check(store.table().refusal(id, List.of()) == null, "a lease with too many keys");
   }
 
   private void beginLease(long id, long ttlMs) throws MalformedException {
-    check(leasesLeft > 0, "an image with more leases than its head says");
+    check(leasesLeft > 0, "an image with more leases than its header declares");
     leasesLeft--;
     long highest = Math.max(appliedIndex, store.table().leases.lastId());
     check(lastLease < id && id <= highest, "leases that are not in order");
@@ -289,9 +289,12 @@ public final class ImageReader {
   }
 
   private void readEnd() throws MalformedException {
-    check(rowsLeft == 0, "an image with " + rowsLeft + " keys less than its head says");
-    check(sessionsLeft == 0, "an image with " + sessionsLeft + " clients less than its head says");
-    check(leasesLeft == 0, "an image with " + leasesLeft + " leases less than its head says");
+    check(rowsLeft == 0, "an image with " + rowsLeft + " fewer keys than its header declares");
+    check(
+        sessionsLeft == 0,
+        "an image with " + sessionsLeft + " fewer clients than its header declares");
+    check(
+        leasesLeft == 0, "an image with " + leasesLeft + " fewer leases than its header declares");
     if (atOnce) {
       store.table().restoreHashes(hashes);
       hashes = new long[0];
@@ -306,7 +309,7 @@ public final class ImageReader {
         store.stateHash() == stateHash,
         "an image whose content has state hash "
             + Long.toHexString(store.stateHash())
-            + ", while its head says "
+            + ", while its header declares "
             + Long.toHexString(stateHash));
   }
 

@@ -58,7 +58,7 @@ final class KeyIndex {
   void remove(byte[] key) {
     int at = count == 0 ? -1 : chunkOf(key);
     if (at < 0) {
-      throw new IllegalStateException("no key to take out of an empty index");
+      throw new IllegalStateException("no key to remove from an empty index");
     }
     Chunk chunk = writable(at);
     chunk.remove(key);
@@ -268,7 +268,7 @@ final class KeyIndex {
     void remove(byte[] key) {
       int at = search(key);
       if (at < 0) {
-        throw new IllegalStateException("no such key to take out");
+        throw new IllegalStateException("no such key to remove");
       }
       size--;
       System.arraycopy(keys, at + 1, keys, at, size - at);

@@ -61,7 +61,7 @@ final class Lease {
 
   void add(Bytes key) {
     if (!keys.add(key)) {
-      throw new IllegalStateException("a key that hangs on its lease twice");
+      throw new IllegalStateException("the key is already attached to this lease");
     }
     keysDigest += digest(key);
     keysBytes += KEY_BYTES + key.length();
@@ -69,7 +69,7 @@ final class Lease {
 
   void remove(Bytes key) {
     if (!keys.remove(key)) {
-      throw new IllegalStateException("a key that does not hang on its lease");
+      throw new IllegalStateException("the key is not attached to this lease");
     }
     keysDigest -= digest(key);
     keysBytes -= KEY_BYTES + key.length();

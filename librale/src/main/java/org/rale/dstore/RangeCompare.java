@@ -28,7 +28,7 @@ public record RangeCompare(
 
   public RangeCompare {
     if (target == Target.VALUE ? number != 0 : !value.isEmpty()) {
-      throw new IllegalArgumentException("no condition: " + target + " with number and value");
+      throw new IllegalArgumentException("invalid condition: " + target + " with number and value");
     }
   }
 

@@ -51,7 +51,7 @@ final class RowCursor {
 
   Row next() {
     if (next == rows.length) {
-      throw new NoSuchElementException("the last row was given");
+      throw new NoSuchElementException("no more rows");
     }
     Row row = rows[next++];
     if (Arrays.compareUnsigned(lastKey, row.key()) >= 0) {

@@ -10,7 +10,7 @@ record SessionBounds(int sessions, int sessionOutcomes, int outcomes) {
     // One client's outcomes must always fit, so that making room never drops those of the client in
     // use
     if (sessions < 1 || sessionOutcomes < 1 || outcomes < sessionOutcomes) {
-      throw new IllegalArgumentException("bounds that hold nothing");
+      throw new IllegalArgumentException("session bounds are too small");
     }
   }
 }

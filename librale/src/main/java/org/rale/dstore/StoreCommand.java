@@ -289,7 +289,7 @@ public sealed interface StoreCommand {
   record LeaseExpire(long lease) implements OfLeader {
     @Override
     public LeaseExpire withOrigin(Origin other) {
-      throw new IllegalStateException("no client ends a lease whose time is up");
+      throw new IllegalStateException("only the leader expires leases");
     }
   }
 }

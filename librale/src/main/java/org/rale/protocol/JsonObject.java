@@ -32,7 +32,7 @@ public record JsonObject(Map<String, Object> members) {
     if (value instanceof Map<?, ?> map) {
       return new JsonObject((Map<String, Object>) map);
     }
-    throw new MalformedException("an element that is no object");
+    throw new MalformedException("an element that is not an object");
   }
 
   public boolean has(String name) {
@@ -60,7 +60,7 @@ public record JsonObject(Map<String, Object> members) {
     List<String> texts = new ArrayList<>();
     for (Object element : list(name)) {
       if (!(element instanceof String text)) {
-        throw new MalformedException("a '" + name + "' that has more than strings");
+        throw new MalformedException("a '" + name + "' with an element that is not a string");
       }
       texts.add(text);
     }
@@ -104,7 +104,7 @@ public record JsonObject(Map<String, Object> members) {
     try {
       return Bytes.wrap(Base64.getDecoder().decode(text(base64)));
     } catch (IllegalArgumentException e) {
-      throw new MalformedException("a reply whose '" + base64 + "' is no base64");
+      throw new MalformedException("a reply whose '" + base64 + "' is not valid base64");
     }
   }
 

@@ -28,11 +28,11 @@ final class JsonTree {
   Map<String, Object> object(byte[] line) throws MalformedException {
     try (JsonParser parser = factory.createParser(line)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw new MalformedException("a reply that is no JSON object");
+        throw new MalformedException("a reply that is not a JSON object");
       }
       Map<String, Object> object = members(parser);
       if (parser.nextToken() != null) {
-        throw new MalformedException("more follows the JSON object");
+        throw new MalformedException("text after the JSON object");
       }
       return object;
     } catch (JsonProcessingException e) {

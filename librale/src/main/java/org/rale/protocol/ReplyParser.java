@@ -230,7 +230,7 @@ public final class ReplyParser {
     if (fields.has("servers")) {
       for (Object element : fields.list("servers")) {
         if (!(element instanceof String server)) {
-          throw new MalformedException("a reply whose 'servers' are no texts");
+          throw new MalformedException("a reply whose 'servers' are not strings");
         }
         servers.add(server);
       }

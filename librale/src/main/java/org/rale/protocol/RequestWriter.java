@@ -138,7 +138,7 @@ public final class RequestWriter {
   private static void rights(JsonLine line, List<AccessRight> rights) {
     AccessRight first = rights.get(0);
     if (!first.isOnPrefix()) {
-      throw new IllegalArgumentException("no request of a client: a right on " + first.range());
+      throw new IllegalArgumentException("not a client request: a right on " + first.range());
     }
     line.field("right", rights.size() > 1 ? "readwrite" : first.kind().name().toLowerCase(ROOT));
     line.shortField("prefix", first.prefix());
@@ -149,7 +149,7 @@ public final class RequestWriter {
     if (steps.size() != 1
         || !(steps.get(0) instanceof Step.Read read)
         || !request.txn().compares().isEmpty()) {
-      throw new IllegalArgumentException("no request of a client: " + request);
+      throw new IllegalArgumentException("not a client request: " + request);
     }
     line.shortField("start", read.range().from());
     Bytes end = read.range().end();
@@ -214,7 +214,7 @@ public final class RequestWriter {
     } else if (command instanceof StoreCommand.Compact) {
       return Verb.COMPACT;
     }
-    throw new IllegalArgumentException("no request of a client: " + command);
+    throw new IllegalArgumentException("not a client request: " + command);
   }
 
   private static void change(JsonLine line, StoreCommand command) {

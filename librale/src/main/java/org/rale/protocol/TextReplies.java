@@ -85,7 +85,7 @@ final class TextReplies {
     } else if (response instanceof Response.Stopping) {
       return "OK: stopping";
     }
-    throw new IllegalStateException("no words for " + response);
+    throw new IllegalStateException("no text reply for " + response);
   }
 
   private static String seconds(long ms) {

@@ -88,7 +88,7 @@ final class Ballot {
       return "did not answer";
     }
     return switch (denial) {
-      case NONE -> "said yes";
+      case NONE -> "granted its vote";
       case OLD_TERM -> "knows a later term";
       case VOTED_OTHER -> "voted for another node";
       case LOG_BEHIND -> "has entries that this node lacks";

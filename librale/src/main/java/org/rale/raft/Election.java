@@ -102,7 +102,7 @@ final class Election {
   private void logReason() {
     String silence = (long) core.timer.elapsed() * core.settings.tickMs() + " ms";
     String question =
-        "asking whether node " + core.self() + " would be elected in term " + (core.term() + 1);
+        "starting a pre-vote for node " + core.self() + " in term " + (core.term() + 1);
     if (!firstCampaign) {
       String lost = "not elected: " + ballot.describeRefusals(core.membership());
       if (loggedFailures.size() < MAX_LOGGED_FAILURES && loggedFailures.add(lost)) {
@@ -113,21 +113,23 @@ final class Election {
     loggedFailures.clear();
     int leader = core.leaderId();
     if (leader == Core.NOBODY) {
-      core.out.note(Event.Level.INFO, "no leader heard for " + silence + "; " + question);
+      core.out.note(Event.Level.INFO, "no contact with a leader for " + silence + "; " + question);
       return;
     }
     int longest = core.timer.longestSilence(leader, core.term(), core.now);
     String before =
         longest == LeaderSilenceHistory.UNKNOWN
             ? ""
-            : " (" + (long) longest * core.settings.tickMs() + " ms at most before)";
+            : " ("
+                + (long) longest * core.settings.tickMs()
+                + " ms was the longest silence before)";
     core.out.note(
         Event.Level.INFO,
         "node "
             + leader
             + ", leader of term "
             + core.term()
-            + ", not heard for "
+            + ", has been silent for "
             + silence
             + before
             + "; "

@@ -46,7 +46,7 @@ final class Following {
               + request.prevIndex()
               + " that no leader of term "
               + request.term()
-              + " can have: they are ignored");
+              + " can have: ignoring them");
       return;
     }
     long prev = request.prevIndex();
@@ -118,7 +118,7 @@ final class Following {
                 + entry.index()
                 + " to "
                 + core.log.lastIndex()
-                + ": they conflict with the leader's of term "
+                + ": they conflict with the log of the leader of term "
                 + entry.term());
         core.truncateFrom(entry.index());
       }
@@ -233,7 +233,7 @@ final class Following {
             + meta.term()
             + " that no leader of term "
             + core.term()
-            + " can have: it is ignored");
+            + " can have: ignoring it");
     return false;
   }
 

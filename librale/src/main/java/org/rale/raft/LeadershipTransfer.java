@@ -102,7 +102,7 @@ final class LeadershipTransfer {
   void unlinked(int peer) {
     steadySince.remove(peer);
     if (peer == target) {
-      end("the link to node " + target + " is gone");
+      end("the link to node " + target + " was lost");
     }
     if (peer == transferredFrom) {
       transferredFrom = Core.NOBODY;
@@ -233,7 +233,7 @@ final class LeadershipTransfer {
   }
 
   private void end(String why) {
-    core.out.note(Event.Level.WARNING, "leadership stays with this node: " + why);
+    core.out.note(Event.Level.WARNING, "leadership transfer failed: " + why);
     if (token == NOBODY_WAITS) {
       core.leaderChanges.failed(core.now);
     } else {

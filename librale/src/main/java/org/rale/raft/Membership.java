@@ -25,7 +25,7 @@ public record Membership(List<Member> members) {
     members = members.stream().sorted(Comparator.comparingInt(Member::id)).toList();
     for (int i = 1; i < members.size(); i++) {
       if (members.get(i - 1).id() == members.get(i).id()) {
-        throw new IllegalArgumentException("member " + members.get(i).id() + " stands twice");
+        throw new IllegalArgumentException("duplicate member " + members.get(i).id());
       }
     }
     if (members.size() > MAX_MEMBERS) {

@@ -40,7 +40,7 @@ final class MessageHandler {
               + message.term()
               + " while term "
               + core.term()
-              + " is current: its messages are ignored");
+              + " is current: ignoring its messages");
       return;
     }
     if (message instanceof Message.Paused paused) {
@@ -131,7 +131,7 @@ final class MessageHandler {
     } else if (message instanceof Message.SnapshotPiece piece) {
       following.onPiece(from, piece);
     } else {
-      throw new IllegalStateException("nobody handles " + message);
+      throw new IllegalStateException("unexpected " + message);
     }
   }
 
@@ -174,7 +174,7 @@ final class MessageHandler {
       leading.replication().peer(from).syncing(core.now);
     } else if (!(message instanceof Message.TimeoutNow)) {
       // A TimeoutNow counts only if it comes from the leader that this node follows.
-      throw new IllegalStateException("nobody handles " + message);
+      throw new IllegalStateException("unexpected " + message);
     }
   }
 }

@@ -309,7 +309,7 @@ public final class Raft {
         leading.transfers().transfer(transfer.token(), transfer.target());
       }
     } else {
-      throw new IllegalStateException("nobody handles " + input);
+      throw new IllegalStateException("unexpected " + input);
     }
   }
 
@@ -343,7 +343,7 @@ public final class Raft {
                 : "a majority no longer acknowledges entries";
         core.out.note(
             Event.Level.WARNING,
-            reason + ": node " + core.self() + " gives up leading term " + core.term());
+            reason + ": node " + core.self() + " is stepping down in term " + core.term());
         roles.follow(core.term(), Core.NOBODY);
       }
       return;

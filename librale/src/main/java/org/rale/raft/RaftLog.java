@@ -75,10 +75,10 @@ final class RaftLog {
 
   void append(Entry entry) {
     if (entry.index() != lastIndex() + 1) {
-      throw Invariant.broken("entry %s appended behind %s", entry.index(), lastIndex());
+      throw Invariant.broken("entry %s appended after %s", entry.index(), lastIndex());
     }
     if (entry.term() < lastTerm()) {
-      throw Invariant.broken("term %s behind term %s", entry.term(), lastTerm());
+      throw Invariant.broken("term %s after term %s", entry.term(), lastTerm());
     }
     entries.add(entry);
     bytes += entry.memoryBytes();

@@ -51,10 +51,10 @@ public record RaftSettings(
       throw new IllegalArgumentException("heartbeats must come more often than timeouts");
     }
     if (electionTicksMax <= electionTicksMin) {
-      throw new IllegalArgumentException("the election timeout needs room to be random in");
+      throw new IllegalArgumentException("the maximum election timeout must exceed the minimum");
     }
     if (steadyTicks <= electionTicksMin) {
-      throw new IllegalArgumentException("nothing is steady within one timeout");
+      throw new IllegalArgumentException("the steady period is too short for the election timeout");
     }
     if (maxAppendBytes < 1 || maxInFlight < 1 || maxUncommittedBytes < 1 || trailingBytes < 0) {
       throw new IllegalArgumentException("bounds must be positive");

@@ -371,7 +371,7 @@ final class Replication {
   Progress peer(int id) {
     Progress peer = peers.get(id);
     if (peer == null) {
-      throw new IllegalArgumentException("node " + id + " is no peer");
+      throw new IllegalArgumentException("node " + id + " is not a peer");
     }
     return peer;
   }

@@ -50,7 +50,7 @@ final class RoleChanges {
     if (leading != null) {
       leading.settle();
       if (!core.mayLead()) {
-        core.out.note(Event.Level.INFO, "this node is no longer a voter, and steps down");
+        core.out.note(Event.Level.INFO, "this node is no longer a voter: stepping down");
         follow(core.term(), Core.NOBODY);
       }
     }

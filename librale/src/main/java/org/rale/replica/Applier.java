@@ -107,7 +107,7 @@ final class Applier {
 
   private static IllegalStateException notACommand(Entry entry, MalformedException cause) {
     return new IllegalStateException(
-        "entry " + entry.index() + " is no command: " + cause.getMessage(), cause);
+        "entry " + entry.index() + " is not a valid command: " + cause.getMessage(), cause);
   }
 
   /** How many bytes of entries this turn may still apply. */

@@ -27,7 +27,12 @@ public record FairnessLimits(int light, int together, int memoryMs) {
   public FairnessLimits {
     if (light < 1 || light > 1_000_000 || together < 1 || memoryMs < 0) {
       throw new IllegalArgumentException(
-          light + " is little, " + together + " together, " + memoryMs + " ms");
+          light
+              + " for a light connection, "
+              + together
+              + " for all heavy ones, "
+              + memoryMs
+              + " ms");
     }
   }
 

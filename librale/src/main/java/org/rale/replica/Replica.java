@@ -285,7 +285,9 @@ public final class Replica {
 
   private void diskDone(long sequence) {
     if (context.disk.lack().isPresent()) {
-      context.note(Event.Level.INFO, "writing works again: node " + context.nodeId() + " resumes");
+      context.note(
+          Event.Level.INFO,
+          "cluster.db is writable again: node " + context.nodeId() + " is resuming");
     }
     context.disk.done(sequence);
   }

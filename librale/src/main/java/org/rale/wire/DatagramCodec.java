@@ -65,7 +65,7 @@ public final class DatagramCodec {
     int end = length - Frame.CHECKSUM_BYTES;
     ByteReader in = new ByteReader(array, offset, end);
     if (!in.raw(MAGIC.length()).equals(MAGIC)) {
-      throw new MalformedException("a datagram that begins with other bytes than RALE's");
+      throw new MalformedException("a datagram without RALE's signature");
     }
     int stored = new ByteReader(array, offset + end, Frame.CHECKSUM_BYTES).i32();
     if (stored != Frame.checksum(array, offset, end)) {

@@ -131,7 +131,7 @@ public final class EntryCodec {
       Member member = readMember(in);
       // Members are ordered by id, so that a membership has only one encoding.
       if (member.id() <= before) {
-        throw new MalformedException("member " + member.id() + " behind member " + before);
+        throw new MalformedException("member " + member.id() + " after member " + before);
       }
       before = member.id();
       members.add(member);
@@ -161,7 +161,7 @@ public final class EntryCodec {
   }
 
   public static SnapshotMeta readSnapshotMeta(ByteReader in) throws MalformedException {
-    checkVersion(in, "the place of a snapshot");
+    checkVersion(in, "a snapshot position");
     return new SnapshotMeta(in.position(), in.position(), readMembership(in));
   }
 

@@ -120,7 +120,7 @@ final class MessageCodec {
     } else if (message instanceof TimeoutNow) {
       begin(out, TIMEOUT_NOW, message);
     } else {
-      throw new IllegalArgumentException("no bytes for " + message);
+      throw new IllegalArgumentException("no encoding for " + message);
     }
   }
 
@@ -201,7 +201,7 @@ final class MessageCodec {
                 + entry.term()
                 + " as number "
                 + (i + 1)
-                + " behind entry "
+                + " after entry "
                 + prevIndex
                 + " of term "
                 + prevTerm

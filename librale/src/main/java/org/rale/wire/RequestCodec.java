@@ -58,7 +58,7 @@ final class RequestCodec {
     } else if (request instanceof Request.Stop) {
       out.u8(STOP);
     } else {
-      throw new IllegalStateException(request + " is for the node that was asked alone");
+      throw new IllegalStateException(request + " cannot be forwarded");
     }
   }
 
@@ -95,7 +95,7 @@ final class RequestCodec {
   private static StoreCommand command(ByteReader in) throws MalformedException {
     StoreCommand command = StoreCodec.decode(in.bytes(EntryCodec.MAX_COMMAND_BYTES));
     if (command instanceof StoreCommand.OfLeader) {
-      throw new MalformedException("a request with a command that leaders alone propose");
+      throw new MalformedException("a request with a command that only a leader may propose");
     }
     return command;
   }

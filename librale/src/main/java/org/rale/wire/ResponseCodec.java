@@ -123,7 +123,7 @@ final class ResponseCodec {
     } else if (response instanceof Response.Pong || response instanceof Response.Stopping) {
       out.u8(response instanceof Response.Pong ? PONG : STOPPING);
     } else {
-      throw new IllegalStateException(response + " is given by the node that was asked alone");
+      throw new IllegalStateException(response + " cannot be forwarded");
     }
   }
 

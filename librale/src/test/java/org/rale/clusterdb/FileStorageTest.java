@@ -82,7 +82,7 @@ final class FileStorageTest {
     "Input/output error,",
     "Read-only file system,"
   })
-  void whatTheSystemLacksIsToldByItsWords(String words, Lack lack) {
+  void shortagesAreRecognizedByTheSystemMessage(String words, Lack lack) {
     assertThat(Lack.toldBy("could not create file \"x\": " + words))
         .isEqualTo(Optional.ofNullable(lack));
   }
@@ -111,7 +111,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void directoryAndFilesAreTheOwnersAlone() throws Exception {
+  void directoryAndFilesArePrivate() throws Exception {
     Path directory = temp.resolve("data");
     try (FileStorage storage = FileStorage.open(directory)) {
       open(storage, List.of(Samples.join()));
@@ -234,7 +234,7 @@ final class FileStorageTest {
     assertThatThrownBy(() -> FileStorage.open(plain))
         .isInstanceOf(IOException.class)
         .hasMessage(
-            "could not create directory \"" + plain + "\": It exists, and is something else");
+            "could not create directory \"" + plain + "\": It exists, but has the wrong file type");
     try (FileStorage storage = FileStorage.open(temp.resolve("data"))) {
       Path missing = temp.resolve("data/nothing");
       assertThatThrownBy(() -> storage.open("nothing", false))
@@ -261,7 +261,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void whatANodeMayNotWriteIsNoFreshNode() throws Exception {
+  void unwritableStorageIsNotTakenForANewNode() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       open(storage, List.of(Samples.join()));
     }

@@ -49,20 +49,20 @@ class LogTailTest {
   }
 
   @Test
-  void S_05_whatNoNodeWritesIsRefused() throws Exception {
+  void S_05_inconsistentLogsAreRefused() throws Exception {
     LogTail tail = tail(true);
     tail.commit(8);
     assertThatThrownBy(() -> tail.cutFrom(8))
         .isInstanceOf(MalformedException.class)
         .hasMessage("entry 8 again, though all up to 8 are committed");
     assertThatThrownBy(() -> tail.commit(13)).hasMessageContaining("committed up to 13");
-    assertThatThrownBy(() -> tail.append(Samples.entry(14, 2))).hasMessageContaining("behind");
+    assertThatThrownBy(() -> tail.append(Samples.entry(14, 2))).hasMessageContaining("after");
     assertThatThrownBy(() -> tail.append(Samples.entry(13, 1))).hasMessageContaining("of term 1");
     tail.cutFrom(9);
     assertThat(tail.last()).isEqualTo(8);
     assertThatThrownBy(() -> tail.append(Samples.entry(9, 1)))
         .as("also where all before it has gone from memory")
-        .hasMessageContaining("behind term 2");
+        .hasMessageContaining("after term 2");
     tail.commit(5);
     assertThat(tail.committed()).as("late news").isEqualTo(8);
   }

@@ -179,11 +179,11 @@ final class NewClusterTest {
   }
 
   @Test
-  void whatIsNoNodeOfAClusterIsRefused() throws Exception {
+  void aFileWithoutAClusterIsRefused() throws Exception {
     VirtualStorage empty = new VirtualStorage(new Random(1));
     assertRefused(Kind.REFUSED, () -> force(empty), "there is no file");
     ClusterDb.open(empty, NODE, new Random(2)).db().close();
-    assertRefused(Kind.REFUSED, () -> force(empty), "is of no cluster");
+    assertRefused(Kind.REFUSED, () -> force(empty), "belongs to no cluster");
     assertRefused(
         Kind.FOREIGN,
         () -> NewCluster.ofLostMajority(storage, 8, Opening.WHOLE),
@@ -235,12 +235,12 @@ final class NewClusterTest {
     Path backup = backup("b");
     Contents old = open(storage);
     assertRefused(
-        Kind.REFUSED, () -> NewCluster.ofBackup(storage, backup), "there is a file \"virtual/");
+        Kind.REFUSED, () -> NewCluster.ofBackup(storage, backup), "cluster.db\" already exists");
     assertThat(open(storage)).isEqualTo(old);
   }
 
   @Test
-  void whatIsNoBackupIsNotRestored() throws Exception {
+  void onlyBackupsAreRestored() throws Exception {
     VirtualStorage empty = new VirtualStorage(new Random(1));
     Path file = Files.write(temp.resolve("c"), storage.bytes(Layout.FILE));
     assertRefused(

@@ -217,7 +217,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_17_aValueThatLooksLikeAFrameOfALaterBatchIsNone() throws Exception {
+  void S_17_aValueIsNotMistakenForAFrame() throws Exception {
     Image image = imageOf(LOG);
     byte[] frames = Arrays.copyOfRange(image.bytes, Layout.HEADER_BYTES, image.end);
     for (int pad = 0; pad < 8; pad++) {
@@ -241,7 +241,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void aGoodFrameOfAnotherBatchAndAnEndMarkOfAnotherOneAreToldAsSuch() throws Exception {
+  void framesAndEndMarksOfOtherBatchesAreReported() throws Exception {
     byte[] image = imageOf(LOG).bytes;
     byte[] script = FileScript.of(image);
     ByteWriter gap = new ByteWriter().raw(script, 0, 48);
@@ -251,11 +251,11 @@ final class RecoveryTest {
     ByteWriter end = new ByteWriter().raw(script, 0, 48).u8(6).u16(16).i32(5).i64(0).i32(0);
     assertThat(refusal(FileScript.image(end.toBytes().toByteArray())).detail())
         .startsWith(
-            "A frame of batch 1 was expected: the end mark is not that of the frames before it.");
+            "A frame of batch 1 was expected: the end mark does not match the preceding frames.");
   }
 
   @Test
-  void S_05_anEndMarkThatIsNotThatOfItsBatchIsATornTailInWhateverItDiffers() throws Exception {
+  void S_05_anyMismatchedEndMarkIsATornTail() throws Exception {
     Image image = imageOf(LOG);
     byte[] script = FileScript.of(Arrays.copyOf(image.bytes, image.end));
     for (int count : new int[] {0, 5}) {

@@ -28,7 +28,7 @@ final class HistoryTest {
   }
 
   @Test
-  void tellsWhatCameLaterUnderThePrefixInOrder() {
+  void returnsLaterChangesUnderThePrefixInOrder() {
     History history = new History(BYTES);
     history.put(row("a1", 3), null);
     history.put(row("b1", 4), null);
@@ -45,7 +45,7 @@ final class HistoryTest {
   }
 
   @Test
-  void whatDoesNotMatchMovesOnAsWell() {
+  void theRevisionAdvancesWithoutAMatch() {
     History history = new History(BYTES);
     history.put(row("a", 3), null);
     assertThat(after(history, 0, "b")).isEqualTo(new Changes(List.of(), 1_000, true));
@@ -168,7 +168,7 @@ final class HistoryTest {
   }
 
   @Test
-  void aLoadedTableRemembersWhatComesBehindItsImage() throws Exception {
+  void aLoadedTableRemembersChangesAfterItsImage() throws Exception {
     DStore store = new DStore();
     store.apply(1, put("a"));
     store.apply(2, put("b"));

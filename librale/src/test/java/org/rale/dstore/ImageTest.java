@@ -50,7 +50,7 @@ final class ImageTest {
   }
 
   @Test
-  void aLoadedStoreGoesOnLikeTheOneItWasTakenOf() throws Exception {
+  void aLoadedStoreBehavesLikeTheOriginal() throws Exception {
     DStore loaded = Images.load(pieces, BOUNDS);
     DStore other = Images.load(Images.pieces(store.freeze(), 1 << 20), BOUNDS);
     RandomCommands commands = new RandomCommands(new Random(4), 60, 8);
@@ -124,7 +124,7 @@ final class ImageTest {
   }
 
   @Test
-  void piecesAreAsLargeAsWishedUnlessOneItemIsLarger() throws Exception {
+  void piecesHaveTheRequestedSizeUnlessOneItemIsLarger() throws Exception {
     DStore large = new DStore();
     for (int i = 1; i <= 200; i++) {
       large.apply(i, put("key" + i, i % 50 == 0 ? 5_000 : 80));
@@ -232,7 +232,7 @@ final class ImageTest {
   }
 
   @Test
-  void aNewerFormatIsRefusedWithWordsThatSaySo() {
+  void aNewerFormatIsReportedAsSuch() {
     byte[] newer = pieces.get(0).toByteArray();
     newer[0] = 6;
     assertThatThrownBy(() -> ImageReader.incremental().add(Bytes.wrap(newer)))
@@ -243,7 +243,7 @@ final class ImageTest {
   }
 
   @Test
-  void aLoaderIsOfNoUseAfterAFailureOrTheEnd() throws Exception {
+  void aReaderIsUnusableAfterAFailureOrTheEnd() throws Exception {
     ImageReader failed = new ImageReader(BOUNDS, false);
     assertThatThrownBy(() -> failed.add(pieces.get(1))).isInstanceOf(MalformedException.class);
     assertThatThrownBy(() -> failed.add(pieces.get(0))).isInstanceOf(MalformedException.class);

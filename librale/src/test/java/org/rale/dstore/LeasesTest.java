@@ -67,7 +67,7 @@ final class LeasesTest {
   }
 
   @Test
-  void theLastWriteSaysOnWhichLeaseAKeyHangs() throws Exception {
+  void theLastWriteDeterminesTheLease() throws Exception {
     grant(1);
     grant(2);
     put(3, A, 1);
@@ -83,7 +83,7 @@ final class LeasesTest {
   }
 
   @Test
-  void aDeletedKeyHangsOnNothing() throws Exception {
+  void aDeletedKeyIsDetached() throws Exception {
     grant(1);
     put(2, A, 1);
     apply(3, new StoreCommand.Delete(Origin.NONE, A));
@@ -94,7 +94,7 @@ final class LeasesTest {
   }
 
   @Test
-  void whatNamesNoLeaseChangesNothing() throws Exception {
+  void anUnknownLeaseChangesNothing() throws Exception {
     put(1, A, 0);
     assertThat(put(2, A, 7)).isEqualTo(new Outcome.LeaseMissing(7));
     assertThat(apply(3, new StoreCommand.CompareAndSet(Origin.NONE, A, 1, B, 7)))
@@ -196,7 +196,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_17_keysOfLeasesMustBeInTheTableAndHangOnOneLease() throws Exception {
+  void S_17_leasedKeysMustExistAndHaveOneLease() throws Exception {
     put(1, A, 0);
     grant(2);
     grant(3);
@@ -209,7 +209,7 @@ final class LeasesTest {
     ByteWriter two = new ByteWriter().u8(2).u8(5).i32(at);
     two.i64(2).i64(5_000).i32(1).u16(1).raw(A).i64(3).i64(5_000).i32(1).u16(1).raw(A);
     assertThatThrownBy(() -> load(pieces, at, two.toBytes()))
-        .hasMessage("a key that hangs on two leases");
+        .hasMessage("a key attached to two leases");
     ByteWriter many = new ByteWriter().u8(2).u8(5).i32(at).i64(2).i64(5_000).i32(1 << 30);
     assertThatThrownBy(() -> load(pieces, at, many.toBytes()))
         .isInstanceOf(MalformedException.class);

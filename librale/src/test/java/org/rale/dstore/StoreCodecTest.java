@@ -234,7 +234,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  void aNewerFormatIsRefusedWithWordsThatSaySo() {
+  void aNewerFormatIsReportedAsSuch() {
     byte[] command = StoreCodec.encode(COMMANDS.get(0)).toByteArray();
     command[0] = 6;
     assertThatThrownBy(() -> StoreCodec.decode(Bytes.wrap(command)))

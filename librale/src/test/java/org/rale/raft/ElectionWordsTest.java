@@ -32,12 +32,12 @@ class ElectionWordsTest {
   }
 
   @Test
-  void whoWasSilentHowLongWhoAskedAndWhoAnswered() {
+  void anElectionLogsItsCauseAndVoters() {
     Node node = silenced();
     assertThat(read(node))
         .containsExactly(
-            "node 1, leader of term 4, not heard for 100 ms (30 ms at most before); asking whether"
-                + " node 2 would be elected in term 5");
+            "node 1, leader of term 4, has been silent for 100 ms (30 ms was the longest silence"
+                + " before); starting a pre-vote for node 2 in term 5");
     node.receive(3, new Message.PreVoteResponse(4, 5, Denial.NONE));
     node.sync();
     node.receive(3, new Message.VoteResponse(5, Denial.NONE, 0));
@@ -48,14 +48,14 @@ class ElectionWordsTest {
   }
 
   @Test
-  void whyNobodyWasElectedIsSaidOnce() {
+  void aFailedElectionIsLoggedOnce() {
     Node node = silenced();
     read(node);
     node.receive(3, new Message.PreVoteResponse(4, 5, Denial.LEADER_HEARD));
     node.ticks(TIMEOUT);
     String why =
-        "not elected: node 1 did not answer, node 3 hears a leader; asking whether node 2 would be"
-            + " elected in term 5";
+        "not elected: node 1 did not answer, node 3 hears a leader; starting a pre-vote for node 2"
+            + " in term 5";
     assertThat(read(node)).containsExactly(why);
     node.receive(3, new Message.PreVoteResponse(4, 5, Denial.LEADER_HEARD));
     node.ticks(TIMEOUT);
@@ -66,7 +66,7 @@ class ElectionWordsTest {
   }
 
   @Test
-  void theVoterSaysForWhom() {
+  void aVoterLogsItsVote() {
     Node node = node(3, 1, 2, 3).term(4).following(1);
     read(node);
     node.ticks(TIMEOUT - 1);

@@ -152,7 +152,7 @@ final class BackupsTest {
   }
 
   @Test
-  void S_16_whatNobodyFetchesIsDroppedAndEachPieceAskedForKeepsIt() {
+  void S_16_onlyIdleBackupsAreDropped() {
     HandDriven node = leader();
     BackupBegun kept = begin(node);
     BackupBegun idle = begin(node);
@@ -218,7 +218,7 @@ final class BackupsTest {
   }
 
   @Test
-  void aFollowerGivesItsOwn() {
+  void aFollowerBacksUpItsOwnTable() {
     HandDriven node = HandDriven.inCluster().following();
     long token = node.submit(new Request.Backup(false));
     List<Message.ReadIndexRequest> asked = node.messages(2, Message.ReadIndexRequest.class);

@@ -59,20 +59,20 @@ final class FullDiskTest {
   }
 
   @Test
-  void aRewriteThatWasGivenUpIsTriedAgainAfterRestsThatGrow() {
+  void anAbandonedRewriteIsRetriedWithBackoff() {
     List<Long> ordered = new ArrayList<>();
     int writes = writeUntil(ordered, 20);
     assertThat(ordered).hasSize(1);
 
     node.turn(new ReplicaInput.NoRoom(ordered.get(0), Lack.SPACE, "after 7 bytes"));
     assertThat(warnings()).hasSize(1);
-    assertThat(warnings().get(0)).contains("after 7 bytes").contains("tried again in 10 s");
+    assertThat(warnings().get(0)).contains("after 7 bytes").contains("Retrying in 10 s");
     assertThat(tick(9)).isEmpty();
     List<Long> second = tick(2);
     assertThat(second).as("no write is needed: the old log counts still").hasSize(1);
 
     node.turn(new ReplicaInput.NoRoom(second.get(0), Lack.SPACE, "again"));
-    assertThat(warnings().get(1)).contains("tried again in 20 s");
+    assertThat(warnings().get(1)).contains("Retrying in 20 s");
     assertThat(tick(19)).isEmpty();
     List<Long> third = tick(2);
     assertThat(third).hasSize(1);
@@ -84,7 +84,7 @@ final class FullDiskTest {
   }
 
   @Test
-  void whatElseIsMissingIsToldWithWhatToDo() {
+  void otherShortagesAreReportedWithAHint() {
     List<Long> ordered = new ArrayList<>();
     writeUntil(ordered, 20);
     node.turn(new ReplicaInput.NoRoom(ordered.get(0), Lack.FILES, "after 0 bytes"));
@@ -92,12 +92,12 @@ final class FullDiskTest {
         .extracting(Event::text)
         .last(STRING)
         .startsWith("too many files are open: cluster.db can't be rewritten")
-        .endsWith("tried again in 10 s; " + Lack.FILES.remedy());
+        .endsWith("Retrying in 10 s; " + Lack.FILES.remedy());
     assertThat(tick(11)).hasSize(1);
   }
 
   @Test
-  void whoCantBeServedIsToldThatTheDiskIsFull() {
+  void refusedClientsAreToldThatTheDiskIsFull() {
     HandDriven alone = HandDriven.inCluster(new Membership(List.of(HandDriven.member(1))));
     alone.turn(new ReplicaInput.DiskFull(Lack.SPACE, "no room"));
     long token = alone.put("k", "v", Origin.NONE);

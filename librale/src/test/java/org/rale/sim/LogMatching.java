@@ -28,7 +28,7 @@ final class LogMatching {
                 + life.id()
                 + " has "
                 + entry
-                + " behind term "
+                + " after term "
                 + now.termBefore()
                 + ", another node had "
                 + first);

@@ -149,7 +149,7 @@ final class EntryCodecTest {
     twice[4] = 2;
     assertThatThrownBy(() -> whole(Bytes.wrap(twice), EntryCodec::readMembership))
         .isInstanceOf(MalformedException.class)
-        .hasMessage("member 1 behind member 1");
+        .hasMessage("member 1 after member 1");
   }
 
   @Test

@@ -156,7 +156,7 @@ class BackupIT {
       other.kill9();
       other.launch("--restore", backup.toString());
       assertThat(other.exitCode()).isEqualTo(2);
-      assertThat(other.log()).contains("there is a file \"" + other.clusterDb() + "\" already");
+      assertThat(other.log()).contains("file \"" + other.clusterDb() + "\" already exists");
       other.start();
 
       node.kill9();

@@ -72,7 +72,7 @@ class FoundingIT {
   }
 
   @Test
-  void S_06_aFounderWhoseDiskWasEmptiedFoundsNoSecondCluster() throws Exception {
+  void S_06_aWipedFounderDoesNotCreateASecondCluster() throws Exception {
     try (Cluster cluster = withMembers(home)) {
       cluster.whole();
       String id = cluster.leader().status().get("cluster_id");
@@ -83,7 +83,7 @@ class FoundingIT {
       founder.start();
       Until.holds(
           "it says so",
-          () -> founder.log().contains("it does not found a second one. REMOVE 1 there"));
+          () -> founder.log().contains("refusing to create a second cluster. REMOVE 1 there"));
       assertThat(founder.says("cluster_size", "0")).isTrue();
       assertThat(founder.says("voted_for", "-1")).isTrue();
       assertThat(cluster.node(2).ask("PUT k w")).isEqualTo("OK: w");

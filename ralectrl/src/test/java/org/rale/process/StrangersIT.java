@@ -79,7 +79,7 @@ class StrangersIT {
   }
 
   @Test
-  void S_16_usersGetInAndStayInWhileStrangersTakeAllPlaces() throws Exception {
+  void S_16_usersAreServedWhileAnonymousClientsTakeAllSlots() throws Exception {
     Client text = connect(node.dstorePort);
     Client http = connect(node.httpPort);
     assertThat(text.ask("AUTH bob b1")).startsWith("OK");
@@ -96,13 +96,13 @@ class StrangersIT {
     assertThat(head(http, "/metrics", LOGIN)).contains("200");
     assertThat(connect(node.dstorePort).ask("AUTH bob b1")).startsWith("OK");
     assertThat(head(connect(node.httpPort), "/metrics", LOGIN)).contains("200");
-    String closed = "a connection from 127.0.0.1 is closed: all connection slots are taken";
+    String closed = "closed a connection from 127.0.0.1: all connection slots are taken";
     Until.holds("the log tells of it", () -> node.log().contains(closed));
     assertThat(node.log()).containsOnlyOnce(closed);
   }
 
   @Test
-  void aClientOfEtcdIsNoStrangerOnceItsPasswordWasRight() throws Exception {
+  void anEtcdClientIsNotAnonymousAfterLoggingIn() throws Exception {
     String body = "{\"name\":\"bob\",\"password\":\"b1\"}";
     Client json = connect(node.httpPort);
     json.sendRaw(

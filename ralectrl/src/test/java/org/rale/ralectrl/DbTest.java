@@ -168,7 +168,7 @@ class DbTest {
     return Stream.of(
         Arguments.of("snapshot", SampleFiles.damagedSnapshot(whole), "the file was durable before"),
         Arguments.of(
-            "contradiction", SampleFiles.contradiction(whole), "holds entry 90 behind entry 8."),
+            "contradiction", SampleFiles.contradiction(whole), "holds entry 90 after entry 8."),
         Arguments.of(
             "command",
             SampleFiles.unknownCommand(),

@@ -102,7 +102,7 @@ final class Daemon {
         return failed(ExitCode.FAILED, problem, err);
       }
       // It is only for the convenience of scripts, and the cluster may need this node.
-      log.warn("{}; raled runs without it", problem);
+      log.warn("{}; continuing without it", problem);
     }
     try {
       Signals.install(actions(pidFile.toAbsolutePath().resolve("..").normalize()));

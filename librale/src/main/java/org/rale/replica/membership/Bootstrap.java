@@ -222,8 +222,8 @@ public final class Bootstrap {
           Event.Level.ERROR,
           "node "
               + other
-              + " is in a cluster already, and this node's cluster.db is new: it does"
-              + " not found a second one. REMOVE "
+              + " already belongs to a cluster, and this node's cluster.db is new: refusing to"
+              + " create a second cluster. REMOVE "
               + context.nodeId()
               + " there and ADD it again");
     }
@@ -320,7 +320,7 @@ public final class Bootstrap {
         Event.Level.INFO,
         String.format(
             java.util.Locale.ROOT,
-            "founding cluster %016x of %d nodes",
+            "creating cluster %016x with %d nodes",
             clusterId,
             membership.size()));
   }
@@ -335,7 +335,10 @@ public final class Bootstrap {
     context.note(
         Event.Level.INFO,
         String.format(
-            java.util.Locale.ROOT, "node %d adds this node to cluster %016x", leader, clusterId));
+            java.util.Locale.ROOT,
+            "node %d is adding this node to cluster %016x",
+            leader,
+            clusterId));
   }
 
   private List<Member> config() {

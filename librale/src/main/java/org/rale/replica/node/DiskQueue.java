@@ -61,7 +61,7 @@ public final class DiskQueue {
   /** The compaction with this number was given up, so nothing follows it. */
   public void drop(long number) {
     if (consequences.remove(number) == null) {
-      throw new IllegalStateException("the disk gave up task " + number + ", which nobody ordered");
+      throw new IllegalStateException("the disk abandoned unknown task " + number);
     }
   }
 
@@ -81,7 +81,7 @@ public final class DiskQueue {
     lack = null;
     Runnable consequence = consequences.remove(number);
     if (consequence == null) {
-      throw new IllegalStateException("the disk did task " + number + ", which nobody ordered");
+      throw new IllegalStateException("the disk completed unknown task " + number);
     }
     consequence.run();
     List<Runnable> others = waiting.remove(number);

@@ -275,7 +275,7 @@ public final class Operation {
    */
   public void waitAgain(boolean maybeAppended) {
     if (isDone()) {
-      throw new IllegalStateException("request " + id + " was answered, and is to be tried again");
+      throw new IllegalStateException("request " + id + " is retried after its reply");
     }
     enterPhase(Phase.WAITING);
     lastUncertain = maybeAppended;

@@ -211,7 +211,7 @@ public final class PendingReads {
     if (request instanceof Request.BackupPiece piece) {
       return backups.piece(piece);
     }
-    throw new IllegalStateException("no read: " + request);
+    throw new IllegalStateException("not a read: " + request);
   }
 
   /** The answer to a GET from what this node has applied. */

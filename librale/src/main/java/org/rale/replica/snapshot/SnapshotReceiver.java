@@ -81,7 +81,7 @@ final class SnapshotReceiver {
     hash.update(content, 0, content.length);
     if (hash.getValue() != piece.hash()) {
       throw new MalformedException(
-          "piece " + next + " of the snapshot at index " + meta.index() + " has another hash");
+          "piece " + next + " of the snapshot at index " + meta.index() + " has a different hash");
     }
     loader.add(piece.data());
     next++;

@@ -98,7 +98,7 @@ public final class Snapshots {
     } else if (effect instanceof Effect.Install install) {
       install(install);
     } else {
-      throw new IllegalStateException("nobody handles " + effect);
+      throw new IllegalStateException("unexpected " + effect);
     }
   }
 
@@ -330,7 +330,8 @@ public final class Snapshots {
     SnapshotReceiver done = receiver;
     DStore store = done == null ? null : done.table();
     if (done == null || store == null || !done.meta().equals(effect.meta())) {
-      throw new IllegalStateException("to install a snapshot that is not here: " + effect.meta());
+      throw new IllegalStateException(
+          "cannot install a snapshot that was not received: " + effect.meta());
     }
     FrozenStore frozen = store.freeze(formats.storesHistory());
     context.disk.order(
@@ -356,7 +357,7 @@ public final class Snapshots {
         lack.fault()
             + ": cluster.db can't be rewritten, and keeps growing ("
             + why
-            + "). It is tried again in "
+            + "). Retrying in "
             + restTicks * context.config.tickMs() / 1_000
             + " s; "
             + lack.remedy());

@@ -1,6 +1,7 @@
 package org.rale.ralectrl.backup;
 
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -208,7 +209,7 @@ public final class Download {
         ErrorCode.INTERNAL,
         message,
         List.of(),
-        message.contains("It exists")
+        e instanceof FileAlreadyExistsException
             ? "Specify another file, or use --force to overwrite it."
             : null);
   }

@@ -111,7 +111,7 @@ final class Tokens {
       mac.init(new SecretKeySpec(key, "HmacSHA256"));
       return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("each JDK has this function", e);
+      throw new IllegalStateException("every JDK provides this algorithm", e);
     }
   }
 }

@@ -130,7 +130,7 @@ public final class Renewal implements AutoCloseable {
     try {
       certificate = new PemFile(file, Authority.text(file)).certificates().get(0);
     } catch (IOException | BadValueException e) {
-      log.debug("{} is not renewed", file, e);
+      log.debug("not renewing {}", file, e);
       return;
     }
     Instant begin = certificate.getNotBefore().toInstant();

@@ -45,7 +45,7 @@ public final class FatalErrors {
     // Netty wraps the errors of TLS.
     Throwable origin = cause instanceof DecoderException ? cause.getCause() : cause;
     if (!(origin instanceof IOException)) {
-      log.error("{}: unexpected failure, the connection is closed", ctx.channel(), cause);
+      log.error("{}: closing the connection after an unexpected failure", ctx.channel(), cause);
     }
     ctx.close();
   }

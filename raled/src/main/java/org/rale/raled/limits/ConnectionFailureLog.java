@@ -42,7 +42,7 @@ public final class ConnectionFailureLog {
   public void closing(Channel connection, String reason, String hint) {
     SocketAddress from = connection.remoteAddress();
     if (from != null) {
-      warn(from, "a connection from " + host(from) + " is closed: " + reason + "; " + hint);
+      warn(from, "closed a connection from " + host(from) + ": " + reason + "; " + hint);
     }
   }
 

@@ -85,7 +85,7 @@ final class InboundHandshake extends LinkHandshake {
     peers.counters.count(Drop.REFUSED_HANDSHAKE);
     log.atLevel(peers.logLimiter.levelOfRefusal(sender.nodeId(), refused.reason(), peers.nanos()))
         .log(
-            "a link of node {} at {} is refused: {}",
+            "refused a link from node {} at {}: {}",
             sender.nodeId(),
             channel.remoteAddress(),
             refused.reason());

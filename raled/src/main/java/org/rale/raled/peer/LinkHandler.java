@@ -355,7 +355,7 @@ final class LinkHandler extends ChannelDuplexHandler {
   }
 
   private void close(String reason) {
-    log.debug("link {} is closed: {}", channel(), reason);
+    log.debug("link {} was closed: {}", channel(), reason);
     ended(reason);
     context().close();
   }

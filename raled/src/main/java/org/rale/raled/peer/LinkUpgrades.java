@@ -58,7 +58,7 @@ final class LinkUpgrades {
       for (Link link : peer.links()) {
         Optional<String> missing = layers.missingOfNode(link.channel);
         if (missing.isPresent() && !peers.isClosed()) {
-          log.warn("link to node {} is closed: {}", peer.nodeId, missing.get());
+          log.warn("link to node {} was closed: {}", peer.nodeId, missing.get());
           link.close();
           peers.loop.schedule(this::closeUnprotected, CLOSE_NEXT_MS);
           return;

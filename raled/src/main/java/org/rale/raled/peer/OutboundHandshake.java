@@ -89,7 +89,7 @@ final class OutboundHandshake extends LinkHandshake {
       return;
     }
     dialer.toggleLayers();
-    log.debug("link to node {} is refused: {}", nodeId, refused.reason());
+    log.debug("link to node {} was refused: {}", nodeId, refused.reason());
     dialer.attemptFailed(true);
     peers.events().linkRefused(nodeId, refused);
   }
@@ -100,7 +100,7 @@ final class OutboundHandshake extends LinkHandshake {
       return;
     }
     if (peers.layers.allowsPlain() && dialer.leaveOut(layer)) {
-      log.debug("node {} is dialled without {} next: {}", nodeId, layer, reason);
+      log.debug("will retry node {} without {}: {}", nodeId, layer, reason);
       dialer.attemptFailed(false);
     } else {
       refused(links.admission.incompatible(reason));

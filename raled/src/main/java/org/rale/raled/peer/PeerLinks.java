@@ -103,7 +103,7 @@ final class PeerLinks implements Dialer.Environment {
     Optional<Refused> refused = Admission.judge(peers.view(), link.peer);
     if (refused.isPresent()) {
       peers.counters.count(Drop.REFUSED_HANDSHAKE);
-      log.warn("link to node {} is closed: {}", link.peer.nodeId(), refused.get().reason());
+      log.warn("link to node {} was closed: {}", link.peer.nodeId(), refused.get().reason());
       link.close();
     } else if (joined && !link.peer.inCluster()) {
       link.close();

@@ -46,7 +46,7 @@ public final class ChannelBinding {
       both.update(dialling.getEncoded());
       return Bytes.wrap(both.digest(accepting.getEncoded()));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("a certificate that TLS has carried can't be hashed", e);
+      throw new IllegalStateException("could not hash a certificate from a TLS session", e);
     }
   }
 }

@@ -335,7 +335,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
     boolean readerStalls =
         writer().hasUnreadReplies() && writer().completedWrites() == writesAtLastCheck;
     if (lineStalls || readerStalls) {
-      log.debug("{} has stalled, and is closed", channel);
+      log.debug("closing stalled connection {}", channel);
       channel.close();
       return;
     }

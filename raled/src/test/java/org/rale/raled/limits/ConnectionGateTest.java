@@ -13,10 +13,10 @@ final class ConnectionGateTest {
   private static final int LEAST = 60;
 
   @Test
-  void S_16_twoDoorsShareThePlacesAndEachKeepsSomeForWhoComesLate() {
-    Semaphore places = new Semaphore(3);
-    ConnectionGate tcp = new ConnectionGate(2, 1, places);
-    ConnectionGate control = new ConnectionGate(2, 1, places);
+  void S_16_listenersShareSlotsAndReserveOverflow() {
+    Semaphore slots = new Semaphore(3);
+    ConnectionGate tcp = new ConnectionGate(2, 1, slots);
+    ConnectionGate control = new ConnectionGate(2, 1, slots);
     assertThat(tcp.enter()).isEqualTo(Verdict.SERVE);
     assertThat(tcp.enter()).isEqualTo(Verdict.SERVE);
     assertThat(tcp.enter()).isEqualTo(Verdict.LATE);
@@ -37,16 +37,16 @@ final class ConnectionGateTest {
   @ParameterizedTest
   @ValueSource(ints = {100, 128, 160, 256, 1_024, 4_096, 65_536})
   void clientsLeaveDescriptorsToTheNode(int descriptors) {
-    ConnectionSlots places = ConnectionSlots.within(descriptors);
-    assertThat(places.served()).isPositive();
-    assertThat(places.late()).isPositive();
-    assertThat(places.served() + 2 * places.late()).isLessThan(descriptors - LEAST);
+    ConnectionSlots slots = ConnectionSlots.within(descriptors);
+    assertThat(slots.served()).isPositive();
+    assertThat(slots.late()).isPositive();
+    assertThat(slots.served() + 2 * slots.late()).isLessThan(descriptors - LEAST);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 50, 1_000, 100_000})
-  void theLimitThatIsAdvisedIsEnoughForBothDoors(int connections) {
-    ConnectionSlots places = ConnectionSlots.within(ConnectionSlots.descriptorsFor(connections));
-    assertThat(places.served()).isGreaterThanOrEqualTo(2 * connections);
+  void theAdvisedLimitCoversBothListeners(int connections) {
+    ConnectionSlots slots = ConnectionSlots.within(ConnectionSlots.descriptorsFor(connections));
+    assertThat(slots.served()).isGreaterThanOrEqualTo(2 * connections);
   }
 }

@@ -296,7 +296,7 @@ class FreshStartTest {
     assertThat(held.table().get(Bytes.utf8("k")).revision()).isEqualTo(9);
     byte[] once = bytes();
     assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.USAGE);
-    assertThat(err()).contains("there is a file \"", "start without --restore");
+    assertThat(err()).contains("\" already exists", "start without --restore");
     assertThat(bytes()).isEqualTo(once);
     assertThat(run(null)).isZero();
   }
@@ -374,7 +374,7 @@ class FreshStartTest {
   }
 
   @Test
-  void whatIsNoBackupIsNotRestored() throws Exception {
+  void onlyBackupsAreRestored() throws Exception {
     assertThat(run(null, "--restore", dir.resolve("absent") + "")).isEqualTo(ExitCode.FAILED);
     assertThat(err()).contains("could not open file", "No such file or directory");
     assertThat(run(null, "--restore", config.toString())).isEqualTo(ExitCode.BAD_DATA);

@@ -12,7 +12,7 @@ public final class TransportCounters {
   public enum Drop {
     NO_LINK("messages to nodes without a link"),
     LINK_QUEUE_FULL("messages to nodes that read too slowly"),
-    INBOX_FULL("messages that found the inbox full"),
+    INBOX_FULL("messages that arrived at a full inbox"),
     MALFORMED_DATAGRAM("malformed datagrams"),
     /** Of another cluster, for another node, forged, or from a refused sender. */
     FOREIGN_DATAGRAM("foreign datagrams"),

@@ -79,7 +79,7 @@ record MembershipCheck(
         member.members().stream()
             .filter(node -> node.role().equals("leader"))
             .findFirst()
-            .orElseThrow(() -> new IOException("it knows no leader"));
+            .orElseThrow(() -> new IOException("it has no leader"));
     if (leader.id() == self.id()) {
       throw new IOException("it still regards this node as the leader");
     }

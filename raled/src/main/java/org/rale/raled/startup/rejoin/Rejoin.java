@@ -236,7 +236,7 @@ public final class Rejoin {
       } catch (IOException e) {
         String reason = String.valueOf(e.getMessage());
         if (!reason.equals(lastReason)) {
-          log.info("the cluster does not agree yet: {}", reason);
+          log.info("the cluster has not accepted the rejoin yet: {}", reason);
           lastReason = reason;
         }
         if (isStopped(PAUSE_MS)) {

@@ -58,7 +58,7 @@ record VerifiedMember(MemberConnection connection, long clusterId, boolean leads
 
   private static String refusal(Response reply) {
     if (!(reply instanceof Response.Failed failed)) {
-      return "it gives no status";
+      return "it returned no status";
     }
     return failed.code() == ErrorCode.FORBIDDEN
         ? failed.text()
