@@ -21,7 +21,7 @@ lab_small=0
 lab_debian=
 # Programs that go before those of the machine.
 lab_path=
-declare -a lab_host raled_pid agent_pid lab_tools=(nc setpriv setsid timeout)
+declare -a lab_daemon lab_host raled_pid agent_pid lab_tools=(nc setpriv setsid timeout)
 
 # lab_need: PostgreSQL and the tools are there, and the daemons, or they can be built.
 lab_need() {
@@ -138,7 +138,7 @@ lab_full() {
 lab_room() { mount -o remount,size=4g "$lab_work/n$1/pg"; }
 
 lab_raled() {
-  (RALE_JAVA_OPTS=-Xmx$lab_heap lab_as "$1" setsid "$lab_root/scripts/raled" --config "$lab_work/n$1/raled.conf" \
+  (RALE_JAVA_OPTS=-Xmx$lab_heap lab_as "$1" setsid "${lab_daemon[$1]-$lab_root/scripts/raled}" --config "$lab_work/n$1/raled.conf" \
     --pid-file "$lab_work/n$1/raled.pid") >>"$lab_work/n$1/raled.log" 2>&1 3>&- </dev/null &
   raled_pid[$1]=$!
   disown

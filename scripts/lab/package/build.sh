@@ -50,10 +50,5 @@ debian() {
 
 # older_package DIR: the .deb of commit $from.
 older_package() {
-  git clone -q --shared --no-checkout . "$1/clone" && (
-    cd "$1/clone" && git checkout -q "$from" &&
-      MAVEN_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' mvn -q -B -ntp package -DskipTests \
-        -Derrorprone.args=-XepDisableAllChecks -Dmaven.compiler.failOnWarning=false &&
-      scripts/package --output "$1" deb
-  ) && rm -rf "$1/clone"
+  scripts/lab/build-commit "$from" "$1/clone" && "$1/clone/scripts/package" --output "$1" deb && rm -rf "$1/clone"
 }

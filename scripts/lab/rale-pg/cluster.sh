@@ -29,11 +29,20 @@ CONF
 # The rale-pg of each node.
 declare -a lab_program=([1]="$lab_root/scripts/postgresql/rale-pg" "$lab_root/scripts/postgresql/rale-pg" "$lab_root/scripts/postgresql/rale-pg")
 
-# lab_older NODE COMMIT: the node runs the shell agent of that commit.
+# lab_older RELEASE: sets $lab_older_root to a built checkout. RELEASE is such a checkout, or a commit.
 lab_older() {
-  mkdir -p "$lab_work/older" && git -C "$lab_root" archive "$2" scripts/postgresql | tar -x -C "$lab_work/older" || return 1
-  chmod -R go+rX "$lab_work/older"
-  lab_program[$1]=$lab_work/older/scripts/postgresql/rale-pg
+  if [[ -f $1/raled/target/raled.jar ]]; then
+    lab_older_root=$(realpath "$1")
+  else
+    lab_older_root=$lab_work/older
+    "$lab_root/scripts/lab/build-commit" "$1" "$lab_older_root"
+  fi
+}
+
+# lab_release NODE DIR: from their next start, the node's raled and rale-pg are those of that checkout.
+lab_release() {
+  lab_daemon[$1]=$2/scripts/raled
+  lab_program[$1]=$2/scripts/postgresql/rale-pg
 }
 
 lab_agent() {

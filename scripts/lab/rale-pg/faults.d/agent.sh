@@ -66,10 +66,8 @@ fault_login() {
 
 # crashes_unless_replaced NODE: kills a backend there, if it can have one.
 crashes_unless_replaced() {
-  local m pid
-  for m in $lab_servers; do
-    if ((m != $1)) && takes_writes "$m"; then return 0; fi
-  done
+  local pid
+  if other_takes_writes "$1"; then return 0; fi
   pid=$(lab_sql "$1" "select pid from pg_stat_activity where backend_type = 'walwriter'")
   [[ ! $pid =~ ^[0-9]+$ ]] || kill -KILL "$pid"
   return 1
