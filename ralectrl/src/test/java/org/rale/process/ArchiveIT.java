@@ -44,6 +44,7 @@ class ArchiveIT {
       Path copy = Files.copy(Path.of("../scripts", script), place.resolve(script));
       assertThat(copy.toFile().setExecutable(true)).isTrue();
     }
+    copyInto(Path.of("../scripts/java.sh"), lib);
     for (String program : PROGRAMS) {
       Path target = Path.of("..", program, "target");
 

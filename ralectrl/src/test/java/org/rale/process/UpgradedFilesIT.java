@@ -122,6 +122,7 @@ class UpgradedFilesIT {
       Files.copy(target.resolve(program + ".jar"), lib.resolve(program + ".jar"));
       mirror(target.resolve("lib"), lib.resolve("lib"));
     }
+    Files.copy(Path.of("../scripts/java.sh"), lib.resolve("java.sh"));
     for (String part : List.of("bin", "conf", "lib")) {
       mirror(Path.of(System.getProperty("java.home"), part), lib.resolve("runtime").resolve(part));
     }

@@ -68,6 +68,7 @@ class LauncherIT {
       }
     }
     Path bin = Files.createDirectories(dir.resolve("usr/bin"));
+    copy("java.sh", lib);
     installed = copy("raled", bin);
     pidFile = dir.resolve("raled.pid");
     ralePort = NEXT_PORT.getAndIncrement();
@@ -230,7 +231,7 @@ class LauncherIT {
 
   /** jcmd and jstack send QUIT to a process that they find no socket of, and QUIT ends this one. */
   @Test
-  void whoLooksAtItsThreadsDoesNotEndIt() throws Exception {
+  void aThreadDumpDoesNotStopTheDaemon() throws Exception {
     Process process = startNode("");
     assertThat(process.inputReader().readLine()).isEqualTo(ready(1));
     ProcessBuilder jcmd =
@@ -373,7 +374,7 @@ class LauncherIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"raled", "ralectrl"})
-  void whatIsMissingIsNamed(String program) throws Exception {
+  void reportsAMissingJarOrJava(String program) throws Exception {
     Path checkout = dir.resolve("checkout");
     Path launcher = copy(program, Files.createDirectories(checkout.resolve("scripts")));
     assertThat(run(command(launcher)))
@@ -385,6 +386,8 @@ class LauncherIT {
         .matches(e -> e.exitCode() == 1)
         .matches(e -> e.err().endsWith("is not there: build it with 'mvn package' first\n"));
     Files.writeString(checkout.resolve(program + "/target/" + program + ".jar"), "");
+    assertThat(run(command(launcher)).err()).contains("java.sh is missing");
+    copy("java.sh", launcher.getParent());
     ProcessBuilder noHome = command(launcher);
     noHome.environment().put("JAVA_HOME", "/nowhere");
     assertThat(run(noHome).err()).startsWith(program + ": JAVA_HOME is /nowhere, but");
@@ -413,6 +416,7 @@ class LauncherIT {
   void theJavaOfJavaHomeGetsTheOptionsInOrder(String program) throws Exception {
     Path launcher = copy(program, Files.createDirectories(dir.resolve("a b/bin")));
     Path lib = Files.createDirectories(dir.resolve("a b/lib/rale"));
+    copy("java.sh", lib);
     Files.writeString(lib.resolve(program + ".jar"), "");
     ProcessBuilder command = command(launcher, "x y", "*", "-x=1");
     command.environment().put("JAVA_HOME", fakeJava("17.0.1").toString());

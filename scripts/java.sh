@@ -1,0 +1,51 @@
+# shellcheck shell=sh
+# Finds Java and a class archive for the launchers, which source this file and define fail MESSAGE.
+# It is installed in lib/rale. Every command runs it, so it avoids starting processes.
+# shellcheck disable=SC2034 # the results are for the launchers
+
+# find_java DIR: prefers DIR/runtime, then JAVA_HOME, then the PATH. Sets java, java_home, java_version
+# (such as 17) and java_build (such as 17.0.15+6). The last two are empty without a "release" file.
+find_java() {
+  if [ -x "$1/runtime/bin/java" ]; then
+    java=$1/runtime/bin/java
+  elif [ -n "${JAVA_HOME-}" ]; then
+    java=$JAVA_HOME/bin/java
+    [ -x "$java" ] || fail "JAVA_HOME is $JAVA_HOME, but $java can't be run"
+  else
+    java=$(command -v java) || fail 'no java found: install Java 17 or later, or set JAVA_HOME'
+  fi
+  java_home=$java
+  [ ! -h "$java" ] || java_home=$(readlink -f "$java" 2>/dev/null) || java_home=$java
+  java_home=${java_home%/*}/..
+  java_version=
+  java_build=
+  [ -r "$java_home/release" ] || return 0
+  while IFS='=' read -r name value; do
+    value=${value#\"}
+    case $name in
+      JAVA_VERSION) java_version=${value%%[!0-9]*} ;;
+      JAVA_RUNTIME_VERSION) java_build=${value%\"} ;;
+    esac
+  done <"$java_home/release"
+  [ "${java_version:-17}" -ge 17 ] || fail "$java is Java $java_version: Java 17 or later is needed; set JAVA_HOME"
+}
+
+# find_archive PROGRAM JAR: sets sharing to the option for the class archive that scripts/archive made.
+# Java would reject an archive that is older than the jar, and then not even use the JDK's own.
+find_archive() {
+  archive=${2%/*}/$1-$java_build.jsa
+  sharing=-Xshare:auto
+  # shellcheck disable=SC3013 # -nt is POSIX since 2024, and every common sh has it
+  if [ -r "$archive" ] && [ "$archive" -nt "$2" ]; then
+    sharing=-XX:SharedArchiveFile=$archive
+  fi
+}
+
+# selects_collector OPTIONS: true if they or Java's own variables may select a garbage collector,
+# perhaps through a file of options. Java refuses to start with two.
+selects_collector() {
+  case "${JAVA_TOOL_OPTIONS-} ${JDK_JAVA_OPTIONS-} ${_JAVA_OPTIONS-} $1" in
+    *-XX:+Use*GC* | *@* | *-XX:VMOptionsFile=* | *-XX:Flags=*) return 0 ;;
+    *) return 1 ;;
+  esac
+}
