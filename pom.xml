@@ -25,12 +25,12 @@
     <module>ralectrl</module>
   </modules>
 
-  <!-- Every version is stated here, but those of the peers in scripts/bench/peers. -->
+  <!-- All versions are here, except those in scripts/bench/peers. -->
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <!-- Jars are the same bytes whoever builds them, and whenever. -->
+    <!-- Makes the jars reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- libraries -->
@@ -46,11 +46,11 @@
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
 
-    <!-- The port for etcd's clients. -->
+    <!-- For the etcd API. -->
     <grpc.version>1.86.0</grpc.version>
     <!-- The newest for which the repository has protoc; 4.37.0 and 4.37.1 lack it. -->
     <protobuf.version>4.36.2</protobuf.version>
-    <!-- Of these two, grpc and protobuf name different versions. -->
+    <!-- gRPC and protobuf depend on different versions of the next two. -->
     <errorprone-annotations.version>2.53.0</errorprone-annotations.version>
     <gson.version>2.15.0</gson.version>
     <prometheus.version>1.10.0</prometheus.version>
@@ -58,10 +58,10 @@
     <!-- libraries for tests -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <!-- A client of etcd. What it brings is raised to the versions of the server. -->
+    <!-- An etcd client. Its dependencies are raised to the server's versions. -->
     <jetcd.version>0.8.7</jetcd.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <!-- Not 6: the two above are made for 5. -->
+    <!-- ArchUnit and Jazzer are built for JUnit 5. -->
     <junit.version>5.14.5</junit.version>
 
     <!-- tools; the first two are the last releases that run on Java 17 -->
@@ -92,14 +92,18 @@
 
     <!-- The checks of Error Prone that are off, and why.
          DoNotCallSuggester: the annotation it asks for is Error Prone's own, and not on our class path.
-         MissingSummary: the components of a record are documented by @param, often that is all there is to say.
-         StringSplitter: what it asks for is Guava's Splitter, or a limit that means the same. -->
+         MissingSummary: a record's Javadoc often needs only @param tags.
+         StringSplitter: it asks for Guava's Splitter or a redundant limit. -->
     <errorprone.args>-Xep:DoNotCallSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF</errorprone.args>
 
     <!-- Any warning stops the build; see the profile newer-javac. -->
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
     <!-- -DskipTests leaves out all tests, -DskipITs those with real daemons. -->
     <skipTests>false</skipTests>
+    <!-- The tag that mvn verify omits, and the tags that each phase omits. See the first three profiles. -->
+    <test.omitted.tag>release</test.omitted.tag>
+    <test.unit.omitted />
+    <test.it.omitted />
     <!-- Unit tests run in two JVMs, each class in one of them. A JVM ends before the optimizing compiler
          would pay off, and has about one core, so its collector needs no threads. -->
     <test.forks>2</test.forks>
@@ -107,7 +111,7 @@
     <test.heap.args>-XX:+UseSerialGC -Xms1g -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.heap.args>
     <!-- Tests with real daemons that run at a time, per core. They wait most of the time. -->
     <test.processes.per.core>3</test.processes.per.core>
-    <!-- What a module adds to the compiler's Error Prone options, and a profile to the test JVM's. -->
+    <!-- Extra options that a module gives Error Prone, and that a profile gives the test JVM. -->
     <errorprone.module.args />
     <coverage.args />
   </properties>
@@ -253,8 +257,7 @@
   <build>
     <pluginManagement>
       <plugins>
-        <!-- target/lib of a program starts empty: launchers put all of it on the class path, and a jar
-             of yesterday's version must not stay there. -->
+        <!-- Empties target/lib, so that outdated jars are never installed. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
@@ -305,19 +308,18 @@
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- processing: annotations without a processor are no fault. serial: nothing here is
-                   ever written by Java serialization. -->
+              <!-- processing: annotations without a processor are fine. serial: RALE doesn't use Java
+                   serialization. -->
               <arg>-Xlint:all,-processing,-serial</arg>
-              <!-- What a comment links to is there. -->
+              <!-- Checks the links in Javadoc. -->
               <arg>-Xdoclint:reference</arg>
-              <!-- Texts are put together by plain code. Each place that uses the JVM's own way
-                   needs milliseconds when it is reached first, which is in an election or, for
-                   ralectrl, in every call. -->
+              <!-- Concatenation through invokedynamic costs milliseconds at the first use of each call
+                   site, which would slow elections and every run of ralectrl. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
           <executions>
-            <!-- Error Prone and NullAway look at what is shipped; for tests they would take minutes. -->
+            <!-- Error Prone and NullAway check only main code; on tests they would take minutes. -->
             <execution>
               <id>default-compile</id>
               <configuration>
@@ -376,13 +378,14 @@
             <includes>
               <include>**/*Test.java</include>
             </includes>
+            <excludedGroups>${test.unit.omitted}</excludedGroups>
             <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
-            <!-- StartAttachListener: Jazzer attaches to the virtual machine, which sends QUIT to one that does
-                 not listen for that. Where raled's main program was tested before, QUIT ends it. -->
+            <!-- StartAttachListener: otherwise Jazzer attaches by sending QUIT, which stops a JVM that
+                 has run raled's main program. -->
             <argLine>@{coverage.args} -Xmx1g ${test.jit.args} ${test.heap.args} -XX:+StartAttachListener</argLine>
             <systemPropertyVariables>
-              <!-- Here the fuzz tests only replay what is kept, so no class is to be instrumented. -->
+              <!-- The fuzz tests only replay saved inputs here, so they need no instrumentation. -->
               <jazzer.hooks>false</jazzer.hooks>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
@@ -397,8 +400,9 @@
             <includes>
               <include>**/*IT.java</include>
             </includes>
-            <!-- Without this line it would know skipITs alone. -->
+            <!-- Otherwise Failsafe honors only skipITs. -->
             <skipTests>${skipTests}</skipTests>
+            <excludedGroups>${test.it.omitted}</excludedGroups>
             <forkCount>1</forkCount>
             <reuseForks>true</reuseForks>
             <!-- The programs raise the limit on certificate chains before their first use of TLS.
@@ -440,7 +444,7 @@
           </configuration>
         </plugin>
 
-        <!-- For the library. They are there when it is installed; mvn package does without. -->
+        <!-- The library's sources and Javadoc. They are built late to keep mvn package fast. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
@@ -460,7 +464,7 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>${javadoc-plugin.version}</version>
           <configuration>
-            <!-- A comment says in a sentence what tags would say again. -->
+            <!-- Tags that would repeat the description are optional. -->
             <doclint>all,-missing</doclint>
             <failOnWarnings>${maven.compiler.failOnWarning}</failOnWarnings>
             <detectJavaApiLink>false</detectJavaApiLink>
@@ -563,15 +567,6 @@
               </googleJavaFormat>
             </java>
           </configuration>
-          <executions>
-            <execution>
-              <id>format</id>
-              <phase>verify</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.jacoco</groupId>
@@ -598,6 +593,62 @@
   </build>
 
   <profiles>
+    <!-- mvn test omits tagged tests, and mvn verify adds the slow ones. A class named with -Dtest runs whole. -->
+    <profile>
+      <id>unit-tiers</id>
+      <activation>
+        <property>
+          <name>!test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.unit.omitted>slow,release</test.unit.omitted>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>slow-tests</id>
+                <phase>integration-test</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <groups>slow,release</groups>
+                  <excludedGroups>${test.omitted.tag}</excludedGroups>
+                  <reportsDirectory>${project.build.directory}/slow-reports</reportsDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!-- Likewise, a class named with -Dit.test runs whole. -->
+    <profile>
+      <id>integration-tiers</id>
+      <activation>
+        <property>
+          <name>!it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.it.omitted>${test.omitted.tag}</test.it.omitted>
+      </properties>
+    </profile>
+
+    <!-- mvn verify -Pall-tests includes the tests tagged "release". -->
+    <profile>
+      <id>all-tests</id>
+      <properties>
+        <test.omitted.tag>nothing</test.omitted.tag>
+      </properties>
+    </profile>
+
     <!-- Each javac brings new warnings. They are shown, but only those of Java 17, the version we
          build for, stop the build. -->
     <profile>

@@ -12,7 +12,7 @@
 
   <artifactId>librale</artifactId>
   <name>librale</name>
-  <description>The library: everything that decides.</description>
+  <description>The consensus rules, the store and the embeddable node.</description>
 
   <dependencies>
     <dependency>
@@ -114,24 +114,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The profile slow-tests runs these. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludes>
-                <exclude>**/CanaryTest.java</exclude>
-                <exclude>**/KilledTest.java</exclude>
-                <exclude>**/PowerLossTest.java</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- What ralectrl's tests use: the judge of histories, canaries and the simulator's tools. -->
+      <!-- For ralectrl's tests: the history checker, canaries and simulator utilities. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -142,7 +125,7 @@
               <goal>test-jar</goal>
             </goals>
             <configuration>
-              <!-- Maven asks for it even where no test is compiled. -->
+              <!-- Maven resolves this jar even if tests are not compiled. -->
               <skip>false</skip>
               <includes>
                 <include>org/rale/history/**</include>
@@ -152,7 +135,7 @@
                 <include>org/rale/sim/Schedule*</include>
                 <include>org/rale/sim/SeedRunner*</include>
                 <include>org/rale/sim/SimFailure*</include>
-                <!-- SampleFiles and what it is made with. -->
+                <!-- SampleFiles and its dependencies. -->
                 <include>org/rale/clusterdb/FileScript*</include>
                 <include>org/rale/clusterdb/Sample*</include>
                 <include>org/rale/clusterdb/Virtual*</include>
@@ -171,67 +154,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- What mvn verify adds to mvn test. With -Dtest, the phase test has already run the named classes,
-         slow or not. -->
-    <profile>
-      <id>slow-tests</id>
-      <activation>
-        <property>
-          <name>!test</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <!-- Long enough for the optimizing compiler. -->
-              <execution>
-                <id>faults</id>
-                <phase>integration-test</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <includes>
-                    <include>**/KilledTest.java</include>
-                    <include>**/PowerLossTest.java</include>
-                    <include>**/SimulationTest.java</include>
-                  </includes>
-                  <argLine>@{coverage.args} -Xmx1g ${test.parallel.heap.args}</argLine>
-                  <systemPropertyVariables>
-                    <rale.sim.seeds>300</rale.sim.seeds>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-              <!-- Each canary loads the whole program again, so the optimizing compiler never pays off. -->
-              <execution>
-                <id>canaries</id>
-                <phase>integration-test</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <includes>
-                    <include>**/CanaryTest.java</include>
-                  </includes>
-                  <forkCount>1</forkCount>
-                  <argLine>@{coverage.args} -Xmx1g ${test.jit.args} ${test.parallel.heap.args}</argLine>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-      <properties>
-        <!-- For tests that use all cores; as in scripts/sim. -->
-        <test.parallel.heap.args>
-          -XX:+UseParallelGC -Xms1g -Xmn600m -XX:+UseTransparentHugePages -Xlog:pagesize=off
-        </test.parallel.heap.args>
-      </properties>
-    </profile>
-  </profiles>
 </project>

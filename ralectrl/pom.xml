@@ -31,12 +31,12 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- For BENCH alone; last, so that no other command looks into its jar. -->
+    <!-- Only for BENCH. Listed late, so that other commands do not open its jar. -->
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
-    <!-- For rale-pg's agent alone. -->
+    <!-- Only for rale-pg's agent. -->
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>

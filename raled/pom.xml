@@ -12,7 +12,7 @@
 
   <artifactId>raled</artifactId>
   <name>raled</name>
-  <description>The daemon: everything that touches the world.</description>
+  <description>The daemon: networking, configuration and security.</description>
 
   <properties>
     <!-- Netty reports failures to listeners and to exceptionCaught: a write's future is rarely kept. -->
@@ -86,7 +86,7 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
-    <!-- For http_port alone; last, so that nothing else looks into these jars. -->
+    <!-- Only for http_port. Listed last, so that loading other classes does not open these jars. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http</artifactId>
@@ -156,8 +156,8 @@
   <build>
     <finalName>raled</finalName>
     <plugins>
-      <!-- etcd's messages and services, from src/main/proto. They are compiled by themselves, since the
-           checks of our own code are not for them. -->
+      <!-- etcd's messages and services, from src/main/proto. They are compiled separately, to exempt
+           generated code from static analysis. -->
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>

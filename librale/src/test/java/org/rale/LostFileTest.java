@@ -12,6 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.rale.wire.Identity;
 
 /** Another program removes or changes the cluster.db of a running node. */
 @Timeout(60)
+@Tag("slow")
 final class LostFileTest {
   enum Mishap {
     DELETED,

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
@@ -19,6 +20,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /** The library's face, with real files and threads, and a network of method calls. */
+@Tag("slow")
 final class RaleTest {
   private static final long PATIENCE_MS = 20_000;
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rale.clusterdb.ClusterDbException.Kind;
 import org.rale.clusterdb.VirtualStorage.PowerLoss;
@@ -21,6 +22,7 @@ import org.rale.raft.Membership;
 import org.rale.raft.Payload;
 
 /** A file that a broken copy ended too early is refused, and none that a node left is. */
+@Tag("slow")
 final class CutShortTest {
   private final VirtualStorage storage = new VirtualStorage(new Random(1));
 

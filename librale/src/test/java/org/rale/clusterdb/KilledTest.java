@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What {@link PowerLossTest} does on a disk of its own making, here with processes, signals and
  * files of the operating system: a rewrite and an install are killed at each of their calls.
  */
+@Tag("release")
 final class KilledTest {
   private static final int SIGKILL = 128 + 9;
 

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,6 +21,7 @@ import org.rale.raft.HardState;
  * then at its second, and so on to the last. Whatever is left, the next start finds what was
  * reported durable, or that and the one task that was under way.
  */
+@Tag("slow")
 final class PowerLossTest {
 
   /** Tasks in order; what stands behind a Compact is performed between its steps. */

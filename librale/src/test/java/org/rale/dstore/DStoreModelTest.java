@@ -9,11 +9,13 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.Bytes;
 
 /** Long random histories, the store beside {@link NaiveStore}. */
+@Tag("slow")
 final class DStoreModelTest {
   private static final int SEEDS = 25;
   private static final int STEPS = 4_000;

@@ -8,11 +8,13 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.rale.bytes.Bytes;
 
+@Tag("slow")
 final class KeyIndexTest {
   private static final int KEYS = 12_000;
 

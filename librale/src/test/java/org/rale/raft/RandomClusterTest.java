@@ -2,6 +2,7 @@ package org.rale.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -9,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Thousands of random clusters. More of them: {@code -Drale.raft.seeds=50000}; one of them: {@code
  * -Drale.raft.seed=4711}.
  */
+@Tag("slow")
 class RandomClusterTest {
   @ParameterizedTest(name = "{0} founders")
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7})

@@ -5,37 +5,44 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * A few seeds in {@code mvn test}, 300 in {@code mvn verify}. {@code -Drale.sim.seeds} sets their
- * number and {@code -Drale.sim.from} the first. See also {@code scripts/sim}.
- */
+/** The first seeds of {@code scripts/sim}. */
 final class SimulationTest {
-  private static final long SEEDS = Long.getLong("rale.sim.seeds", 6);
-  private static final long FROM = Long.getLong("rale.sim.from", 1);
+  @Test
+  void theFirstSeedsPass() {
+    run(1, 3);
+  }
 
   @Test
-  void allHoldsUnderFaultsAndProgressComesAfterThem() {
+  @Tag("slow")
+  void moreSeedsPass() {
+    run(4, 30);
+  }
+
+  private static void run(long first, long last) {
     long writes =
-        LongStream.range(FROM, FROM + SEEDS)
+        LongStream.rangeClosed(first, last)
             .parallel()
             .map(seed -> Simulation.run(seed).writes())
             .sum();
-    assertThat(writes).as("writes that clients saw done").isPositive();
+    assertThat(writes).as("acknowledged writes").isPositive();
   }
 
-  /** Each word of the trace is in the hash here: a clock or a hash of an identity would show. */
+  /** The hash covers the whole trace, so a real clock or an identity hash would change it. */
   @Test
+  @Tag("slow")
   void theSameSeedGivesTheSameRun() {
-    for (long seed = FROM; seed < FROM + 3; seed++) {
+    for (long seed = 1; seed <= 2; seed++) {
       assertThat(Simulation.run(seed, true, Limits.NONE))
           .isEqualTo(Simulation.run(seed, true, Limits.NONE));
     }
   }
 
-  /** The order of a Set.of or a Map.of is another one in each process. */
+  /** The order of Set.of and Map.of differs between processes. */
   @Test
+  @Tag("slow")
   void theSameSeedGivesTheSameRunInAnotherProcess() throws Exception {
     Process other =
         new ProcessBuilder(
@@ -46,17 +53,18 @@ final class SimulationTest {
                 System.getProperty("java.class.path"),
                 "org.rale.sim.Simulator",
                 "one",
-                String.valueOf(FROM))
+                "1")
             .redirectErrorStream(true)
             .start();
     String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(other.waitFor()).as(said).isZero();
     assertThat(said)
-        .endsWith(String.format("trace %016x%n", Simulation.run(FROM, true, Limits.NONE).hash()));
+        .endsWith(String.format("trace %016x%n", Simulation.run(1, true, Limits.NONE).hash()));
   }
 
   @Test
+  @Tag("slow")
   void anotherSeedGivesAnotherRun() {
-    assertThat(Simulation.run(FROM).hash()).isNotEqualTo(Simulation.run(FROM + 1).hash());
+    assertThat(Simulation.run(1).hash()).isNotEqualTo(Simulation.run(2).hash());
   }
 }

@@ -11,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.rale.request.Response;
 /** rale-pg accepts the certificates that openssl accepts, and its errors name its own settings. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Isolated("a wrong password is hashed anew each time, which must fit into rale-pg's timeout")
+@Tag("release")
 class AgentTlsIT {
   private static final String AUTHORITY = "basicConstraints=critical,CA:TRUE";
   private static final String NAMES = "subjectAltName=IP:127.0.0.1,DNS:localhost.";

@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,6 +135,7 @@ class BackupIT {
   }
 
   @Test
+  @Tag("release")
   void aBackupHasTheNodesStateHashIsRestoredOnceAndTheClusterGrowsAgain() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1);
@@ -221,6 +223,7 @@ class BackupIT {
   }
 
   @Test
+  @Tag("release")
   void aBackupThatIsKilledLeavesNoFileOfThatNameAndTheNextOneIsWhole() throws Exception {
     Path backup = home.resolve("backup");
     Path partial = home.resolve("backup.partial");
@@ -239,6 +242,7 @@ class BackupIT {
   }
 
   @Test
+  @Tag("release")
   void aBackupThatIsInterruptedTakesItsPartialFileAway() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1)) {
@@ -252,6 +256,7 @@ class BackupIT {
   }
 
   @Test
+  @Tag("release")
   void S_06_oneOfThreeGoesOnAloneWhereThatIsConfirmedAndTheOldMembersStayOut() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       cluster.put("k", "v");

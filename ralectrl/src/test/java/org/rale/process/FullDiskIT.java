@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,7 @@ class FullDiskIT {
   }
 
   @Test
+  @Tag("release")
   void S_03_onBtrfsZerosWrittenAheadReserveNothingAndTheNodeWaitsForRoomToo() throws Exception {
     Path image = home.resolve("image");
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
@@ -110,6 +112,7 @@ class FullDiskIT {
   }
 
   @Test
+  @Tag("release")
   void S_11_aLeaderWhoseDiskIsFullLeadsNoMoreAndIsBackWhenItHasRoom() throws Exception {
     try (Cluster cluster = Cluster.of(home).shortTimeouts().form().whole()) {
       Daemon full = cluster.node(1);

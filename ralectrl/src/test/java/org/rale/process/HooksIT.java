@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,7 @@ class HooksIT {
   }
 
   @Test
+  @Tag("release")
   void oneThatHangsOrFailsHurtsNobody() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       node.set("on_role_change", "\"trap '' TERM; echo it hangs; sleep 1000\"");
@@ -89,6 +91,7 @@ class HooksIT {
   }
 
   @Test
+  @Tag("release")
   void aReloadSetsThemAndAStopIsNotHeldUp() throws Exception {
     try (Daemon node = new Daemon(home, 1).start()) {
       assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +68,7 @@ class HttpPortIT {
   }
 
   @Test
+  @Tag("release")
   void everyNodeTellsTheAddressAndPortOfEachThoughTheyDiffer() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
@@ -92,6 +94,7 @@ class HttpPortIT {
   }
 
   @Test
+  @Tag("release")
   void aClientGetsAddressesWithTheSchemeThatItUses() throws Exception {
     Path ca = Certificates.ofThreeNodes(home.resolve("ca"));
     try (Daemon node = new Daemon(Files.createDirectory(home.resolve("node")), 1)) {
@@ -108,6 +111,7 @@ class HttpPortIT {
   }
 
   @Test
+  @Tag("release")
   void aLeaseIsKeptAliveWhileTheLeaderDiesAndNoErrorIsFinal() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon asked = cluster.follower();
@@ -153,6 +157,7 @@ class HttpPortIT {
   }
 
   @Test
+  @Tag("release")
   void aNodeThatIsAloneIsNotHealthyStillTellsTheMembersAndGrantsNothing() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon left = cluster.follower();

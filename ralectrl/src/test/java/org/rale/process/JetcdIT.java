@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ class JetcdIT {
   }
 
   @Test
+  @Tag("release")
   void jetcdFindsTheMembersAndItsLeaseOutlivesTheLeader() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -151,6 +152,7 @@ class LockIT {
   }
 
   @Test
+  @Tag("release")
   void aCommandThatEndsByTermIsNotKilled() throws Exception {
     Process holder =
         lock(
@@ -165,6 +167,7 @@ class LockIT {
   }
 
   @Test
+  @Tag("release")
   void oneWhoStoodStillKillsWhenHeGoesOn() throws Exception {
     Process holder = lock("--ttl 6", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
     awaitFile("pid");
@@ -178,6 +181,7 @@ class LockIT {
 
   /** The exit code would say that all of it ran under the lock. */
   @Test
+  @Tag("release")
   void anEndThatIsSeenTooLateIsNoSuccess() throws Exception {
     Process holder = lock("--ttl 6", "echo $$ >pid; while [ ! -e go ]; do sleep 0.05; done");
     awaitFile("pid");
@@ -202,6 +206,7 @@ class LockIT {
   }
 
   @Test
+  @Tag("release")
   void signalsArePassedOnAndTheLockIsGivenBack() throws Exception {
     for (String name : List.of("TERM", "HUP", "INT")) {
       Process holder =
@@ -216,6 +221,7 @@ class LockIT {
   }
 
   @Test
+  @Tag("release")
   void whoWaitsCanBeInterrupted() throws Exception {
     Process holder = lock(LONG_TTL, "echo >up; exec sleep 1000");
     awaitFile("up");
@@ -238,6 +244,7 @@ class LockIT {
   }
 
   @Test
+  @Tag("release")
   void theLockIsHeldUntilNothingOfTheCommandIsLeft() throws Exception {
     Process holder =
         lock(LONG_TTL, "(while [ ! -e go ]; do sleep 0.05; done; echo >done) & echo >up; exit 3");
@@ -251,6 +258,7 @@ class LockIT {
 
   /** The leader goes, and within the ttl there is another one: the command notices nothing. */
   @Test
+  @Tag("release")
   void itOutlivesTheLeader() throws Exception {
     try (Cluster cluster = Cluster.of(home.resolve("c")).shortTimeouts().form().whole()) {
       Daemon leader = cluster.leader();

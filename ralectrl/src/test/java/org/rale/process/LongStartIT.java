@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.rale.raft.Payload;
 
 /** A node whose file takes a while to be read. */
 @Timeout(120)
+@Tag("release")
 class LongStartIT {
   private static final int ENTRIES = 400;
   private static final int VALUE_BYTES = 1 << 20;

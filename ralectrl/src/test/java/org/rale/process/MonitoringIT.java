@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,6 +160,7 @@ class MonitoringIT {
   }
 
   @Test
+  @Tag("release")
   void aLeaderThatWasFrozenDoesNotSayThatItLeadsWhenItGoesOn() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon first = cluster.leader();
@@ -176,6 +178,7 @@ class MonitoringIT {
   }
 
   @Test
+  @Tag("release")
   void withoutALeaderTheNodeIsNotReadySaysWhatIsMissingAndGivesItsMetrics() throws Exception {
     Path classes = home.resolve("classes");
     try (Daemon node =

@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that know each other by name. They have an /etc/hosts of their own, which needs root. */
 @Timeout(120)
+@Tag("release")
 class NamesIT {
   @TempDir private Path home;
   private Path hosts;

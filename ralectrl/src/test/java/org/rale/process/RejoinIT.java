@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,6 +78,7 @@ class RejoinIT {
   }
 
   @Test
+  @Tag("release")
   void S_06_anEmptiedNodeRejoinsEvenAsFounderOrAfterAStartWithoutTheOption() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       String members = cluster.nodes.stream().map(Daemon::founder).collect(Collectors.joining(","));
@@ -106,6 +108,7 @@ class RejoinIT {
   }
 
   @Test
+  @Tag("release")
   void withTwoOfThreeDownRejoinExitsWith1AndLeavesTheFileAsItWas() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       Daemon node = cluster.node(3);

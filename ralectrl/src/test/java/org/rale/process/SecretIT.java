@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class SecretIT {
   }
 
   @Test
+  @Tag("release")
   void comesAndChangesWhileClientsWrite() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {

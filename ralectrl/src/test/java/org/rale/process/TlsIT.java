@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +60,7 @@ class TlsIT {
   }
 
   @Test
+  @Tag("release")
   void aRunningClusterGoesFromPlainTextToTlsNodeByNode() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       cluster.nodes.forEach(Daemon::overSocket);
@@ -105,6 +107,7 @@ class TlsIT {
   }
 
   @Test
+  @Tag("release")
   void handshakesThatNeverEndAreClosedAndHurtNobody() throws Exception {
     try (Daemon node = new Daemon(home, 1).tls(ca).set("max_connections", "50").start()) {
       List<Socket> slow = new ArrayList<>();
@@ -182,6 +185,7 @@ class TlsIT {
   /** Each node has an address of its own, which is no member's between its REMOVE and its ADD. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("release")
   void aNodeWithoutItsDiskRejoinsOverTls(boolean withSecret) throws Exception {
     List<Host> hosts =
         Stream.of("127.0.0.2", "127.0.0.3", "127.0.0.4")

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Programs that keep running while an upgrade takes away their jars and their Java runtime. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("release")
 class UpgradedFilesIT {
   /** Java finds its home by the real paths of these files. */
   private static final Set<String> COPIED = Set.of("java", "libjli.so", "libjvm.so");

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the clock.
  */
 @Timeout(120)
+@Tag("slow")
 class RestartScriptTest {
   private static final String WELL =
       "state=ok, cluster_id=c1, voters=3, role=follower, commit_index=100, last_applied=100";

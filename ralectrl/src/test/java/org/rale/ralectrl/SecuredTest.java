@@ -16,12 +16,14 @@ import java.util.concurrent.CountDownLatch;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** TLS and logins: where ralectrl finds them, and what it says of those that fail. */
+@Tag("slow")
 class SecuredTest {
   private static final String PONG = "{\"status\":\"ok\",\"message\":\"PONG\"}";
   private static final Path FILES = Path.of("src/test/resources/tls");

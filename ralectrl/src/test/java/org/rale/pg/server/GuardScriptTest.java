@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
 
 /** Runs scripts/postgresql/guard with sleep in the role of the postmaster. */
+@Tag("slow")
 class GuardScriptTest {
   static final Path SCRIPTS = Path.of("../scripts/postgresql").toAbsolutePath().normalize();
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The first seeds of {@code scripts/sim --agent}. */
@@ -12,13 +13,23 @@ final class AgentSimulationTest {
   private static final int SEEDS = 850;
 
   @Test
-  void noJudgeObjectsAndEveryRunEndsWithAFailover() {
+  void oneSeedOfEachThemePasses() {
+    runEvery(50);
+  }
+
+  @Test
+  @Tag("slow")
+  void tenSeedsOfEachThemePass() {
+    runEvery(5);
+  }
+
+  /** No judge may object, and each run must end with a failover. */
+  private static void runEvery(int step) {
     long failovers =
-        LongStream.rangeClosed(1, SEEDS)
-            .parallel()
+        LongStream.iterate(1, seed -> seed <= SEEDS, seed -> seed + step)
             .map(seed -> Simulation.run(seed).of(Seen.TRIAL_FAILOVER))
             .sum();
-    assertThat(failovers).isEqualTo(SEEDS);
+    assertThat(failovers).isEqualTo(SEEDS / step);
   }
 
   @Test
@@ -28,6 +39,7 @@ final class AgentSimulationTest {
 
   /** A failure is reported by running its seed again with a trace. */
   @Test
+  @Tag("slow")
   void tracingDoesNotChangeARun() {
     for (long seed = 1; seed <= 10; seed++) {
       World traced = new World(seed, Set.of(), true);

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +29,7 @@ import org.rale.request.Secret;
 
 /** What clients may do, over the protocol that they speak. */
 @ExtendWith(CheapHashes.class)
+@Tag("slow")
 final class AccessTest {
   private static final InetSocketAddress FROM = new InetSocketAddress("127.0.0.1", 1);
 

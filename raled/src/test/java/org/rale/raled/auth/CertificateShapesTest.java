@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import org.rale.settings.Problem;
 import org.rale.wire.Identity;
 
 /** raled and its dialler take the certificates that {@code openssl verify} takes. */
+@Tag("slow")
 class CertificateShapesTest {
   private static final String AUTHORITY = "basicConstraints=critical,CA:TRUE";
   private static final String NAMES = "subjectAltName=IP:127.0.0.1,DNS:db_1.test,DNS:localhost.";

@@ -8,11 +8,13 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.security.TestCertificates;
 import org.rale.raled.security.TlsCredentials;
 
+@Tag("slow")
 class CertificateRenewalTest {
   @TempDir private Path directory;
   private final CertificateRenewal renewal = new CertificateRenewal();

@@ -21,6 +21,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rale.dstore.StepResult;
 import org.rale.raled.etcd.proto.ClusterGrpc;
@@ -44,6 +45,7 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /** gRPC on the same port, with grpc's own client. */
+@Tag("slow")
 class GrpcTest {
   private static final int PATIENCE_S = 20;
 

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.rale.request.Response.Failed;
 
 /** A node that hears its leader, while some of its requests fail or come late. */
 @Timeout(60)
+@Tag("slow")
 class LaggingNodeTest {
   private static final ByteString NAME = ByteString.copyFromUtf8("name");
 

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.etcd.proto.DeleteRangeRequest;
@@ -19,6 +20,7 @@ import org.rale.raled.etcd.proto.RequestOp;
 import org.rale.raled.etcd.proto.TxnRequest;
 
 /** What etcd takes with its defaults. */
+@Tag("slow")
 class LargeRequestsTest {
   private static final int LONGEST_VALUE = 3 << 19;
   private static final ByteString FROM = ByteString.copyFromUtf8("k");

@@ -17,6 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import org.rale.raled.etcd.proto.RangeResponse;
 
 /** Clients that ask for much and read nothing. */
 @Timeout(120)
+@Tag("slow")
 class UnreadAnswersTest {
   private static final int VALUE_BYTES = 1_000_000;
   private static final int KEYS = 3;

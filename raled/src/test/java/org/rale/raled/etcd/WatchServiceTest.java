@@ -13,6 +13,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.rale.raled.etcd.proto.WatchRequest;
 import org.rale.raled.etcd.proto.WatchResponse;
 import org.rale.request.Request;
 
+@Tag("slow")
 class WatchServiceTest {
   private static final int PATIENCE_S = 20;
 

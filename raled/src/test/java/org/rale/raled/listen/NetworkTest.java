@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -49,6 +50,7 @@ import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
 
 /** The doors for clients, over real sockets. */
+@Tag("slow")
 final class NetworkTest {
   private static final int MAX_CONNECTIONS = 4;
 

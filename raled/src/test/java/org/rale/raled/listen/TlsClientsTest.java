@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.rale.raled.security.Tls;
 import org.rale.wire.Identity;
 
 /** Clients of dstore_port, with TLS and without. */
+@Tag("slow")
 class TlsClientsTest {
   @TempDir private Path directory;
   private SecuritySettings security;

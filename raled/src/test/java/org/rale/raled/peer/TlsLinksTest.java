@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.rale.raled.security.seal.SealedHandler;
 import org.rale.wire.Identity;
 
 /** Links between two nodes, of which each has some protection or none. */
+@Tag("slow")
 class TlsLinksTest {
   private static final long CLUSTER = 7;
 

@@ -9,10 +9,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
 
+@Tag("slow")
 class ChannelBindingTest {
   private record Views(Bytes dialling, Bytes accepting) {}
 
