@@ -281,4 +281,14 @@ final class ImageTest {
   private static void refused(List<Bytes> image) {
     assertThatThrownBy(() -> Images.load(image, BOUNDS)).isInstanceOf(MalformedException.class);
   }
+
+  @Test
+  void S_20_readingDoesNotChangeTheStateHash() throws Exception {
+    DStore store = new DStore();
+    store.apply(1, put("key", 10));
+    long hash = store.stateHash();
+
+    assertThat(store.get(Bytes.utf8("key"))).isNotNull();
+    assertThat(store.stateHash()).isEqualTo(hash);
+  }
 }

@@ -142,4 +142,14 @@ class DurabilityTest {
   private static Effect.Persist persist(List<Effect> effects) {
     return Node.only(effects, Effect.Persist.class).get(0);
   }
+
+  @Test
+  void S_01_aNewTermIsWrittenEvenWithoutAVote() {
+    Node node = node(1, 1, 2, 3).start();
+    assertThat(node.receive(2, new Message.Heartbeat(5, 0, 0, 1)))
+        .anyMatch(
+            effect ->
+                effect instanceof Effect.Persist write
+                    && new HardState(5, 0).equals(write.hardState()));
+  }
 }

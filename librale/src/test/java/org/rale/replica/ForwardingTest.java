@@ -299,4 +299,13 @@ final class ForwardingTest {
     assertThat(node.answers).hasSize(1);
     assertThat(code(node.answer(clients.get(100)))).isEqualTo(ErrorCode.OVERLOADED);
   }
+
+  @Test
+  void S_15_aChangeThatTimesOutInTheTurnOfItsProposalHasAnUnknownOutcome() {
+    HandDriven leader = HandDriven.inCluster().leading();
+
+    leader.turn(new ReplicaInput.Submit(1, put("k", Bytes.utf8("v")), 10), new ReplicaInput.Tick());
+
+    assertThat(code(leader.answer(1))).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
+  }
 }
