@@ -7,7 +7,6 @@ import static org.rale.clusterdb.Samples.CLUSTER;
 import static org.rale.clusterdb.Samples.MEMBERS;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -125,7 +124,7 @@ final class BackupFileTest {
   void whatTheDiskGarbledGetsNoName() throws Exception {
     for (int at : new int[] {Layout.HEADER_BYTES + 40, 100_000}) {
       VirtualStorage disk = new VirtualStorage(new Random(1));
-      BackupFile backup = BackupFile.begin(new Rotting(disk, at), CLUSTER, META, 4, 11);
+      BackupFile backup = BackupFile.begin(corrupting(disk, at), CLUSTER, META, 4, 11);
       fill(backup);
       assertThatExceptionOfType(ClusterDbException.class)
           .isThrownBy(backup::finish)
@@ -136,71 +135,16 @@ final class BackupFileTest {
   }
 
   /** A disk that flips a bit when it syncs. */
-  private record Rotting(VirtualStorage disk, int at) implements Storage {
-    @Override
-    public boolean exists(String name) throws IOException {
-      return disk.exists(name);
-    }
+  private static Storage corrupting(VirtualStorage disk, int at) {
+    return new InterceptedStorage(disk) {
+      @Override
+      protected void afterSync(String file) {
+        disk.flip(file, at, 8);
+      }
 
-    @Override
-    public StorageFile open(String name, boolean create) throws IOException {
-      StorageFile file = disk.open(name, create);
-      return new StorageFile() {
-        @Override
-        public long size() throws IOException {
-          return file.size();
-        }
-
-        @Override
-        public int read(long position, ByteBuffer target) throws IOException {
-          return file.read(position, target);
-        }
-
-        @Override
-        public void write(long position, ByteBuffer source) throws IOException {
-          file.write(position, source);
-        }
-
-        @Override
-        public void truncate(long size) throws IOException {
-          file.truncate(size);
-        }
-
-        @Override
-        public void sync() throws IOException {
-          file.sync();
-          disk.flip(name, at, 8);
-        }
-
-        @Override
-        public void close() throws IOException {
-          file.close();
-        }
-      };
-    }
-
-    @Override
-    public void rename(String from, String to) throws IOException {
-      disk.rename(from, to);
-    }
-
-    @Override
-    public void delete(String name) throws IOException {
-      disk.delete(name);
-    }
-
-    @Override
-    public void syncDirectory() throws IOException {
-      disk.syncDirectory();
-    }
-
-    @Override
-    public String describe(String name) {
-      return disk.describe(name);
-    }
-
-    @Override
-    public void close() {}
+      @Override
+      public void close() {}
+    };
   }
 
   @ParameterizedTest

@@ -1,7 +1,6 @@
 package org.rale.clusterdb;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -33,8 +32,8 @@ final class KilledProcess {
   /** The directory, and at which operation it dies. */
   public static void main(String[] args) throws Exception {
     try (FileStorage real = FileStorage.open(Path.of(args[0]))) {
-      Storage mortal = new Mortal(real, Long.parseLong(args[1]));
-      try (ClusterDb db = ClusterDb.open(mortal, Samples.NODE, new Random(1)).db()) {
+      Storage killing = new KillingStorage(real, Long.parseLong(args[1]));
+      try (ClusterDb db = ClusterDb.open(killing, Samples.NODE, new Random(1)).db()) {
         run(db);
       }
     }
@@ -68,104 +67,22 @@ final class KilledProcess {
   }
 
   /** Counts what changes something, and sends SIGKILL to itself in place of the n-th such call. */
-  private static final class Mortal implements Storage {
-    private final Storage real;
+  private static final class KillingStorage extends InterceptedStorage {
     private long left;
 
-    Mortal(Storage real, long dies) {
-      this.real = real;
+    KillingStorage(Storage real, long dies) {
+      super(real);
       this.left = dies;
     }
 
-    private void count() throws IOException {
+    @Override
+    protected void beforeChange() throws IOException {
       left--;
       if (left == 0) {
         new ProcessBuilder("sh", "-c", "kill -KILL " + ProcessHandle.current().pid()).start();
         while (true) {
           LockSupport.park();
         }
-      }
-    }
-
-    @Override
-    public boolean exists(String name) throws IOException {
-      return real.exists(name);
-    }
-
-    @Override
-    public StorageFile open(String name, boolean create) throws IOException {
-      if (create) {
-        count();
-      }
-      return new MortalFile(real.open(name, create));
-    }
-
-    @Override
-    public void rename(String from, String to) throws IOException {
-      count();
-      real.rename(from, to);
-    }
-
-    @Override
-    public void delete(String name) throws IOException {
-      count();
-      real.delete(name);
-    }
-
-    @Override
-    public void syncDirectory() throws IOException {
-      count();
-      real.syncDirectory();
-    }
-
-    @Override
-    public String describe(String name) {
-      return real.describe(name);
-    }
-
-    @Override
-    public void close() throws IOException {
-      real.close();
-    }
-
-    private final class MortalFile implements StorageFile {
-      private final StorageFile file;
-
-      MortalFile(StorageFile file) {
-        this.file = file;
-      }
-
-      @Override
-      public long size() throws IOException {
-        return file.size();
-      }
-
-      @Override
-      public int read(long position, ByteBuffer target) throws IOException {
-        return file.read(position, target);
-      }
-
-      @Override
-      public void write(long position, ByteBuffer source) throws IOException {
-        count();
-        file.write(position, source);
-      }
-
-      @Override
-      public void truncate(long size) throws IOException {
-        count();
-        file.truncate(size);
-      }
-
-      @Override
-      public void sync() throws IOException {
-        count();
-        file.sync();
-      }
-
-      @Override
-      public void close() throws IOException {
-        file.close();
       }
     }
   }

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** LOCK with real nodes, real commands and real signals. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LockIT {
-  private static final Path RALECTRL = Path.of("../scripts/ralectrl").toAbsolutePath().normalize();
 
   /** For a holder that must keep its lock, however busy the machine is. */
   private static final String LONG_TTL = "--ttl 120";
@@ -54,7 +53,7 @@ class LockIT {
     List<String> words = new ArrayList<>();
     // Whoever runs the tests in the background may ignore INT, and processes inherit that.
     words.addAll(
-        List.of("env", "--default-signal=INT,HUP", RALECTRL.toString(), "--server", server));
+        List.of("env", "--default-signal=INT,HUP", Cli.RALECTRL.toString(), "--server", server));
     words.addAll(List.of(("LOCK job " + options).strip().split(" ")));
     words.addAll(List.of("--", "sh", "-c", script));
     ProcessBuilder builder = new ProcessBuilder(words).directory(home.toFile());
@@ -92,7 +91,7 @@ class LockIT {
             "LOCK",
             "job",
             "--",
-            RALECTRL.toString(),
+            Cli.RALECTRL.toString(),
             "-s",
             server,
             "LOCK",

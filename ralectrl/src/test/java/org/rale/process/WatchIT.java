@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Scripts that follow keys. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WatchIT {
-  private static final Path RALECTRL = Path.of("../scripts/ralectrl").toAbsolutePath().normalize();
 
   @TempDir Path home;
 
@@ -24,7 +23,7 @@ class WatchIT {
     List<Daemon> nodes = new ArrayList<>(cluster.nodes);
     nodes.remove(first);
     nodes.add(0, first);
-    List<String> command = new ArrayList<>(List.of(RALECTRL.toString(), "--server"));
+    List<String> command = new ArrayList<>(List.of(Cli.RALECTRL.toString(), "--server"));
     command.add(
         nodes.stream()
             .map(node -> "127.0.0.1:" + node.dstorePort)

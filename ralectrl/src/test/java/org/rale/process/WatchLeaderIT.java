@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Scripts that wait for another leader. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WatchLeaderIT {
-  private static final Path RALECTRL = Path.of("../scripts/ralectrl").toAbsolutePath().normalize();
 
   @TempDir Path home;
 
@@ -37,7 +36,7 @@ class WatchLeaderIT {
           new ProcessBuilder(
               "env",
               "--default-signal=INT",
-              RALECTRL.toString(),
+              Cli.RALECTRL.toString(),
               "--server",
               servers(cluster),
               "WATCH-LEADER");

@@ -5,13 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
-import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
 import org.rale.raled.etcd.proto.CampaignRequest;
 import org.rale.raled.etcd.proto.CampaignResponse;
@@ -30,22 +26,9 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /** Locks and elections. */
-class ContestTest {
+class ContestTest extends LiveNodeFixture {
   private static final int PATIENCE_S = 20;
   private static final ByteString NAME = ByteString.copyFromUtf8("name");
-
-  @TempDir Path directory;
-  private LiveNode node;
-
-  @BeforeEach
-  void start() throws Exception {
-    node = new LiveNode(directory);
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    node.close();
-  }
 
   private long lease() {
     return LeaseGrpc.newBlockingStub(node.channel)

@@ -5,14 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrantRequest;
 import org.rale.raled.etcd.proto.LeaseGrpc;
@@ -29,21 +25,8 @@ import org.rale.request.Response.Failed;
 /** A node that hears its leader, while some of its requests fail or come late. */
 @Timeout(60)
 @Tag("slow")
-class LaggingNodeTest {
+class LaggingNodeTest extends LiveNodeFixture {
   private static final ByteString NAME = ByteString.copyFromUtf8("name");
-
-  @TempDir Path directory;
-  private LiveNode node;
-
-  @BeforeEach
-  void start() throws Exception {
-    node = new LiveNode(directory);
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    node.close();
-  }
 
   /** As behind a disk that hangs: what is committed is not applied. */
   private void fallBehind() {

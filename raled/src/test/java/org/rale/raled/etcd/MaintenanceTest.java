@@ -3,20 +3,15 @@ package org.rale.raled.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.Survey;
@@ -25,9 +20,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.raled.etcd.proto.HealthCheckRequest;
 import org.rale.raled.etcd.proto.HealthCheckResponse;
 import org.rale.raled.etcd.proto.HealthGrpc;
-import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.MaintenanceGrpc;
-import org.rale.raled.etcd.proto.PutRequest;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.SnapshotRequest;
 import org.rale.raled.etcd.proto.SnapshotResponse;
@@ -37,32 +30,7 @@ import org.rale.request.Response.Failed;
 
 /** What operators and their probes ask of etcd. */
 @Timeout(60)
-class MaintenanceTest {
-  @TempDir Path directory;
-  private LiveNode node;
-  private KVGrpc.KVBlockingStub kv;
-
-  @BeforeEach
-  void start() throws Exception {
-    node = new LiveNode(directory);
-    kv = KVGrpc.newBlockingStub(node.channel);
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    node.close();
-  }
-
-  private static ByteString text(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
-  private long put(String key, String value) {
-    return kv.put(PutRequest.newBuilder().setKey(text(key)).setValue(text(value)).build())
-        .getHeader()
-        .getRevision();
-  }
-
+class MaintenanceTest extends LiveNodeFixture {
   private Iterator<SnapshotResponse> snapshot() {
     return MaintenanceGrpc.newBlockingStub(node.channel)
         .snapshot(SnapshotRequest.getDefaultInstance());

@@ -3,19 +3,13 @@ package org.rale.raled.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.raled.etcd.proto.CompactionRequest;
 import org.rale.raled.etcd.proto.Compare;
-import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.PutRequest;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RequestOp;
@@ -25,33 +19,8 @@ import org.rale.request.Request;
 
 /** Transactions that read older revisions. */
 @Timeout(60)
-class PastReadsTest {
+class PastReadsTest extends LiveNodeFixture {
   private static final long FUTURE = 1_000_000;
-
-  @TempDir Path directory;
-  private LiveNode node;
-  private KVGrpc.KVBlockingStub kv;
-
-  @BeforeEach
-  void start() throws Exception {
-    node = new LiveNode(directory);
-    kv = KVGrpc.newBlockingStub(node.channel);
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    node.close();
-  }
-
-  private static ByteString text(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
-  private long put(String key, String value) {
-    return kv.put(PutRequest.newBuilder().setKey(text(key)).setValue(text(value)).build())
-        .getHeader()
-        .getRevision();
-  }
 
   private static RequestOp read(String key, long revision) {
     return RequestOp.newBuilder()

@@ -3,20 +3,14 @@ package org.rale.raled.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.rale.dstore.StoreCommand;
 import org.rale.raled.etcd.proto.CompactionRequest;
 import org.rale.raled.etcd.proto.Compare;
 import org.rale.raled.etcd.proto.DeleteRangeRequest;
 import org.rale.raled.etcd.proto.HashKVRequest;
-import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.LeaseGrantRequest;
 import org.rale.raled.etcd.proto.LeaseGrantResponse;
 import org.rale.raled.etcd.proto.LeaseGrpc;
@@ -33,32 +27,7 @@ import org.rale.request.Response.Failed;
 
 /** The revision in headers rises only when a key changes, and never falls. */
 @Timeout(60)
-class RevisionsTest {
-  @TempDir Path directory;
-  private LiveNode node;
-  private KVGrpc.KVBlockingStub kv;
-
-  @BeforeEach
-  void start() throws Exception {
-    node = new LiveNode(directory);
-    kv = KVGrpc.newBlockingStub(node.channel);
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    node.close();
-  }
-
-  private static ByteString text(String text) {
-    return ByteString.copyFromUtf8(text);
-  }
-
-  private long put(String key, String value) {
-    return kv.put(PutRequest.newBuilder().setKey(text(key)).setValue(text(value)).build())
-        .getHeader()
-        .getRevision();
-  }
-
+class RevisionsTest extends LiveNodeFixture {
   private long revision() {
     return kv.range(RangeRequest.newBuilder().setKey(text("k")).build()).getHeader().getRevision();
   }

@@ -10,17 +10,13 @@ import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RangeResponse;
@@ -28,7 +24,7 @@ import org.rale.raled.etcd.proto.RangeResponse;
 /** Clients that ask for much and read nothing. */
 @Timeout(120)
 @Tag("slow")
-class UnreadAnswersTest {
+class UnreadAnswersTest extends LiveNodeFixture {
   private static final int VALUE_BYTES = 1_000_000;
   private static final int KEYS = 3;
   private static final RangeRequest ALL =
@@ -36,19 +32,6 @@ class UnreadAnswersTest {
           .setKey(ByteString.copyFromUtf8("k"))
           .setRangeEnd(ByteString.copyFromUtf8("l"))
           .build();
-
-  @TempDir Path directory;
-  private LiveNode node;
-
-  @BeforeEach
-  void start() throws Exception {
-    node = new LiveNode(directory);
-  }
-
-  @AfterEach
-  void stop() throws Exception {
-    node.close();
-  }
 
   private void fill(int keys) throws InterruptedException {
     for (int i = 0; i < keys; i++) {
