@@ -1,8 +1,10 @@
 package org.rale.postgres;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,13 +24,16 @@ public final class ClusterState {
   /** The directory with a {@link PrimaryChange} for each recent timeline. */
   public static final String HISTORY = "history/";
 
+  /** The directory with the JSON that accompanies other keys. */
+  public static final String DETAIL = "detail/";
+
   /** The state before the first read. */
   public static final ClusterState EMPTY = new ClusterState(Map.of(), null);
 
   private final Map<String, Entry> entries;
   private final SortedMap<String, Member> members = new TreeMap<>();
   private final SortedMap<String, KnownServer> servers = new TreeMap<>();
-  private final String holder;
+  private final LockOwner lock;
   private final Position position;
   private final Quorum quorum;
   private final long term;
@@ -42,19 +47,20 @@ public final class ClusterState {
     for (Map.Entry<String, Entry> each : entries.entrySet()) {
       String path = each.getKey();
       String value = each.getValue().value();
-      ClusterState same =
-          previous != null && previous.get(path).value().equals(value) ? previous : null;
+
       if (path.startsWith(NODE)) {
         String name = path.substring(NODE.length());
-        Member known = same == null ? null : same.members.get(name);
-        members.put(name, known != null ? known : Member.parse(name, value));
+        members.put(name, parseMember(name, path, previous));
       } else if (path.startsWith(SERVER)) {
         String name = path.substring(SERVER.length());
-        KnownServer known = same == null ? null : same.servers.get(name);
+        KnownServer known =
+            previous != null && previous.get(path).value().equals(value)
+                ? previous.server(name)
+                : null;
         servers.put(name, known != null ? known : KnownServer.parse(name, value));
       }
     }
-    holder = get(Key.PRIMARY).word(0);
+    lock = LockOwner.parse(get(Key.PRIMARY));
     position = position(Key.POSITION);
     Entry sync = get(Key.SYNC);
     quorum = Quorum.parse(sync.word(1));
@@ -63,6 +69,49 @@ public final class ClusterState {
         !quorum.isEmpty() && third.startsWith("term=")
             ? Math.max(0, Text.number(third.substring("term=".length())))
             : 0;
+  }
+
+  private Member parseMember(String name, String path, @Nullable ClusterState previous) {
+    String value = get(path).value();
+    String details = details(path);
+    Member known = previous == null ? null : previous.member(name);
+    if (previous == null || known == null || !previous.details(path).equals(details)) {
+      return Member.parse(name, value, details, null);
+    }
+    if (previous.get(path).value().equals(value)) {
+      return known;
+    }
+    // Only a status with a state is sure to come from the details, which have not changed.
+    return Member.parse(
+        name, value, details, known.agent().state().isEmpty() ? null : known.agent());
+  }
+
+  /**
+   * Returns the paths to read for a state. The details come last, since they alone need not be read
+   * at the same moment as the rest.
+   *
+   * @param listed the paths in {@link #NODE} and {@link #SERVER}
+   */
+  public static List<String> paths(List<String> listed) {
+    List<String> paths = new ArrayList<>();
+    for (Key key : Key.values()) {
+      paths.add(key.path());
+    }
+    paths.addAll(listed);
+    paths.add(Details.path(Key.REQUEST.path()));
+    paths.add(Details.path(Key.SWITCHOVER_REFUSAL.path()));
+    for (String path : listed) {
+      if (path.startsWith(NODE)) {
+        paths.add(Details.path(path));
+      }
+    }
+    return paths;
+  }
+
+  /** Returns the JSON that was written together with a key's value; empty if there is none. */
+  String details(String path) {
+    Entry details = get(Details.path(path));
+    return details.revision() == get(path).revision() ? details.value() : "";
   }
 
   public Entry get(Key key) {
@@ -98,12 +147,12 @@ public final class ClusterState {
 
   /** Returns the name of the server that holds the lock; empty if none does. */
   public String holder() {
-    return holder;
+    return lock.node();
   }
 
   /** Returns the report of the server that holds the lock, if there is one. */
   public @Nullable Member leader() {
-    return isRestored() ? null : members.get(holder);
+    return isRestored() ? null : members.get(holder());
   }
 
   /**
@@ -162,13 +211,53 @@ public final class ClusterState {
 
   /** Returns whether {@link Key#SYNC} is absent or names the server. */
   public boolean syncAllows(String name) {
-    Entry sync = get(Key.SYNC);
-    return !sync.exists() || sync.word(0).equals(name) || quorum.contains(name);
+    return !has(Key.SYNC) || syncPrimary().equals(name) || quorum.contains(name);
   }
 
   /** Returns the target of the requested switchover, which may be "any"; empty if there is none. */
   public String switchoverTarget() {
-    String value = get(Key.SWITCHOVER).value();
-    return value.startsWith("to=") ? value.substring("to=".length()) : value;
+    return SwitchoverRequest.target(get(Key.SWITCHOVER));
+  }
+
+  public LockOwner lock() {
+    return lock;
+  }
+
+  /** Returns the server that took the lock last; empty if none has. */
+  public String lastHolder() {
+    return get(Key.LAST).value();
+  }
+
+  /** Returns why the lock with this token was released; null if its holder gave no reason. */
+  public @Nullable ChangeCause releaseCause(long token) {
+    Entry reason = get(Key.REASON);
+    return Text.number(reason.word(0)) == token
+        ? ChangeCause.parse(reason.word(2), reason.word(1))
+        : null;
+  }
+
+  /** Returns the only server that may take the lock; empty if any may. */
+  public String handoverTarget() {
+    return get(Key.HANDOVER).value();
+  }
+
+  /** Returns the standby that has challenged the primary; empty if none has. */
+  public String challenger() {
+    return get(Key.SUSPECT).value();
+  }
+
+  /** Returns the primary that {@link Key#SYNC} names; empty if the key is absent. */
+  public String syncPrimary() {
+    return get(Key.SYNC).word(0);
+  }
+
+  /** Returns PostgreSQL's system identifier; empty if there is no database yet. */
+  public String system() {
+    return get(Key.SYSTEM).value();
+  }
+
+  /** Returns the restart or reload that has not been answered yet, if any. */
+  public @Nullable ServerRequest request() {
+    return ServerRequest.parse(get(Key.REQUEST));
   }
 }

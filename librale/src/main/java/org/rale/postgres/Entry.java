@@ -8,12 +8,24 @@ package org.rale.postgres;
 public record Entry(long revision, String value) {
   public static final Entry ABSENT = new Entry(0, "");
 
+  /**
+   * Returns the entry for an untrusted value from the store.
+   *
+   * @param path the name of its key below {@code pg/CLUSTER/}
+   */
+  public static Entry read(String path, long revision, String value) {
+    if (path.startsWith(ClusterState.DETAIL)) {
+      return new Entry(revision, value.length() > Details.MAX_CHARS ? "" : value);
+    }
+    return new Entry(revision, Text.clean(value));
+  }
+
   public boolean exists() {
     return revision != 0;
   }
 
   /** Returns a word of the value, counted from 0; empty if there are fewer. */
-  public String word(int index) {
+  String word(int index) {
     int start = 0;
     for (int skipped = 0; skipped < index; skipped++) {
       start = value.indexOf(' ', start) + 1;

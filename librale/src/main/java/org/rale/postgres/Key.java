@@ -6,7 +6,7 @@ public enum Key {
   PRIMARY("primary"),
   /** The server that took the lock last. It is written with the lock, and outlasts it. */
   LAST("last"),
-  /** Why the lock was released: {@code TOKEN TEXT}. */
+  /** Why the lock was released: {@code TOKEN TEXT CODE}. */
   REASON("reason"),
   /** Exists during maintenance. */
   PAUSE("pause"),

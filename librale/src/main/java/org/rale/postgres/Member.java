@@ -24,8 +24,6 @@ import org.rale.protocol.MessageWord;
  * @param revoked the revision of {@link Key#SUSPECT} or {@link Key#RESTORED} for which the standby
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
- * @param problem what the agent waits for; empty if nothing
- * @param warnings conditions that need attention, but don't hold the agent up
  * @param durabilityRisks where synchronous_commit or fsync lets commits be lost, whether intended
  *     or not; empty if nowhere
  */
@@ -47,12 +45,9 @@ public record Member(
     boolean yields,
     boolean fast,
     long revoked,
-    String problem,
-    List<String> warnings,
+    AgentStatus agent,
     String durabilityRisks,
     KeptSlots slots) {
-
-  private static final int MAX_WARNINGS = 9;
 
   /** The state of the server. The store and {@code rale-pg status} have it in lower case. */
   public enum State {
@@ -111,12 +106,12 @@ public record Member(
     }
   }
 
-  static Member parse(String name, String value) {
+  /**
+   * @param details see {@link ClusterState#details}
+   * @param known the result of parsing the same details before, if any
+   */
+  static Member parse(String name, String value, String details, @Nullable AgentStatus known) {
     Map<String, String> fields = Text.fields(value);
-    List<String> warnings = new ArrayList<>();
-    while (warnings.size() < MAX_WARNINGS && fields.containsKey("warn" + warnings.size())) {
-      warnings.add(MessageWord.decode(fields.getOrDefault("warn" + warnings.size(), "")));
-    }
     String pending = fields.getOrDefault("pending", "0");
     return new Member(
         name,
@@ -136,13 +131,34 @@ public record Member(
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
-        MessageWord.decode(fields.getOrDefault("says", "")),
-        List.copyOf(warnings),
+        known != null ? known : Details.status(details, legacyStatus(fields)),
         MessageWord.decode(fields.getOrDefault("risks", "")),
         KeptSlots.parse(fields));
   }
 
-  /** Returns the value for the store. */
+  private static AgentStatus legacyStatus(Map<String, String> fields) {
+    List<Problem> warnings = new ArrayList<>();
+    while (warnings.size() < AgentStatus.MAX_WARNINGS
+        && fields.containsKey("warn" + warnings.size())) {
+      warnings.add(LegacyMessages.problem(fields.getOrDefault("warn" + warnings.size(), "")));
+    }
+    String says = fields.getOrDefault("says", "");
+    return new AgentStatus("", says.isEmpty() ? null : LegacyMessages.problem(says), warnings);
+  }
+
+  /** Returns the name of its key below {@code pg/CLUSTER/}. */
+  public String path() {
+    return ClusterState.NODE + name;
+  }
+
+  /** Returns whether the store has this report, apart from what encoding truncates or replaces. */
+  public boolean isStoredIn(ClusterState cluster) {
+    return equals(cluster.member(name))
+        || (encode().equals(cluster.get(path()).value())
+            && Details.encode(agent).equals(cluster.details(path())));
+  }
+
+  /** Returns the value of {@code node/NAME}. */
   public String encode() {
     StringBuilder text = new StringBuilder(192);
     text.append("id=").append(instance).append(" conn=").append(address);
@@ -169,14 +185,14 @@ public record Member(
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
     }
-    if (!problem.isEmpty()) {
-      text.append(" says=").append(MessageWord.encode(problem));
+    if (agent.problem() != null) {
+      text.append(" says=").append(LegacyMessages.encode(agent.problem()));
     }
-    for (int index = 0; index < Math.min(MAX_WARNINGS, warnings.size()); index++) {
+    for (int index = 0; index < agent.warnings().size(); index++) {
       text.append(" warn")
           .append(index)
           .append('=')
-          .append(MessageWord.encode(warnings.get(index)));
+          .append(LegacyMessages.encode(agent.warnings().get(index)));
     }
     return text.toString();
   }

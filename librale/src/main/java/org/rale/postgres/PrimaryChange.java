@@ -1,7 +1,6 @@
 package org.rale.postgres;
 
 import java.util.Map;
-import org.rale.protocol.MessageWord;
 
 /**
  * A promotion, as {@code rale-pg history} shows it. The store has those of the last hundred
@@ -13,7 +12,7 @@ import org.rale.protocol.MessageWord;
  *     did not see the previous one
  */
 public record PrimaryChange(
-    long epochMs, long timeline, String from, String to, long outageMs, String cause) {
+    long epochMs, long timeline, String from, String to, long outageMs, ChangeCause cause) {
 
   static final int KEPT = 100;
 
@@ -25,7 +24,7 @@ public record PrimaryChange(
         fields.getOrDefault("from", ""),
         fields.getOrDefault("to", ""),
         Text.number(fields.getOrDefault("outage", "")),
-        MessageWord.decode(fields.getOrDefault("cause", "")));
+        ChangeCause.parse(fields.getOrDefault("code", ""), fields.getOrDefault("cause", "")));
   }
 
   /** Returns the name of its key below {@code pg/CLUSTER/}. */
@@ -46,6 +45,8 @@ public record PrimaryChange(
         + " outage="
         + outageMs
         + " cause="
-        + MessageWord.encode(cause);
+        + LegacyMessages.encode(cause)
+        + " code="
+        + cause.code().word();
   }
 }

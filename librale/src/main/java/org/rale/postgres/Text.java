@@ -2,6 +2,7 @@ package org.rale.postgres;
 
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** The encoding of values in the store. Agents of release 0.2 read them with a shell. */
@@ -56,6 +57,43 @@ public final class Text {
       }
     }
     return new String(kept);
+  }
+
+  /** Truncates a text, and replaces each character that could control a terminal. */
+  static String printable(String text, int maxChars) {
+    String kept = text.length() > maxChars ? text.substring(0, maxChars - 1) + "…" : text;
+    StringBuilder printable = new StringBuilder(kept.length());
+    int index = 0;
+    while (index < kept.length()) {
+      int c = kept.codePointAt(index);
+      index += Character.charCount(c);
+      printable.appendCodePoint(
+          switch (Character.getType(c)) {
+            case Character.CONTROL,
+                Character.FORMAT,
+                Character.SURROGATE,
+                Character.LINE_SEPARATOR,
+                Character.PARAGRAPH_SEPARATOR ->
+                '_';
+            default -> c;
+          });
+    }
+    return printable.toString();
+  }
+
+  /** Returns the stored form of a constant: its name in lower case. */
+  static String word(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Reverses {@link #word}. */
+  static <E extends Enum<E>> E constant(String word, E fallback) {
+    for (E constant : fallback.getDeclaringClass().getEnumConstants()) {
+      if (constant.name().equalsIgnoreCase(word)) {
+        return constant;
+      }
+    }
+    return fallback;
   }
 
   private static boolean isAllowed(char c, String marks) {

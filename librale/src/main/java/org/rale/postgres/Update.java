@@ -46,6 +46,20 @@ public record Update(List<Condition> conditions, List<Change> changes) {
     return put(key.path(), value, 0);
   }
 
+  public Update put(Key key, long number) {
+    return put(key, Long.toString(number));
+  }
+
+  public Update put(KnownServer server) {
+    return put(ClusterState.SERVER + server.name(), server.encode(), 0);
+  }
+
+  /** Writes an agent's report, which ends with its lease. */
+  public Update put(Member member, long lease) {
+    return put(member.path(), member.encode(), lease)
+        .put(Details.path(member.path()), Details.encode(member.agent()), lease);
+  }
+
   /** Writes a key that ends with the lease; 0 for none. */
   public Update put(String path, String value, long lease) {
     return with(new Change(path, value, lease, 0));

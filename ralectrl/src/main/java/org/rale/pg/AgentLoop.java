@@ -25,7 +25,9 @@ import org.rale.pg.server.Reloading;
 import org.rale.pg.server.Uptime;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Problem;
 import org.rale.ralectrl.Preloader;
 import org.rale.ralectrl.lock.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
@@ -175,7 +177,7 @@ final class AgentLoop {
         server.rememberLease(exchanged.lease());
         server.observe(exchanged.cluster());
       } else if (input instanceof Input.Reloaded reloaded) {
-        reloads.remove().end(reloaded.message());
+        reloads.remove().end(reloaded.answer().message());
       }
       stopping |= input instanceof Input.StopRequested;
       if (inbox.restart.getAndSet(false) && !stopping) {
@@ -205,7 +207,7 @@ final class AgentLoop {
 
   private Report withStoreWarnings(Report report) {
     Report.Notes notes = report.notes();
-    List<String> warnings = new ArrayList<>(notes.warnings());
+    List<Problem> warnings = new ArrayList<>(notes.warnings());
     warnings.addAll(store.warnings());
     return new Report(
         report.server(),
@@ -271,12 +273,14 @@ final class AgentLoop {
       read = Settings.read(old.file());
     } catch (Failure e) {
       return new Reloading(
-          old, false, postgres + "not rale-pg's, which has a mistake: " + e.text());
+          old,
+          Answer.Outcome.INVALID_CONFIGURATION,
+          postgres + "not rale-pg's, which has a mistake: " + e.text());
     }
     if (!read.fixed().equals(old.fixed())) {
       return new Reloading(
           old,
-          false,
+          Answer.Outcome.AGENT_RESTART_NEEDED,
           postgres
               + old.file()
               + " needs a restart of rale-pg, and none of its changes apply until then:"
@@ -285,13 +289,14 @@ final class AgentLoop {
     try {
       health.configure(read);
     } catch (Failure e) {
-      return new Reloading(old, false, postgres + "not rale-pg's: " + e.text());
+      return new Reloading(
+          old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.text());
     }
     settings = read;
     store.configure(read);
     return new Reloading(
         read,
-        true,
+        Answer.Outcome.DONE,
         old.file()
             + " and PostgreSQL's configuration were reloaded, the latter from "
             + read.dataDirectory());

@@ -21,6 +21,7 @@ import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
+import org.rale.postgres.Problem;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
@@ -46,7 +47,7 @@ final class StoreThreads {
   private final Semaphore reconfigured = new Semaphore(0);
   private volatile Settings settings;
   private volatile StoreChannel channel;
-  private volatile List<String> warnings = List.of();
+  private volatile List<Problem> warnings = List.of();
 
   /** Only the thread of the exchanges uses this. */
   private final ClusterStore store;
@@ -174,7 +175,7 @@ final class StoreThreads {
   }
 
   /** Returns what is wrong with the setting rale. */
-  List<String> warnings() {
+  List<Problem> warnings() {
     return warnings;
   }
 
@@ -184,16 +185,16 @@ final class StoreThreads {
     long waitMs = RECHECK_MS;
     while (true) {
       reconfigured.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
-      Map<String, String> unusable = EndpointCheck.unusable(channel, cluster);
+      Map<String, Problem> unusable = EndpointCheck.unusable(channel, cluster);
       Set<String> failed = Set.copyOf(unusable.keySet());
       waitMs = failed.isEmpty() ? CHECK_MS : RECHECK_MS;
       unusable.keySet().retainAll(failedBefore);
       failedBefore = failed;
-      List<String> found = new ArrayList<>(unusable.values());
+      List<Problem> found = new ArrayList<>(unusable.values());
       EndpointCheck.withoutSpare(channel).ifPresent(found::add);
-      for (String warning : found) {
+      for (Problem warning : found) {
         if (!warnings.contains(warning)) {
-          log.accept(warning);
+          log.accept(warning.text());
         }
       }
       warnings = List.copyOf(found);

@@ -38,7 +38,7 @@ public final class Adoption {
       throw Session.failure(
           state.holder() + " holds the lock: stop rale-pg on every server first, the primary last");
     }
-    String previous = state.get(Key.SYSTEM).value();
+    String previous = state.system();
     if (previous.equals(system)) {
       throw Session.failure(
           settings.dataDirectory() + " already has the cluster's database, so nothing was changed");
@@ -81,7 +81,7 @@ public final class Adoption {
     for (KnownServer server : state.servers()) {
       if (server.acknowledged().isAfter(Position.ZERO)) {
         KnownServer reset = new KnownServer(server.name(), server.address(), Position.ZERO);
-        update = update.put(ClusterState.SERVER + server.name(), reset.encode(), 0);
+        update = update.put(reset);
       }
     }
     return update;

@@ -15,6 +15,7 @@ import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
+import org.rale.postgres.Problem;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -63,7 +64,7 @@ public final class Commands {
     Health health;
     try {
       ClusterState state = session.store.read();
-      Map<String, String> unusable = EndpointCheck.unusable(session.channel, settings.cluster());
+      Map<String, Problem> unusable = EndpointCheck.unusable(session.channel, settings.cluster());
       health = Health.of(state).withEndpoints(unusable, state.member(settings.node()));
     } catch (Failure e) {
       health = Health.unreachable(StoreChannel.sentence(e));

@@ -77,7 +77,7 @@ final class Failover {
     } else if (state.term() != 0) {
       lines.add(
           "Failover is fast, so "
-              + state.get(Key.SYNC).word(0)
+              + state.syncPrimary()
               + " may still be running without the lock, with standbys that are missing here."
               + " Stop it first, or two servers will accept writes.");
     }
@@ -119,7 +119,7 @@ final class Failover {
         Update.NONE
             .ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYNC, Key.POSITION, Key.PAUSE)
             .put(Key.POSITION, new Position(target.timeline(), reached).encode())
-            .put(Key.ABANDONED, Long.toString(abandoned))
+            .put(Key.ABANDONED, abandoned)
             .putFor(Key.HANDOVER, target.name(), HANDOVER_MS);
     return state.has(Key.SYNC) ? update.put(Key.SYNC, target.name() + " -") : update;
   }

@@ -8,6 +8,8 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.Severity;
 import org.rale.ralectrl.output.Output;
 
 /**
@@ -57,8 +59,9 @@ public record Health(List<String> critical, List<String> warnings) {
     for (Member member : state.members()) {
       String subject = member.name() + ": ";
       boolean isLeader = leader != null && member.name().equals(leader.name());
-      if (!member.problem().isEmpty()) {
-        (isLeader && blocksWrites(member) ? critical : warnings).add(subject + member.problem());
+      if (!member.agent().problemText().isEmpty()) {
+        (isLeader && blocksWrites(member) ? critical : warnings)
+            .add(subject + member.agent().problemText());
       }
       if (isDeposed(member, state)) {
         warnings.add(
@@ -68,7 +71,7 @@ public record Health(List<String> critical, List<String> warnings) {
           warnings.add(subject + problem);
         }
       }
-      for (String warning : member.warnings()) {
+      for (String warning : member.agent().warnings().stream().map(Problem::text).toList()) {
         warnings.add(subject + warning);
       }
     }
@@ -125,7 +128,8 @@ public record Health(List<String> critical, List<String> warnings) {
   }
 
   private static boolean blocksWrites(Member primary) {
-    return primary.problem().contains("writes wait");
+    return primary.agent().problem() != null
+        && primary.agent().problem().severity() == Severity.CRITICAL;
   }
 
   private static List<String> standbyProblems(Member member, boolean hasPrimary) {
@@ -153,12 +157,15 @@ public record Health(List<String> critical, List<String> warnings) {
    * @param unusable a warning for each endpoint
    * @param local this machine's server, whose agent may have reported the same endpoints
    */
-  Health withEndpoints(Map<String, String> unusable, @Nullable Member local) {
-    String reported = local == null ? "" : String.join("\n", local.warnings());
+  Health withEndpoints(Map<String, Problem> unusable, @Nullable Member local) {
+    String reported =
+        local == null
+            ? ""
+            : String.join("\n", local.agent().warnings().stream().map(Problem::text).toList());
     List<String> all = new ArrayList<>(warnings);
-    for (Map.Entry<String, String> each : unusable.entrySet()) {
+    for (Map.Entry<String, Problem> each : unusable.entrySet()) {
       if (!reported.contains(" " + each.getKey() + ": ")) {
-        all.add(each.getValue());
+        all.add(each.getValue().text());
       }
     }
     return new Health(critical, all);

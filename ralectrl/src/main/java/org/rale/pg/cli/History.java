@@ -39,7 +39,7 @@ final class History {
               change.to(),
               change.timeline(),
               outageMs < 0 ? "-" : outageMs / 1000 + "." + outageMs % 1000 / 100 + " s",
-              change.cause()));
+              change.cause().message()));
     }
     return text.toString();
   }
@@ -56,7 +56,7 @@ final class History {
               .text("to", change.to())
               .number("timeline", change.timeline())
               .number("outage_ms", change.outageMs())
-              .text("cause", change.cause()));
+              .text("cause", change.cause().message()));
     }
     return new Json().text("cluster", cluster).objects("changes", objects) + "\n";
   }

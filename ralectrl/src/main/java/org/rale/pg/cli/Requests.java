@@ -3,10 +3,10 @@ package org.rale.pg.cli;
 import java.util.ArrayList;
 import java.util.List;
 import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
+import org.rale.postgres.ServerRequest;
 import org.rale.postgres.Update;
 import org.rale.protocol.MessageWord;
 import org.rale.ralectrl.output.Failure;
@@ -67,12 +67,12 @@ final class Requests {
     if (state.member(node) == null) {
       throw Session.failure("there is no rale-pg that runs for " + node + "; see rale-pg status");
     }
-    Entry other = state.get(Key.REQUEST);
+    ServerRequest other = state.request();
     // An answer that its command did not wait for may be replaced.
-    if (!other.value().isEmpty() && !other.word(0).equals("done")) {
+    if (other != null) {
       throw Session.failure(
           "another request is under way (%s %s): try again when it has ended"
-              .formatted(other.word(0), other.word(1)));
+              .formatted(other.verb().word(), other.node()));
     }
     try (RequestLease lease = new RequestLease(session)) {
       String ours = " " + node + " " + lease.id();

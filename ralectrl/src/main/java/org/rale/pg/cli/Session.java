@@ -76,14 +76,14 @@ final class Session implements AutoCloseable {
 
   /** Shows what a server is waiting for, unless that was the last thing shown. */
   void progress(@Nullable Member member) {
-    if (member != null && !member.problem().isEmpty()) {
-      progress(member.name() + ": " + member.problem());
+    if (member != null && !member.agent().problemText().isEmpty()) {
+      progress(member.name() + ": " + member.agent().problemText());
     }
   }
 
   /** Keeps {@link #progress} from showing a problem that the command has just solved. */
   void hide(Member member) {
-    progress = member.name() + ": " + member.problem();
+    progress = member.name() + ": " + member.agent().problemText();
   }
 
   private void progress(String text) {

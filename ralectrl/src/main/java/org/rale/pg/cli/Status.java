@@ -166,7 +166,7 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
             .text("sync_state", standby ? syncState(member) : "")
             .bool("replay_paused", member.pause() != Member.Pause.NONE)
             .texts("pending_restart", member.pendingRestart())
-            .text("says", member.problem())
+            .text("says", member.agent().problemText())
             .text("lsn", lsn(member));
     String risks = member.durabilityRisks();
     return risks.isEmpty() ? json : json.text("durability_risks", risks);

@@ -4,6 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Roster;
 
 /**
@@ -146,8 +147,8 @@ public final class Agent {
       c.jobEnded(ended.result());
     } else if (input instanceof Input.Reloaded reloaded) {
       c.policy = reloaded.policy();
-      c.log(reloaded.message());
-      roles.reloaded(reloaded.message());
+      c.log(reloaded.answer().message());
+      roles.reloaded(reloaded.answer());
     } else if (input instanceof Input.ReloadRequested) {
       c.command(new Command.Reload());
     } else if (input instanceof Input.StopRequested) {
@@ -220,11 +221,11 @@ public final class Agent {
   private void decide() {
     c.beginDecision();
     if (!storeProblem.isEmpty()) {
-      c.tell(storeProblem);
+      c.tell(ProblemCode.STORE_UNREACHABLE, storeProblem);
     }
     // A write that raled refuses is not repeated at once.
     if (c.now - writeErrorAt < STORE_RETRY_MS) {
-      c.tell(writeError);
+      c.tell(ProblemCode.STORE_WRITE_FAILED, writeError);
       c.hurry();
       return;
     }
@@ -258,9 +259,7 @@ public final class Agent {
       exchanging = true;
       if (c.update == null && c.shortLease.isChallenged()) {
         // This can't wait for a decision, because a frozen server does not answer visits.
-        c.log(
-            c.cluster.get(Key.SUSPECT).value()
-                + " does not hear this primary, which objects to a failover");
+        c.log(c.cluster.challenger() + " does not hear this primary, which objects to a failover");
         c.write(c.asHolder().ifUnchanged(c.cluster, Key.SUSPECT).delete(Key.SUSPECT));
       }
       writing = c.update != null;

@@ -1,10 +1,14 @@
 package org.rale.pg.rules;
 
+import java.util.Optional;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Successors;
 import org.rale.postgres.Update;
 
 /** What an agent does while the lock is free: it takes it, if it may and no server has more WAL. */
@@ -47,7 +51,7 @@ final class Candidate {
       vacantSince = c.now;
       unstuck = false;
     }
-    if (c.cluster.member(c.cluster.get(Key.LAST).value()) == null) {
+    if (c.cluster.member(c.cluster.lastHolder()) == null) {
       lastHolderAwayAt = c.now;
     }
   }
@@ -77,20 +81,29 @@ final class Candidate {
     if (c.lock.leftBehind()) {
       reclaim();
     } else if (c.paused()) {
-      c.tell("there is no primary, and none is promoted during maintenance: run rale-pg resume");
-    } else if (handover.exists() && !handover.value().equals(c.node())) {
-      c.tell("the lock is reserved for " + handover.value());
+      c.tell(
+          ProblemCode.BLOCKED_BY_MAINTENANCE,
+          "there is no primary, and no server is promoted during maintenance",
+          "run rale-pg resume");
+    } else if (handover.exists() && !c.cluster.handoverTarget().equals(c.node())) {
+      c.tell(
+          ProblemCode.WAITING_FOR_OTHER_SERVER,
+          "the lock is reserved for " + c.cluster.handoverTarget());
     } else if (c.server() instanceof Server.Empty) {
       found();
     } else if (c.server() instanceof Server.Foreign foreign) {
-      c.tell(foreign.problem());
+      c.tell(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
     } else if (Eligibility.isOtherSystem(c)) {
       c.tell(
-          Eligibility.otherSystem(c)
-              + ". After pg_upgrade of these data, run rale-pg adopt here; otherwise start the last"
-              + " primary, or correct data_directory");
+          ProblemCode.SYSTEM_ID_MISMATCH,
+          Eligibility.otherSystem(c),
+          "after pg_upgrade, run rale-pg adopt here; otherwise start the last primary, or correct"
+              + " data_directory");
     } else if (c.data().role() == Data.Role.HALF_REWOUND) {
-      c.tell("pg_rewind was interrupted, so these data need a clone: start another server");
+      c.tell(
+          ProblemCode.NO_CLONE_SOURCE,
+          "pg_rewind was interrupted, so this server must be cloned",
+          "start another server");
     } else if (c.server() instanceof Server.Stopped) {
       startOrResume();
     } else if (c.server() instanceof Server.Standby standby) {
@@ -102,12 +115,14 @@ final class Candidate {
 
   /** Takes the lock from a primary that has not objected to a challenge. */
   void preempt() {
-    String obstacle =
-        Eligibility.isOtherSystem(c) ? Eligibility.otherSystem(c) : Eligibility.obstacle(c);
+    Optional<Problem> obstacle =
+        Eligibility.isOtherSystem(c)
+            ? Optional.of(Problem.of(ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(c)))
+            : Eligibility.obstacle(c);
     if (obstacle.isEmpty()) {
       acquire();
     } else {
-      c.tell(obstacle);
+      c.tell(obstacle.get());
     }
   }
 
@@ -124,17 +139,24 @@ final class Candidate {
   /** Without any database, the first agent to take the lock creates one. */
   private void found() {
     if (c.cluster.has(Key.SYSTEM)) {
-      c.tell("there is no primary to clone: start a server that has the data");
+      c.tell(
+          ProblemCode.NO_CLONE_SOURCE,
+          "there is no primary to clone",
+          "start a server that has the data");
       return;
     }
     for (Member member : c.cluster.members()) {
       if (member.state() != Member.State.EMPTY && member.state() != Member.State.INITDB) {
-        c.tell("waiting for " + member.name() + ", which has data, to become the primary");
+        c.tell(
+            ProblemCode.WAITING_FOR_OTHER_SERVER,
+            "waiting for " + member.name() + ", which has data, to become the primary");
         return;
       }
     }
     if (c.now - vacantSince < REPORT_WAIT_MS) {
-      c.tell("there is no database yet: waiting a moment for a server that has one");
+      c.tell(
+          ProblemCode.WAITING_FOR_OTHER_SERVER,
+          "there is no database yet: waiting briefly for a server that has one");
     } else if (!yields()) {
       acquire();
     }
@@ -166,8 +188,9 @@ final class Candidate {
       shutdown.begin();
     } else if (c.isUnavailable(Server.Cause.STARTING)) {
       c.tell(
-          "PostgreSQL accepts no sessions, and its recovery makes no progress. It may need WAL from"
-              + " another server: see its log");
+          ProblemCode.RECOVERY_STALLED,
+          "PostgreSQL does not accept connections, and recovery is making no progress",
+          "see the server log: it may need WAL from another server");
       skipArchive();
     }
   }
@@ -187,7 +210,7 @@ final class Candidate {
     if (c.acted() || c.reportedAt < vacantSince || (!handedOver && defers())) {
       return;
     }
-    String obstacle = Eligibility.obstacle(c);
+    Optional<Problem> obstacle = Eligibility.obstacle(c);
     if (obstacle.isEmpty()) {
       if (free && (fast || handedOver || isFirst())) {
         acquire();
@@ -195,10 +218,13 @@ final class Candidate {
       return;
     }
     if (standby.replay() == Server.Replay.BUSY) {
-      c.problem = "there is no primary, and this server is still replaying WAL";
+      c.problem =
+          Problem.of(
+              ProblemCode.WAITING_FOR_REPLAY,
+              "there is no primary, and this server is still replaying WAL");
       return;
     }
-    c.tell(obstacle);
+    c.tell(obstacle.get());
     // After a restart, the WAL that it has received counts only once it is replayed.
     if (standby.replay() == Server.Replay.IDLE) {
       recovery.useArchive(!fast);
@@ -215,8 +241,10 @@ final class Candidate {
       if (yields()
           && isRival(member)
           && member.state() == Member.State.REPLICA
-          && Takeover.isPossible(c.cluster, c.node())) {
-        c.tell("this server has failed as the primary, and lets the others go first");
+          && Successors.canReplace(c.cluster, c.node())) {
+        c.tell(
+            ProblemCode.WAITING_FOR_OTHER_SERVER,
+            "this server failed as the primary, so the other servers take precedence");
         return true;
       }
     }
@@ -233,7 +261,7 @@ final class Candidate {
   /** Returns whether no other server has more WAL, or has had its time to take the lock. */
   private boolean isFirst() {
     // A primary that has just come back has the most WAL, and gets its own time to say so.
-    boolean back = c.cluster.member(c.cluster.get(Key.LAST).value()) != null;
+    boolean back = c.cluster.member(c.cluster.lastHolder()) != null;
     long waited = c.now - Math.max(vacantSince, back ? lastHolderAwayAt : vacantSince);
     Position own = Publisher.comparablePosition(c);
     for (Member member : c.cluster.members()) {
@@ -252,7 +280,9 @@ final class Candidate {
       int order = member.position().compareTo(own);
       if ((order > 0 || (order == 0 && member.name().compareTo(c.node()) < 0))
           && waited < PRECEDENCE_MS) {
-        c.tell(member.name() + " has at least as much WAL, and goes first");
+        c.tell(
+            ProblemCode.WAITING_FOR_OTHER_SERVER,
+            member.name() + " has at least as much WAL, and takes precedence");
         return false;
       }
     }
@@ -261,7 +291,10 @@ final class Candidate {
 
   private void acquire() {
     if (!c.policy.mayLead()) {
-      c.tell("there is no primary, and may_lead is off here: start another server, or turn it on");
+      c.tell(
+          ProblemCode.MAY_LEAD_OFF,
+          "there is no primary, and may_lead is off here",
+          "start another server, or turn may_lead on");
       return;
     }
     c.log("asking for the lock");
@@ -275,7 +308,7 @@ final class Candidate {
 
   private Update take(Update conditions) {
     return conditions
-        .put(Key.PRIMARY.path(), c.lock.value(), c.lock.lease())
+        .put(Key.PRIMARY.path(), c.lock.owner().encode(), c.lock.lease())
         .put(Key.LAST, c.node())
         .delete(Key.SUSPECT)
         .delete(Key.HANDOVER);

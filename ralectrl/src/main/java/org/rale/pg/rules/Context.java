@@ -8,6 +8,8 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Update;
 
 /** What all parts of an agent know, and the actions that they have decided on in this step. */
@@ -42,7 +44,7 @@ final class Context {
   boolean reportOutdated = true;
 
   /** What the agent waits for, for {@code rale-pg status}. */
-  String problem = "";
+  @Nullable Problem problem;
 
   /** Whether the last decision waits for something that should come soon. */
   boolean hurried;
@@ -87,7 +89,7 @@ final class Context {
   }
 
   void beginDecision() {
-    problem = "";
+    problem = null;
     hurried = false;
     lookAt = Long.MAX_VALUE;
   }
@@ -178,12 +180,21 @@ final class Context {
   }
 
   /** Reports what the agent waits for, and logs it unless it was the last such message. */
-  void tell(String message) {
-    problem = message;
+  void tell(Problem next) {
+    problem = next;
+    String message = next.text();
     if (!told.equals(message)) {
       told = message;
       log(message);
     }
+  }
+
+  void tell(ProblemCode code, String message) {
+    tell(Problem.of(code, message));
+  }
+
+  void tell(ProblemCode code, String message, String hint) {
+    tell(Problem.of(code, message, hint));
   }
 
   /** Lets {@link #tell} log its last message again, because that problem has ended. */

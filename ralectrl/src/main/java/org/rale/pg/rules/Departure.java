@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Update;
@@ -52,7 +53,11 @@ final class Departure {
     if (stoppedAt == Context.LONG_AGO) {
       stoppedAt = c.now;
     }
-    Update update = Succession.withReason(c, c.asHolder(), "rale-pg was stopped on " + c.node());
+    Update update =
+        Succession.withReason(
+            c,
+            c.asHolder(),
+            new ChangeCause(ChangeCause.Code.AGENT_STOPPED, "rale-pg was stopped on " + c.node()));
     if (wouldLoseCommits()) {
       if (c.now - stoppedAt < STANDBY_WAIT_MS) {
         return;

@@ -1,10 +1,13 @@
 package org.rale.pg.rules;
 
+import java.util.Optional;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
 /** Decides whether the local data may become the primary's, and in which way. */
@@ -22,10 +25,10 @@ final class Eligibility {
 
   /** Describes {@link #isOtherSystem}. */
   static String otherSystem(Context c) {
-    return "the data here are of another database system ("
+    return "the data directory is that of another database system ("
         + c.data().system()
         + ", not "
-        + c.cluster.get(Key.SYSTEM).value()
+        + c.cluster.system()
         + ")";
   }
 
@@ -38,58 +41,73 @@ final class Eligibility {
   }
 
   /** Returns why the server may not be promoted with the WAL that it has; empty if it may. */
-  static String obstacle(Context c) {
-    String lack = lack(c);
-    return lack.isEmpty()
-        ? ""
-        : lack
-            + ". Start a server that has it, or accept the loss with rale-pg failover --to "
-            + c.node();
-  }
-
-  private static String lack(Context c) {
+  static Optional<Problem> obstacle(Context c) {
     ClusterState cluster = c.cluster;
     if (!cluster.syncAllows(c.node())) {
       String standby = String.join(", ", cluster.quorum().standbys());
-      return "this server may not be promoted: all acknowledged WAL is known to be only on "
-          + cluster.get(Key.SYNC).word(0)
-          + (standby.isEmpty() ? "" : " and " + standby);
+      return ineligible(
+          c,
+          ProblemCode.NOT_SYNCHRONOUS,
+          "this server may not be promoted: all acknowledged WAL is known to be only on "
+              + cluster.syncPrimary()
+              + (standby.isEmpty() ? "" : " and " + standby));
     }
     Position last = cluster.position();
     if (last.timeline() == 0) {
-      return "";
+      return Optional.empty();
     }
     Wal wal = c.data().wal();
     if (wal.endOn(last.timeline()) == 0 || isLookalike(c, last.timeline())) {
-      return "this server is too far behind to be promoted: it is on timeline "
-          + wal.end().timeline()
-          + ", and lacks the WAL of the last primary on timeline "
-          + last.timeline();
+      return ineligible(
+          c,
+          ProblemCode.MISSING_WAL,
+          "this server is too far behind to be promoted: it is on timeline "
+              + wal.end().timeline()
+              + ", and lacks the WAL of the last primary on timeline "
+              + last.timeline());
     }
     long timeline = wal.end().timeline();
     if (timeline != c.registeredTimeline && isLookalike(c, timeline)) {
-      return "this server may not be promoted: it was promoted by hand to timeline "
-          + timeline
-          + ", and another server may have WAL under that number";
+      return ineligible(
+          c,
+          ProblemCode.PROMOTED_MANUALLY,
+          "this server may not be promoted: it was promoted by hand to timeline "
+              + timeline
+              + ", and another server may have WAL under that number");
     }
     KnownServer reporter = cluster.reporter();
     if (cluster.has(Key.SYNC)) {
       // The record names a server, but its disk may have been restored from a snapshot since.
       long missing = reporter == null ? 0 : missing(wal, reporter.acknowledged());
       return missing <= 0
-          ? ""
-          : "this server may not be promoted: it lacks "
-              + Text.size(missing)
-              + " of acknowledged WAL";
+          ? Optional.empty()
+          : ineligible(
+              c,
+              ProblemCode.MISSING_WAL,
+              "this server may not be promoted: it lacks "
+                  + Text.size(missing)
+                  + " of acknowledged WAL");
     }
     // The reported position may lie in a record that the primary never completed.
     boolean own = reporter != null && reporter.name().equals(c.node()) && !wasRestored(c, last);
     long missing = missing(wal, reporter != null && own ? reporter.acknowledged() : last);
     return missing <= c.policy.maximumLag()
-        ? ""
-        : "this server is too far behind to be promoted: it lacks "
-            + Text.size(missing)
-            + " of the last primary's WAL, more than maximum_lag";
+        ? Optional.empty()
+        : ineligible(
+            c,
+            ProblemCode.MISSING_WAL,
+            "this server is too far behind to be promoted: it lacks "
+                + Text.size(missing)
+                + " of the last primary's WAL, more than maximum_lag");
+  }
+
+  private static Optional<Problem> ineligible(Context c, ProblemCode code, String message) {
+    return Optional.of(
+        Problem.of(
+            code,
+            message,
+            "start a server that has this WAL, or accept the loss with rale-pg failover --to "
+                + c.node()));
   }
 
   /** Returns whether pg_wal lacked what this server had written, before recovery dropped any. */
@@ -106,8 +124,8 @@ final class Eligibility {
   private static boolean isLookalike(Context c, long timeline) {
     return c.data().role() == Data.Role.UNMANAGED
         && c.position().timeline() == timeline
-        && !c.cluster.get(Key.LAST).value().equals(c.node())
-        && !c.cluster.get(Key.HANDOVER).value().equals(c.node());
+        && !c.cluster.lastHolder().equals(c.node())
+        && !c.cluster.handoverTarget().equals(c.node());
   }
 
   /**

@@ -4,6 +4,8 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SwitchoverRequest;
 
 /** What an agent does while another one has the lock: it makes its server stream from there. */
 final class Follower {
@@ -70,7 +72,7 @@ final class Follower {
     if (repair.step(leader, source, lastFlushed)) {
       wellAt = c.now;
     } else if (server instanceof Server.Foreign foreign) {
-      c.tell(foreign.problem());
+      c.tell(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
     } else if (server instanceof Server.Empty) {
       repair.replace(false);
     } else if (Eligibility.isOtherSystem(c)) {
@@ -89,9 +91,10 @@ final class Follower {
       repair.replace(true);
     } else {
       c.tell(
-          Eligibility.otherSystem(c)
-              + ". Correct data_directory, or run rale-pg reinit here, as after an upgrade of the"
-              + " primary; it keeps these data");
+          ProblemCode.SYSTEM_ID_MISMATCH,
+          Eligibility.otherSystem(c),
+          "correct data_directory or, if the primary was upgraded, run rale-pg reinit here, which"
+              + " keeps the old data");
     }
   }
 
@@ -109,7 +112,10 @@ final class Follower {
       repair.inspect(Repair.Suspicion.RECOVERY_FAILS);
     } else {
       if (failing) {
-        c.tell("PostgreSQL keeps ending before it streams: its log says why");
+        c.tell(
+            ProblemCode.START_FAILED,
+            "PostgreSQL keeps exiting before it starts streaming",
+            "see the server log");
       }
       recovery.start(source);
     }
@@ -130,7 +136,7 @@ final class Follower {
       wellAt = c.now;
       c.command(new Command.Follow(source));
     } else if (!known && !c.report.failure().isEmpty()) {
-      c.tell(c.report.failure());
+      c.tell(ProblemCode.COMMAND_FAILED, c.report.failure());
     }
     recovery.useArchive(!repair.skipsArchive());
     prepareForPromotion(standby);
@@ -163,7 +169,8 @@ final class Follower {
     recovery.prepareSyncNames();
     String target = c.cluster.switchoverTarget();
     boolean chosen =
-        target.equals(c.node()) || (target.equals("any") && c.cluster.syncAllows(c.node()));
+        target.equals(c.node())
+            || (target.equals(SwitchoverRequest.ANY) && c.cluster.syncAllows(c.node()));
     if (chosen) {
       // The primary waits for this server's position.
       c.hurry();

@@ -1,8 +1,13 @@
 package org.rale.pg.rules;
 
+import java.util.Optional;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Successors;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 
@@ -103,7 +108,7 @@ final class Holder {
     } else if (c.health.failures() >= MAX_FAILURES
         && !c.paused()
         && !(server instanceof Server.Primary && isAlone())) {
-      release("PostgreSQL failed " + c.health.failures() + " times in a row; its log says why");
+      release("PostgreSQL failed " + c.health.failures() + " times in a row; see the server log");
     } else if (server instanceof Server.Primary
         && reserved != 0
         && c.position().timeline() != reserved) {
@@ -116,14 +121,16 @@ final class Holder {
         && !c.paused()
         && !isAlone()) {
       // A standby takes over sooner than crash recovery ends.
-      release("PostgreSQL has crashed; its log says why");
+      release("PostgreSQL has crashed; see the server log");
     } else if (server instanceof Server.Primary primary) {
       candidate.unusedShutdown = Position.ZERO;
       servedOn = c.position().timeline();
       leading.step(primary);
     } else if (c.paused()) {
       c.tell(
-          "PostgreSQL accepts no writes, and is left alone during maintenance: run rale-pg resume");
+          ProblemCode.BLOCKED_BY_MAINTENANCE,
+          "PostgreSQL does not accept writes, and is not managed during maintenance",
+          "run rale-pg resume");
     } else if (server instanceof Server.Stopped) {
       restart();
     } else if (!leading.carriesOnBlind()) {
@@ -142,12 +149,12 @@ final class Holder {
 
   /** Returns whether no other server could take the lock. */
   private boolean isAlone() {
-    return !Takeover.isPossible(c.cluster, c.node());
+    return !Successors.canReplace(c.cluster, c.node());
   }
 
   private void initdb() {
     if (c.cluster.has(Key.SYSTEM)) {
-      release("there are no data here");
+      release("the data directory is empty");
     } else if (c.job() == null) {
       c.run(new Job.Initdb(), this::initdbEnded);
     }
@@ -185,9 +192,7 @@ final class Holder {
       c.write(
           c.asHolder()
               .ifUnchanged(c.cluster, Key.TIMELINE, Key.RESUMED)
-              .put(
-                  Key.TIMELINE,
-                  Long.toString(Math.max(end.timeline(), c.cluster.get(Key.TIMELINE).number())))
+              .put(Key.TIMELINE, Math.max(end.timeline(), c.cluster.get(Key.TIMELINE).number()))
               .put(Key.RESUMED, end.encode()));
     } else if (c.health.mayStart()) {
       c.log("PostgreSQL starts as the primary, from its clean shutdown at " + end);
@@ -212,10 +217,12 @@ final class Holder {
       if (promoting) {
         c.problem =
             standby.replayed() < c.position().lsn()
-                ? "the promotion waits for the replay of "
-                    + Text.size(c.position().lsn() - standby.replayed())
-                    + " of WAL"
-                : "";
+                ? Problem.of(
+                    ProblemCode.WAITING_FOR_REPLAY,
+                    "the promotion is waiting for the replay of "
+                        + Text.size(c.position().lsn() - standby.replayed())
+                        + " of WAL")
+                : null;
       } else if (!c.acted()) {
         promote(standby);
       }
@@ -223,10 +230,10 @@ final class Holder {
   }
 
   private void promote(Server.Standby standby) {
-    String obstacle = Eligibility.obstacle(c);
-    if (!obstacle.isEmpty()) {
+    Optional<Problem> obstacle = Eligibility.obstacle(c);
+    if (obstacle.isPresent()) {
       if (standby.replay() == Server.Replay.IDLE) {
-        release(obstacle);
+        release(obstacle.get().text());
       }
     } else if (reserved == 0) {
       if (recovery.scanArchive()) {
@@ -260,10 +267,10 @@ final class Holder {
     Update update =
         c.asHolder()
             .ifUnchanged(cluster, Key.TIMELINE, Key.SYNC, Key.POSITION)
-            .put(Key.TIMELINE, Long.toString(next));
+            .put(Key.TIMELINE, next);
     boolean unproven = c.policy.mode() != Policy.Mode.OFF && !cluster.has(Key.SYNC);
     if (cluster.has(Key.TIMELINE) && (unproven || !cluster.has(Key.POSITION))) {
-      update = update.put(Key.ABANDONED, Long.toString(next - 1));
+      update = update.put(Key.ABANDONED, next - 1);
     }
     succession.promoting(next);
     c.write(update, () -> reserved = next);
@@ -274,14 +281,17 @@ final class Holder {
     if (failure.isEmpty()) {
       failure = reason;
     }
-    c.tell("the lock is given up: " + failure);
+    c.tell(ProblemCode.RELEASING_LOCK, "releasing the lock: " + failure);
     if (c.running()) {
       c.fence("the lock is being released");
       return;
     }
     candidate.failed();
     c.write(
-        Succession.withReason(c, c.asHolder(), c.node() + " failed: " + failure)
+        Succession.withReason(
+                c,
+                c.asHolder(),
+                new ChangeCause(ChangeCause.Code.PRIMARY_FAILED, c.node() + " failed: " + failure))
             .delete(Key.PRIMARY));
   }
 }

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 
 /** What an {@link Agent} is told. */
@@ -41,9 +42,9 @@ public sealed interface Input {
    * The result of {@link Command.Reload}. It comes before the {@link Visited} of that visit.
    *
    * @param policy the settings in force from now on
-   * @param message what was done, or what is wrong with the files
+   * @param answer what was done, or what is wrong with the files
    */
-  record Reloaded(Policy policy, String message) implements Input {}
+  record Reloaded(Policy policy, Answer answer) implements Input {}
 
   /** The configuration is to be reloaded. */
   record ReloadRequested() implements Input {}

@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.ProblemCode;
 
 /** The duties of a running primary. */
 final class Leading {
@@ -72,7 +73,7 @@ final class Leading {
       announce();
     }
     if (!c.policy.mayLead()) {
-      c.tell("may_lead is off on the primary: run rale-pg switchover");
+      c.tell(ProblemCode.MAY_LEAD_OFF, "may_lead is off on the primary", "run rale-pg switchover");
     }
     c.receivers.step(primary);
     if (!sync.step(primary)) {
@@ -87,7 +88,7 @@ final class Leading {
     }
     long archived = c.report.notes().archivedTimeline();
     if (archived > c.cluster.get(Key.ARCHIVED).number()) {
-      c.write(c.asHolder().put(Key.ARCHIVED, Long.toString(archived)));
+      c.write(c.asHolder().put(Key.ARCHIVED, archived));
     } else if (c.cluster.has(Key.SWITCHOVER)) {
       switchover.step(primary);
     }

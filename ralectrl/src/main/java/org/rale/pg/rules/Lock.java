@@ -1,9 +1,8 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
-import org.rale.postgres.Text;
+import org.rale.postgres.LockOwner;
 
 /** The agent's lease, the lock on it, and the deadline that the guard enforces. */
 final class Lock {
@@ -55,16 +54,16 @@ final class Lock {
   }
 
   /** Returns the value of the lock when this agent holds it. */
-  String value() {
-    return c.node() + " " + c.instance + " " + lease;
+  LockOwner owner() {
+    return new LockOwner(c.node(), c.instance, lease);
   }
 
   /** Returns whether the lock is on another lease of this instance, which nothing relies on. */
   boolean leftBehind() {
-    Entry primary = c.cluster.get(Key.PRIMARY);
-    return c.cluster.holder().equals(c.node())
-        && primary.word(1).equals(c.instance)
-        && Text.number(primary.word(2)) != lease;
+    LockOwner owner = c.cluster.lock();
+    return owner.node().equals(c.node())
+        && owner.instance().equals(c.instance)
+        && owner.lease() != lease;
   }
 
   /**
@@ -77,8 +76,7 @@ final class Lock {
     held =
         !c.cluster.isRestored()
             && !(armed && c.cluster.knowsNoDatabase())
-            && c.cluster.holder().equals(c.node())
-            && c.cluster.get(Key.PRIMARY).value().equals(value());
+            && c.cluster.lock().equals(owner());
     if (held && armed) {
       c.emit(new Action.Deadline(validUntil));
     }

@@ -5,11 +5,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.AgentStatus;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Update;
 
@@ -63,7 +65,7 @@ final class Publisher {
         || lease != current
         || isDue(member, stored)
         || (reports && isPositionDue())) {
-      Update update = Update.NONE.ifUnchanged(cluster, path).put(path, member.encode(), current);
+      Update update = Update.NONE.ifUnchanged(cluster, path).put(member, current);
       if (reports) {
         update = withPosition(update.ifUnchanged(cluster, Key.PRIMARY, Key.SYNC), acknowledged());
       }
@@ -101,10 +103,7 @@ final class Publisher {
             || member.receiverPort() != stored.receiverPort()
             || !member.slots().equals(stored.slots())
             || (member.lsn() != stored.lsn() && !isLeaderServing());
-    // Texts are cut and cleaned in the store, so only the encoded forms can be compared.
-    return (urgent || c.now - publishedAt >= POSITIONS_MS)
-        && !member.equals(stored)
-        && !member.encode().equals(c.cluster.get(ClusterState.NODE + c.node()).value());
+    return (urgent || c.now - publishedAt >= POSITIONS_MS) && !member.isStoredIn(c.cluster);
   }
 
   private boolean isLeaderServing() {
@@ -125,8 +124,8 @@ final class Publisher {
       // An agent of release 0.2 does not record itself.
       if (cluster.server(member.name()) == null && member.address() != null) {
         String path = ClusterState.SERVER + member.name();
-        String value = new KnownServer(member.name(), member.address(), Position.ZERO).encode();
-        c.write(Update.NONE.ifUnchanged(cluster, path).put(path, value, 0));
+        KnownServer server = new KnownServer(member.name(), member.address(), Position.ZERO);
+        c.write(Update.NONE.ifUnchanged(cluster, path).put(server));
         return;
       }
     }
@@ -136,9 +135,7 @@ final class Publisher {
         && timeline > cluster.get(Key.TIMELINE).number()
         && !Eligibility.isOtherSystem(c)) {
       c.write(
-          Update.NONE
-              .ifUnchanged(cluster, Key.TIMELINE, Key.SYSTEM)
-              .put(Key.TIMELINE, Long.toString(timeline)),
+          Update.NONE.ifUnchanged(cluster, Key.TIMELINE, Key.SYSTEM).put(Key.TIMELINE, timeline),
           () -> c.registeredTimeline = timeline);
     }
   }
@@ -155,9 +152,7 @@ final class Publisher {
     Position position = last.timeline() == own.timeline() && last.isAfter(own) ? last : own;
     KnownServer self =
         new KnownServer(c.node(), c.policy.address(), new Position(own.timeline(), acknowledged));
-    return update
-        .put(Key.POSITION, position.encode())
-        .put(ClusterState.SERVER + c.node(), self.encode(), 0);
+    return update.put(Key.POSITION, position.encode()).put(self);
   }
 
   private long acknowledged() {
@@ -234,7 +229,7 @@ final class Publisher {
           case PAUSED -> Member.Pause.REQUESTED;
           default -> Member.Pause.NONE;
         };
-    List<String> warnings = new ArrayList<>(c.receivers.warnings());
+    List<Problem> warnings = new ArrayList<>(c.receivers.warnings());
     warnings.addAll(c.report.notes().warnings());
     return new Member(
         c.node(),
@@ -254,8 +249,7 @@ final class Publisher {
         yields,
         c.policy.fast(),
         revoked,
-        c.problem,
-        warnings,
+        new AgentStatus("", c.problem, warnings),
         c.report.notes().durabilityRisks(),
         c.report.notes().slots());
   }

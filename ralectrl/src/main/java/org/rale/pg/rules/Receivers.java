@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
 /**
@@ -97,8 +99,8 @@ final class Receivers {
         && (c.now - impostor.seenAt() < DISPUTE_MS || hasUnknownConnection(name));
   }
 
-  List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+  List<Problem> warnings() {
+    List<Problem> warnings = new ArrayList<>();
     impostors.forEach(
         (name, impostor) -> {
           if (c.now - impostor.seenAt() < WARNING_MS) {
@@ -160,7 +162,7 @@ final class Receivers {
     } else {
       // A connection that the standby has abandoned is no impostor, but would count in a quorum.
       if (!connection.wasConfirmed && impostors.put(name, new Impostor(client, c.now)) == null) {
-        c.log(describe(name, client));
+        c.log(describe(name, client).text());
       }
       if (c.now - connection.disconnectedAt >= DISCONNECT_AGAIN_MS) {
         connection.disconnectedAt = c.now;
@@ -187,12 +189,14 @@ final class Receivers {
             || member.lsn() >= connection.firstSeen.flushed());
   }
 
-  private static String describe(String name, Server.Client client) {
-    return "an unknown WAL receiver at "
-        + client.host()
-        + " was disconnected, because it could acknowledge synchronous commits under the name "
-        + name
-        + ": stop it, or change its application_name. If it is that server, check that its agent"
-        + " runs and reaches raled";
+  private static Problem describe(String name, Server.Client client) {
+    return Problem.of(
+        ProblemCode.UNKNOWN_WAL_RECEIVER,
+        "an unknown WAL receiver at "
+            + client.host()
+            + " was disconnected, because it could acknowledge synchronous commits under the name "
+            + name,
+        "stop it, or change its application_name. If it is that server, check that its agent"
+            + " runs and reaches raled");
   }
 }

@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
 import org.rale.postgres.Key;
+import org.rale.postgres.ProblemCode;
 
 /** Starts the server as a standby, and keeps its replay going when a promotion depends on it. */
 final class Recovery {
@@ -39,7 +40,7 @@ final class Recovery {
   boolean start(@Nullable Address source) {
     c.hurry();
     if (!c.health.startProblem().isEmpty()) {
-      c.tell(c.health.startProblem());
+      c.tell(ProblemCode.START_FAILED, c.health.startProblem());
     }
     if (!c.health.mayStart()) {
       return false;

@@ -6,6 +6,8 @@ import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /**
  * Finds out why a server can't follow the primary, and rewinds or clones it if the data are the
@@ -46,7 +48,7 @@ final class Repair {
   private long reachableSince = Context.LONG_AGO;
   private long notBefore = Context.LONG_AGO;
   private int failures;
-  private String problem = "";
+  private @Nullable Problem problem;
 
   // These last until the server streams.
   private int rewinds;
@@ -73,7 +75,7 @@ final class Repair {
     cleared = false;
     skipsArchive = false;
     reachableSince = Context.LONG_AGO;
-    problem = "";
+    problem = null;
     retryNow();
   }
 
@@ -123,7 +125,7 @@ final class Repair {
       return c.replacingData();
     }
     c.hurry();
-    if (!problem.isEmpty()) {
+    if (problem != null) {
       c.tell(problem);
     }
     if (checkpointed && !c.paused() && c.job() == null && c.now >= notBefore) {
@@ -147,7 +149,7 @@ final class Repair {
   void replace(boolean keep) {
     Address from = source;
     c.hurry();
-    if (!problem.isEmpty()) {
+    if (problem != null) {
       c.tell(problem);
     }
     if (from != null && serves && c.now >= notBefore) {
@@ -159,7 +161,7 @@ final class Repair {
   void inspect(Suspicion suspicion) {
     Address from = source;
     c.hurry();
-    if (!problem.isEmpty()) {
+    if (problem != null) {
       c.tell(problem);
     }
     if (from != null && serves && !c.paused() && c.job() == null && c.now >= notBefore) {
@@ -177,7 +179,7 @@ final class Repair {
 
   private void inspected(Address from, Suspicion suspicion, Job.Result result, long began) {
     if (!(result instanceof Job.Result.Inspected found)) {
-      problem = problemOf(result);
+      problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, problemOf(result));
       reachableSince = Context.LONG_AGO;
       notBefore = c.now + INSPECT_AGAIN_MS;
       return;
@@ -200,7 +202,7 @@ final class Repair {
               + (keep ? ". It may hold acknowledged commits, so its data are kept" : ""),
           rewind ? new Job.Rewind(from, fork) : new Job.Clone(from, fork, keep));
     } else if (suspicion == Suspicion.FORMER_PRIMARY) {
-      problem = "";
+      problem = null;
       cleared = true;
     } else if (suspicion == Suspicion.STALLED) {
       stalled(from, found, began, abandoned);
@@ -263,7 +265,7 @@ final class Repair {
     notBefore = c.now + INSPECT_AGAIN_MS;
     if (reachableSince == Context.LONG_AGO) {
       reachableSince = c.now;
-      problem = "";
+      problem = null;
       c.command(new Command.Follow(from));
     }
     boolean restoring =
@@ -284,11 +286,17 @@ final class Repair {
       return;
     }
     if (restoring) {
-      problem = "restore_command does not return, so the standby can't stream: check the archive";
+      problem =
+          Problem.of(
+              ProblemCode.RESTORE_COMMAND_HANGS,
+              "restore_command does not return, so the standby cannot stream",
+              "check the archive");
     } else if (cloned && !(removed && c.health.stalledMs(reachableSince) >= CLONE_AGAIN_MS)) {
       problem =
-          "even a fresh clone does not stream: see PostgreSQL's log, and raise wal_keep_size on the"
-              + " primary if WAL was removed";
+          Problem.of(
+              ProblemCode.CLONE_NOT_STREAMING,
+              "the standby does not stream even after a fresh clone",
+              "see the server log, and raise wal_keep_size on the primary if WAL was removed");
     } else if (removed) {
       plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, keep));
     } else if (restarted) {
@@ -302,7 +310,7 @@ final class Repair {
   }
 
   private void plan(String reason, Job job) {
-    if (failures == 0 && problem.isEmpty()) {
+    if (failures == 0 && problem == null) {
       c.log(reason + ": " + (job instanceof Job.Rewind ? "rewinding" : "cloning"));
     }
     plan = job;
@@ -313,7 +321,9 @@ final class Repair {
     plan = null;
     cleared = false;
     reachableSince = Context.LONG_AGO;
-    problem = problemOf(result);
+    ProblemCode code =
+        job instanceof Job.Rewind ? ProblemCode.REWIND_FAILED : ProblemCode.CLONE_FAILED;
+    problem = result instanceof Job.Result.Done ? null : Problem.of(code, problemOf(result));
     if (job instanceof Job.Rewind && !(result instanceof Job.Result.Refused)) {
       rewinds++;
     }
@@ -329,7 +339,7 @@ final class Repair {
       long pause =
           Math.min(LAST_RETRY_MS, FIRST_RETRY_MS << Math.min(6, Math.max(0, failures - 3)));
       notBefore = c.now + pause;
-      c.log(problem + "; the next attempt is in " + pause / 1000 + " s");
+      c.log(problemOf(result) + "; the next attempt is in " + pause / 1000 + " s");
     } else {
       notBefore = c.now + INSPECT_AGAIN_MS;
     }

@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import java.util.List;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
 
 /**
  * All that one look at the local server has found.
@@ -35,7 +36,7 @@ public record Report(
       List<String> pendingRestart,
       String settings,
       long archivedTimeline,
-      List<String> warnings,
+      List<Problem> warnings,
       String durabilityRisks,
       KeptSlots slots) {
     public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE);

@@ -1,10 +1,9 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Entry;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Answer;
 import org.rale.postgres.Key;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
-import org.rale.protocol.MessageWord;
+import org.rale.postgres.ServerRequest;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
 final class Requests {
@@ -16,7 +15,7 @@ final class Requests {
 
   private long requestedAt;
   private boolean begun;
-  private String answer = "";
+  private @Nullable Answer answer;
   private boolean restartDue;
 
   Requests(Context c, Shutdown shutdown) {
@@ -24,9 +23,9 @@ final class Requests {
     this.shutdown = shutdown;
   }
 
-  void reloaded(String message) {
+  void reloaded(Answer result) {
     if (begun) {
-      answer = message;
+      answer = result;
     }
   }
 
@@ -34,12 +33,12 @@ final class Requests {
    * @param inService whether the server accepts writes or streams
    */
   void step(boolean inService) {
-    Entry request = c.cluster.get(Key.REQUEST);
-    if (request.revision() != revision) {
-      revision = request.revision();
+    long current = c.cluster.get(Key.REQUEST).revision();
+    if (current != revision) {
+      revision = current;
       requestedAt = c.now;
       begun = false;
-      answer = "";
+      answer = null;
     }
     if (restartDue) {
       restartDue = false;
@@ -48,68 +47,67 @@ final class Requests {
       shutdown.begin();
       return;
     }
-    if (!request.exists() || !request.word(1).equals(c.node())) {
+    ServerRequest request = c.cluster.request();
+    if (request == null || !request.node().equals(c.node()) || request.lease() <= 0) {
       return;
     }
-    long lease = Text.number(request.word(2));
-    if (lease <= 0) {
-      return;
-    }
-    switch (request.word(0)) {
-      case "reload" -> reload(lease);
-      case "restart" -> restart(lease);
-      case "restarts" -> {
+    switch (request.verb()) {
+      case RELOAD -> reload(request);
+      case RESTART -> restart(request);
+      case RESTARTS -> {
         c.hurry();
         if (inService && c.writable()) {
-          done("PostgreSQL was restarted, and accepts writes", lease);
+          done(request, Answer.Outcome.DONE, "PostgreSQL was restarted, and accepts writes");
         } else if (inService && c.server() instanceof Server.Standby) {
-          done("PostgreSQL was restarted, and streams", lease);
+          done(request, Answer.Outcome.DONE, "PostgreSQL was restarted, and streams");
         } else if (!c.health.startProblem().isEmpty()) {
           done(
-              "PostgreSQL was stopped, and nothing was done after that: " + c.health.startProblem(),
-              lease);
+              request,
+              Answer.Outcome.FAILED,
+              "PostgreSQL was stopped, and could not be started: " + c.health.startProblem());
         } else if (!c.replacingData()
             && c.health.stalledMs(requestedAt) > c.policy.startTimeoutMs()) {
           done(
-              "PostgreSQL is not in service after the restart, and nothing was done after that; see"
-                  + " rale-pg status",
-              lease);
+              request,
+              Answer.Outcome.FAILED,
+              "PostgreSQL is not in service after the restart; see rale-pg status");
         }
       }
       default -> {}
     }
   }
 
-  private void reload(long lease) {
-    if (!answer.isEmpty()) {
-      done(answer, lease);
+  private void reload(ServerRequest request) {
+    if (answer != null) {
+      c.write(request.answer(c.cluster, answer));
     } else if (!begun) {
       begun = true;
       c.command(new Command.Reload());
     }
   }
 
-  private void restart(long lease) {
-    // The command line of every release takes "nothing was done" for a failure.
+  private void restart(ServerRequest request) {
     if (c.paused()) {
-      done("nothing was done: the cluster is in maintenance; run rale-pg resume first", lease);
+      done(
+          request,
+          Answer.Outcome.REFUSED,
+          "nothing was done: the cluster is in maintenance; run rale-pg resume first");
     } else if (!c.running() || c.replacingData()) {
-      done("nothing was done: PostgreSQL does not run here; see rale-pg status", lease);
+      done(
+          request,
+          Answer.Outcome.REFUSED,
+          "nothing was done: PostgreSQL is not running; see rale-pg status");
     } else if (!begun && c.job() == null) {
       // The shutdown then has little left to write.
       begun = true;
       c.run(new Job.Checkpoint(1), result -> {});
     } else if (c.job() == null) {
       // Noted first, so that the next agent does not restart PostgreSQL a second time.
-      c.write(put("restarts " + c.node() + " " + lease, lease), () -> restartDue = true);
+      c.write(request.beginRestart(c.cluster), () -> restartDue = true);
     }
   }
 
-  private void done(String message, long lease) {
-    c.write(put("done " + c.node() + " " + MessageWord.encode(message), lease));
-  }
-
-  private Update put(String value, long lease) {
-    return Update.NONE.ifUnchanged(c.cluster, Key.REQUEST).put(Key.REQUEST.path(), value, lease);
+  private void done(ServerRequest request, Answer.Outcome outcome, String message) {
+    c.write(request.answer(c.cluster, new Answer(outcome, message)));
   }
 }

@@ -4,16 +4,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rale.postgres.Address;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Roster;
 import org.rale.postgres.Update;
-import org.rale.protocol.MessageWord;
 
 /**
  * What an agent does while the keys may be out of date, because the store was restored, forced or
@@ -67,7 +69,7 @@ final class Restoration {
       chosenAt = 0;
     }
     Entry handover = cluster.get(Key.HANDOVER);
-    if (handover.value().equals(c.node()) && handover.revision() > revision()) {
+    if (c.cluster.handoverTarget().equals(c.node()) && handover.revision() > revision()) {
       chosenAt = handover.revision();
     }
     Roster next = Eligibility.isOtherSystem(c) ? roster : roster.updatedBy(cluster);
@@ -128,12 +130,12 @@ final class Restoration {
     for (Map.Entry<String, Address> each : roster.servers().entrySet()) {
       if (cluster.server(each.getKey()) == null) {
         KnownServer server = new KnownServer(each.getKey(), each.getValue(), Position.ZERO);
-        update = update.put(ClusterState.SERVER + server.name(), server.encode(), 0);
+        update = update.put(server);
       }
     }
     long highest = Math.max(c.position().timeline(), c.data().highestTimeline());
     if (highest > cluster.get(Key.TIMELINE).number()) {
-      update = update.put(Key.TIMELINE, Long.toString(highest));
+      update = update.put(Key.TIMELINE, highest);
     }
     if (update.changes().isEmpty()) {
       return false;
@@ -145,15 +147,22 @@ final class Restoration {
   private void attendToServer() {
     Server server = c.server();
     if (c.paused()) {
-      c.tell(OUTDATED + "and no server is promoted during maintenance: run rale-pg resume");
+      c.tell(
+          ProblemCode.BLOCKED_BY_MAINTENANCE,
+          OUTDATED + "and no server is promoted during maintenance",
+          "run rale-pg resume");
     } else if (server instanceof Server.Foreign foreign) {
-      c.tell(foreign.problem());
+      c.tell(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
     } else if (Eligibility.isOtherSystem(c)) {
       c.tell(
-          Eligibility.otherSystem(c)
-              + ". If raled's backup is older than a pg_upgrade, run rale-pg adopt here");
+          ProblemCode.SYSTEM_ID_MISMATCH,
+          Eligibility.otherSystem(c),
+          "if raled's backup predates a pg_upgrade, run rale-pg adopt here");
     } else if (server instanceof Server.Empty || c.data().role() == Data.Role.HALF_REWOUND) {
-      c.tell(OUTDATED + "and this server has no usable data: it needs a primary to clone");
+      c.tell(
+          ProblemCode.NO_CLONE_SOURCE,
+          OUTDATED + "and this server has no usable data",
+          "start a server that has the data");
     } else if (server instanceof Server.Stopped) {
       recovery.start(null);
     } else if (server instanceof Server.Standby standby) {
@@ -172,15 +181,21 @@ final class Restoration {
       force();
     } else if (byHand) {
       c.tell(
+          ProblemCode.PROMOTED_MANUALLY,
           OUTDATED
-              + "and this server accepted writes without an agent, so its WAL can't be compared:"
-              + " choose the primary with rale-pg failover --to NODE");
+              + "and this server accepted writes without an agent, so its WAL cannot be compared",
+          "choose the primary with rale-pg failover --to NODE");
     } else if (positionIsFinal) {
       compare(own);
     } else if (standby.replay() == Server.Replay.PAUSED) {
-      c.tell(OUTDATED + "and this server must replay its WAL: select pg_wal_replay_resume()");
+      c.tell(
+          ProblemCode.STORE_RESTORE_BLOCKED,
+          OUTDATED + "and this server must replay its WAL",
+          "run select pg_wal_replay_resume()");
     } else {
-      c.problem = OUTDATED + "and this server is still replaying WAL";
+      c.problem =
+          Problem.of(
+              ProblemCode.STORE_RESTORED, OUTDATED + "and this server is still replaying WAL");
     }
   }
 
@@ -206,30 +221,32 @@ final class Restoration {
     }
     String command = "rale-pg failover --to " + (best == null ? "NODE" : best.name());
     if (silent.contains(c.node())) {
-      c.problem = OUTDATED + "and the servers are comparing their WAL";
+      c.problem =
+          Problem.of(
+              ProblemCode.STORE_RESTORED, OUTDATED + "and the servers are comparing their WAL");
     } else if (!silent.isEmpty()) {
       c.tell(
+          ProblemCode.STORE_RESTORE_BLOCKED,
           OUTDATED
               + "so any server may have the latest commits: waiting for "
-              + String.join(", ", silent)
-              + ". If those data are lost, run "
-              + command);
+              + String.join(", ", silent),
+          "if their data is lost, run " + command);
     } else if (best == null || needed.isAfter(replayed(best))) {
       c.tell(
-          OUTDATED
-              + "and no server that may lead has the WAL up to "
-              + needed
-              + ". Turn may_lead on where it is, or accept the loss with "
-              + command);
+          ProblemCode.STORE_RESTORE_BLOCKED,
+          OUTDATED + "and no server that may lead has the WAL up to " + needed,
+          "turn may_lead on for a server that has it, or accept the loss with " + command);
     } else if (best.name().equals(c.node()) && !needed.isAfter(own)) {
       c.log("of all servers, this one has the most WAL: up to " + own);
       KnownServer self = new KnownServer(c.node(), c.policy.address(), own);
       c.write(
           replacement(cluster.get(Key.TIMELINE).number())
               .put(Key.POSITION, own.encode())
-              .put(ClusterState.SERVER + c.node(), self.encode(), 0));
+              .put(self));
     } else {
-      c.tell(best.name() + " has at least as much WAL, and goes first");
+      c.tell(
+          ProblemCode.WAITING_FOR_OTHER_SERVER,
+          best.name() + " has at least as much WAL, and takes precedence");
     }
   }
 
@@ -244,13 +261,15 @@ final class Restoration {
   /** Among equals, the primary of the backup keeps its role. */
   private boolean precedes(Member member, Member other) {
     int order = replayed(member).compareTo(replayed(other));
-    return order > 0 || (order == 0 && member.name().equals(c.cluster.get(Key.LAST).value()));
+    return order > 0 || (order == 0 && member.name().equals(c.cluster.lastHolder()));
   }
 
   private void force() {
     // A missing server may still be the primary, on a lease that this store does not know.
     if (c.now - restoreSeenAt < c.policy.ttlMs()) {
-      c.tell(OUTDATED + "so the promotion waits until any earlier lock has expired");
+      c.tell(
+          ProblemCode.STORE_RESTORED,
+          OUTDATED + "so the promotion waits until any earlier lock has expired");
     } else {
       c.write(replacement(c.cluster.get(Key.TIMELINE).number() + SKIPPED_TIMELINES));
     }
@@ -262,16 +281,17 @@ final class Restoration {
    */
   private Update replacement(long timeline) {
     ClusterState cluster = c.cluster;
-    String reason = MessageWord.encode("raled was restored or emptied");
+    ChangeCause cause =
+        new ChangeCause(ChangeCause.Code.STORE_RESTORED, "raled was restored or emptied");
     return Update.NONE
         .ifUnchanged(cluster, Key.TIMELINE, Key.POSITION, Key.PAUSE, Key.SYSTEM)
         .delete(Key.RESTORED)
         .delete(Key.PRIMARY)
         .delete(Key.SUSPECT)
         .delete(Key.SWITCHOVER)
-        .put(Key.REASON, cluster.get(Key.LAST).revision() + " " + reason)
-        .put(Key.TIMELINE, Long.toString(timeline))
-        .put(Key.ABANDONED, Long.toString(timeline))
+        .put(Key.REASON, cause.encode(cluster.get(Key.LAST).revision()))
+        .put(Key.TIMELINE, timeline)
+        .put(Key.ABANDONED, timeline)
         .put(Key.SYNC, Quorum.NONE.encode(c.node(), 0))
         .putFor(Key.HANDOVER, c.node(), HANDOVER_MS);
   }

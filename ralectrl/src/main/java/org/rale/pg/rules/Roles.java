@@ -1,7 +1,9 @@
 package org.rale.pg.rules;
 
+import org.rale.postgres.Answer;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Roster;
 
 /** Attends to what every server needs, and passes the decision on according to the lock. */
@@ -50,8 +52,8 @@ final class Roles {
     return departure.begun();
   }
 
-  void reloaded(String message) {
-    requests.reloaded(message);
+  void reloaded(Answer answer) {
+    requests.reloaded(answer);
     follower.retryNow();
   }
 
@@ -112,8 +114,9 @@ final class Roles {
     } else if (server instanceof Server.Unavailable refusing
         && refusing.cause() == Server.Cause.REFUSING) {
       c.tell(
-          "PostgreSQL refuses the session of rale-pg; check pg_hba.conf and the connection limits: "
-              + refusing.detail());
+          ProblemCode.CONNECTION_REFUSED,
+          "PostgreSQL refuses rale-pg's connection: " + refusing.detail(),
+          "check pg_hba.conf and the connection limits");
     }
     return c.reportOutdated;
   }
@@ -179,13 +182,15 @@ final class Roles {
     // The key may be this server's from before a reboot. Then it ends with its lease.
     long limit = 2 * c.policy.ttlMs() + 5000;
     c.tell(
+        ProblemCode.DUPLICATE_NODE_NAME,
         "the name "
             + c.node()
             + " is in use at "
             + self.address()
             + ": waiting up to "
             + limit / 1000
-            + " s for that to expire");
+            + " s for its lease to expire",
+        "give each server a different node name");
     if (c.now - twinSince > limit) {
       c.log(
           "another server is called "

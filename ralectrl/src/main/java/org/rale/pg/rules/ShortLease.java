@@ -55,9 +55,7 @@ final class ShortLease {
     if (c.lock.held() && !c.cluster.has(Key.SUSPECT)) {
       confirmedUntil = sentAt + Action.ShortLease.LENGTH_MS;
     }
-    if (c.lock.held()
-        && c.cluster.term() != 0
-        && c.cluster.get(Key.SYNC).word(0).equals(c.node())) {
+    if (c.lock.held() && c.cluster.term() != 0 && c.cluster.syncPrimary().equals(c.node())) {
       active = true;
     }
   }

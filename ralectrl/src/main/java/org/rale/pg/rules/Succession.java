@@ -1,15 +1,14 @@
 package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
-import org.rale.protocol.MessageWord;
 
 /** Observes how one primary follows another, for {@code rale-pg history}. */
 final class Succession {
@@ -36,8 +35,8 @@ final class Succession {
   }
 
   /** Adds the reason why this server is about to release the lock. */
-  static Update withReason(Context c, Update update, String reason) {
-    return update.put(Key.REASON, c.lock.token() + " " + MessageWord.encode(reason));
+  static Update withReason(Context c, Update update, ChangeCause cause) {
+    return update.put(Key.REASON, cause.encode(c.lock.token()));
   }
 
   void observe() {
@@ -60,7 +59,7 @@ final class Succession {
       heardAt = c.reportedAt - standby.sourceSilentMs();
     }
     if (own || !c.lock.held()) {
-      holder = cluster.get(Key.LAST).value();
+      holder = cluster.lastHolder();
       token = cluster.get(Key.LAST).revision();
       handedOver = cluster.has(Key.HANDOVER);
       preempted = cluster.has(Key.PRIMARY);
@@ -74,23 +73,29 @@ final class Succession {
     planned = new PrimaryChange(0, timeline, from, c.node(), Text.UNKNOWN, cause());
   }
 
-  private String cause() {
+  private ChangeCause cause() {
     ClusterState cluster = c.cluster;
-    Entry reason = cluster.get(Key.REASON);
+    ChangeCause released = cluster.releaseCause(token);
     if (!cluster.has(Key.TIMELINE)) {
-      return "first start of the database";
+      return new ChangeCause(ChangeCause.Code.FIRST_START, "first start of the database");
     } else if (Eligibility.isForced(cluster)) {
-      return "failover forced by an administrator";
-    } else if (Text.number(reason.word(0)) == token) {
-      return MessageWord.decode(reason.word(1));
+      return new ChangeCause(
+          ChangeCause.Code.FORCED_FAILOVER, "failover forced by an administrator");
+    } else if (released != null) {
+      return released;
     } else if (handedOver) {
-      return "switchover";
+      return ChangeCause.SWITCHOVER;
     }
     return holder.isEmpty() || holder.equals(c.node())
-        ? "PostgreSQL was restarted after a failure"
+        ? new ChangeCause(
+            ChangeCause.Code.PRIMARY_RESTARTED, "PostgreSQL was restarted after a failure")
         : preempted
-            ? holder + " fell silent: its machine or network failed"
-            : "the lock of " + holder + " ended: its machine, agent or network failed";
+            ? new ChangeCause(
+                ChangeCause.Code.PRIMARY_SILENT,
+                holder + " fell silent: its machine or network failed")
+            : new ChangeCause(
+                ChangeCause.Code.LOCK_EXPIRED,
+                "the lock of " + holder + " ended: its machine, agent or network failed");
   }
 
   /** Notes that the server has begun to accept writes. */

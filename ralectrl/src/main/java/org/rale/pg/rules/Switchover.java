@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SwitchoverRequest;
 import org.rale.postgres.Text;
-import org.rale.protocol.MessageWord;
 
 /**
  * Hands the lock to a standby without losing a commit. All that can be checked is checked while
@@ -23,6 +26,12 @@ final class Switchover {
   private static final long CONFIRMATION_MS = 10_000;
   private static final long HANDOVER_MS = 10_000;
 
+  private static final Problem MAINTENANCE =
+      Problem.of(
+          ProblemCode.BLOCKED_BY_MAINTENANCE,
+          "the cluster is in maintenance",
+          "run rale-pg resume first");
+
   private enum Check {
     STREAMING,
     SYNCHRONOUS,
@@ -33,7 +42,7 @@ final class Switchover {
   /**
    * @param amount how much is left to do; less is progress
    */
-  private record Obstacle(Check check, long amount, String text) {}
+  private record Obstacle(Check check, long amount, Problem problem) {}
 
   private final Context c;
   private final Shutdown shutdown;
@@ -44,7 +53,7 @@ final class Switchover {
   private final Map<Check, Long> least = new EnumMap<>(Check.class);
   private long advancedAt;
   private boolean checkpointed;
-  private String refusal = "";
+  private @Nullable Problem refusal;
   private long mark;
   private long markedAt;
 
@@ -81,15 +90,15 @@ final class Switchover {
     c.hurry();
     if (request != c.cluster.get(Key.SWITCHOVER).revision()) {
       request = c.cluster.get(Key.SWITCHOVER).revision();
-      forced = c.cluster.get(Key.SWITCHOVER_FORCE).revision() == request;
+      forced = SwitchoverRequest.isForced(c.cluster);
       least.clear();
       advancedAt = c.now;
       checkpointed = false;
-      refusal = c.paused() ? "the cluster is in maintenance: run rale-pg resume first" : "";
+      refusal = c.paused() ? MAINTENANCE : null;
       mark = 0;
     }
-    if (!refusal.isEmpty()) {
-      refuse();
+    if (refusal != null) {
+      refuse(refusal);
       return;
     }
     String target = target(primary);
@@ -100,7 +109,7 @@ final class Switchover {
     if (obstacle != null) {
       await(obstacle);
     } else if (c.job() != null || c.paused()) {
-      c.problem = c.paused() ? "the switchover waits for the end of maintenance" : "";
+      c.problem = c.paused() ? MAINTENANCE.causing("the switchover is waiting") : null;
     } else if (!checkpointed) {
       // The shutdown then has little left to write.
       c.run(new Job.Checkpoint(1), this::checkpointEnded);
@@ -116,13 +125,16 @@ final class Switchover {
     checkpointed = true;
     mark = 0;
     if (!(result instanceof Job.Result.Checkpointed)) {
-      refusal = "the checkpoint before it failed: " + Repair.problemOf(result);
+      refusal =
+          Problem.of(
+              ProblemCode.SWITCHOVER_FAILED,
+              "the preceding checkpoint failed: " + Repair.problemOf(result));
     }
   }
 
   private String target(Server.Primary primary) {
     String target = c.cluster.switchoverTarget();
-    if (!target.equals("any")) {
+    if (!target.equals(SwitchoverRequest.ANY)) {
       return target;
     }
     List<String> standbys = SyncStandby.standbys(c.cluster, primary);
@@ -138,17 +150,22 @@ final class Switchover {
     if (sender == null
         || member == null
         || !SyncStandby.standbys(c.cluster, primary).contains(target)) {
-      String subject =
+      String message =
           target.isEmpty()
-              ? "no standby streams and may lead"
+              ? "no streaming standby may lead"
               : target + " does not stream, or may not lead";
-      return new Obstacle(Check.STREAMING, 0, subject + ": see rale-pg status");
+      return new Obstacle(
+          Check.STREAMING,
+          0,
+          Problem.of(ProblemCode.SWITCHOVER_NO_TARGET, message, "see rale-pg status"));
     }
     if (c.policy.mode() != Policy.Mode.OFF && !c.cluster.quorum().contains(target)) {
       return new Obstacle(
           Check.SYNCHRONOUS,
           c.position().lsn() - sender.flushed(),
-          target + " has not caught up as the synchronous standby");
+          Problem.of(
+              ProblemCode.SWITCHOVER_TARGET_LAGGING,
+              target + " has not caught up as the synchronous standby"));
     }
     // The standby would never archive these.
     if (primary.unarchived() > 0 && !forced) {
@@ -167,16 +184,17 @@ final class Switchover {
         : new Obstacle(
             Check.REPLAY,
             lag,
-            target
-                + " has "
-                + Text.size(lag)
-                + " of WAL left to replay: try again when it has caught up");
+            Problem.of(
+                ProblemCode.SWITCHOVER_TARGET_LAGGING,
+                target + " has " + Text.size(lag) + " of WAL left to replay",
+                "try again when it has caught up"));
   }
 
-  private static String unarchived(int segments) {
-    return segments
-        + (segments == 1 ? " WAL segment is" : " WAL segments are")
-        + " not archived yet: check archive_command, or accept a gap in the archive with --force";
+  private static Problem unarchived(int segments) {
+    return Problem.of(
+        ProblemCode.SWITCHOVER_ARCHIVE_PENDING,
+        segments + (segments == 1 ? " WAL segment is" : " WAL segments are") + " not archived yet",
+        "check archive_command, or accept a gap in the archive with --force");
   }
 
   private void await(Obstacle obstacle) {
@@ -185,9 +203,9 @@ final class Switchover {
       least.put(obstacle.check(), obstacle.amount());
       advancedAt = c.now;
     }
-    c.problem = "the switchover waits: " + obstacle.text();
+    c.problem = obstacle.problem().causing("the switchover is waiting");
     if (c.now - advancedAt >= STALL_MS) {
-      refusal = obstacle.text();
+      refusal = obstacle.problem();
     }
   }
 
@@ -197,7 +215,7 @@ final class Switchover {
     if (stoppedAt == Context.LONG_AGO) {
       stoppedAt = c.now;
     }
-    if (!handingOver && refusal.isEmpty()) {
+    if (!handingOver && refusal == null) {
       confirm();
     }
     if (handingOver) {
@@ -205,12 +223,13 @@ final class Switchover {
       c.write(
           publisher
               .withPosition(
-                  Succession.withReason(c, c.asHolder(), "switchover"), c.position().lsn())
+                  Succession.withReason(c, c.asHolder(), ChangeCause.SWITCHOVER),
+                  c.position().lsn())
               .delete(Key.PRIMARY)
               .delete(Key.SWITCHOVER)
               .putFor(Key.HANDOVER, successor, HANDOVER_MS));
-    } else if (!refusal.isEmpty()) {
-      refuse();
+    } else if (refusal != null) {
+      refuse(refusal);
     }
   }
 
@@ -218,28 +237,31 @@ final class Switchover {
     Member member = c.cluster.member(successor);
     if (!(c.server() instanceof Server.Stopped stopped)
         || stopped.ending() != Server.Ending.CLEAN) {
-      refusal = "PostgreSQL did not shut down cleanly; its log says why";
+      refusal =
+          Problem.of(
+              ProblemCode.SWITCHOVER_FAILED,
+              "PostgreSQL did not shut down cleanly",
+              "see the server log");
     } else if (stopped.unarchived() > 0 && !forced) {
       refusal = unarchived(stopped.unarchived());
     } else if (member != null && hasShutdownRecord(c, member)) {
       handingOver = true;
     } else if (c.now - stoppedAt >= CONFIRMATION_MS) {
       // A shutdown is clean even if it gave up on a standby after wal_sender_timeout.
-      refusal = successor + " did not receive the end of the WAL: check its connection";
+      refusal =
+          Problem.of(
+              ProblemCode.SWITCHOVER_FAILED,
+              successor + " did not receive the end of the WAL",
+              "check its connection");
     }
   }
 
-  private void refuse() {
-    c.tell("the switchover is given up: " + refusal);
+  private void refuse(Problem reason) {
+    c.tell(reason.causing("the switchover was canceled"));
     if (c.cluster.get(Key.SWITCHOVER).revision() != request) {
       reset();
       return;
     }
-    c.write(
-        c.asHolder()
-            .ifUnchanged(c.cluster, Key.SWITCHOVER)
-            .delete(Key.SWITCHOVER)
-            .put(Key.SWITCHOVER_REFUSAL.path(), MessageWord.encode(refusal), c.lock.lease()),
-        this::reset);
+    c.write(SwitchoverRequest.refuse(c.cluster, reason, c.lock.lease()), this::reset);
   }
 }

@@ -7,6 +7,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Update;
 
@@ -98,7 +99,7 @@ final class SyncStandby {
       return removeKey(publisher.acknowledged(primary, Quorum.NONE)) && waitFor(primary, "");
     }
     Entry sync = c.cluster.get(Key.SYNC);
-    boolean own = sync.word(0).equals(c.node());
+    boolean own = c.cluster.syncPrimary().equals(c.node());
     Quorum recorded = own ? c.cluster.quorum() : Quorum.NONE;
     String names = primary.syncNames();
     boolean enforced =
@@ -130,8 +131,9 @@ final class SyncStandby {
     }
     if (strict) {
       c.tell(
-          "writes wait because no standby streams, and synchronous_mode is strict: start a"
-              + " standby");
+          ProblemCode.WAITING_FOR_SYNC_STANDBY,
+          "writes wait because no standby is streaming and synchronous_mode is strict",
+          "start a standby");
     }
     if (wanted.equals(bridge)) {
       barrier = null;
@@ -153,7 +155,7 @@ final class SyncStandby {
       return;
     }
     Entry sync = c.cluster.get(Key.SYNC);
-    Quorum recorded = sync.word(0).equals(c.node()) ? c.cluster.quorum() : Quorum.NONE;
+    Quorum recorded = c.cluster.syncPrimary().equals(c.node()) ? c.cluster.quorum() : Quorum.NONE;
     int streaming = 0;
     for (Member member : c.cluster.members()) {
       streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
@@ -191,9 +193,9 @@ final class SyncStandby {
     for (Member member : c.cluster.members()) {
       if (!member.fast() && !member.name().equals(c.node())) {
         c.tell(
-            "fast failover is not in effect: set failover to fast on "
-                + member.name()
-                + ", or upgrade its agent");
+            ProblemCode.FAST_FAILOVER_INACTIVE,
+            "fast failover is not in effect",
+            "set failover to fast on " + member.name() + ", or upgrade its agent");
         return false;
       }
     }
@@ -290,7 +292,7 @@ final class SyncStandby {
       c.command(new Command.SetSyncNames(names));
     } else {
       // The next report has no failure, so this is tried again in a moment.
-      c.tell(c.report.failure());
+      c.tell(ProblemCode.COMMAND_FAILED, c.report.failure());
     }
     return false;
   }
@@ -345,7 +347,9 @@ final class SyncStandby {
           } else {
             barrier = null;
             barrierFailedAt = c.now;
-            c.tell(quorum + " can't become synchronous: " + Repair.problemOf(result));
+            c.tell(
+                ProblemCode.SYNC_STANDBY_FAILED,
+                "could not make " + quorum + " synchronous: " + Repair.problemOf(result));
           }
         });
   }

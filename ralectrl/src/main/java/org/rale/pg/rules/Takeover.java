@@ -2,12 +2,11 @@ package org.rale.pg.rules;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Quorum;
-import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 
 /**
@@ -60,20 +59,6 @@ final class Takeover {
     // An earlier agent may have withdrawn a grant a moment ago.
     this.mayGrant = c.policy.fast();
     this.requested = mayGrant ? -1 : 0;
-  }
-
-  /** Returns whether enough standbys run for one of them to be promoted. */
-  static boolean isPossible(ClusterState cluster, String except) {
-    int standbys = 0;
-    for (Member member : cluster.members()) {
-      if (!member.name().equals(except)
-          && member.mayLead()
-          && member.state() == Member.State.REPLICA
-          && cluster.syncAllows(member.name())) {
-        standbys++;
-      }
-    }
-    return standbys >= (cluster.quorum().isEmpty() ? 1 : cluster.quorum().neededForFailover());
   }
 
   /** Returns the value for {@link Member#revoked}. */
@@ -169,12 +154,12 @@ final class Takeover {
     boolean silent =
         isPrimarySilent()
             || (suspect.exists()
-                && !suspect.value().equals(c.node())
+                && !c.cluster.challenger().equals(c.node())
                 && heardAt == Context.LONG_AGO);
     if (!applies() || c.paused() || !(vacant || (isTermOpen() && silent))) {
       if (!suspect.exists()) {
         grant(standby, isTermOpen() ? c.cluster.term() : 0);
-      } else if (suspect.value().equals(c.node())) {
+      } else if (c.cluster.challenger().equals(c.node())) {
         c.write(Update.NONE.ifUnchanged(c.cluster, Key.SUSPECT).delete(Key.SUSPECT));
       }
       return false;
@@ -216,7 +201,7 @@ final class Takeover {
   /** Returns whether the last holder of the lock has reported that its PostgreSQL is stopped. */
   private boolean isReleased() {
     return !c.cluster.has(Key.PRIMARY)
-        && Text.number(c.cluster.get(Key.REASON).word(0)) == c.cluster.get(Key.LAST).revision();
+        && c.cluster.releaseCause(c.cluster.get(Key.LAST).revision()) != null;
   }
 
   private void grant(Server.Standby standby, long term) {
@@ -226,7 +211,7 @@ final class Takeover {
     }
     if (!c.report.failure().isEmpty()) {
       grantFailedAt = c.now;
-      c.tell(c.report.failure());
+      c.tell(ProblemCode.COMMAND_FAILED, c.report.failure());
     }
     if (c.now - grantFailedAt >= GRANT_AGAIN_MS) {
       mayGrant = true;
@@ -275,11 +260,11 @@ final class Takeover {
         && !missing.isEmpty()
         && c.now - challengeSeenAt > LONGEST_SILENCE_MS) {
       c.tell(
+          ProblemCode.MISSING_WAL,
           "this server may not be promoted: "
               + String.join(", ", missing)
-              + " may have acknowledged WAL that it lacks. Start it, or accept the loss with"
-              + " rale-pg failover --to "
-              + c.node());
+              + " may have acknowledged WAL that it lacks",
+          "start that server, or accept the loss with rale-pg failover --to " + c.node());
     }
     return covered >= quorum.neededForFailover();
   }

@@ -14,6 +14,8 @@ import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.jobs.Source;
 import org.rale.postgres.Address;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.settings.FileStamp;
 
@@ -30,9 +32,9 @@ final class BackgroundMaintenance {
   private final Interval certificateInterval = new Interval(5000);
   private final Interval slotInterval = new Interval(3000);
   private final Interval managersInterval = new Interval(60_000);
-  private volatile List<String> managerWarnings = List.of();
-  private volatile List<String> debianWarnings = List.of();
-  private List<String> warnings = List.of();
+  private volatile List<Problem> managerWarnings = List.of();
+  private volatile List<Problem> debianWarnings = List.of();
+  private List<Problem> warnings = List.of();
   private List<FileStamp> certificates = List.of();
   private boolean confirmed;
   private volatile boolean reloadWanted;
@@ -48,8 +50,8 @@ final class BackgroundMaintenance {
     this.background = background;
   }
 
-  List<String> warnings() {
-    List<String> all = new ArrayList<>(managerWarnings);
+  List<Problem> warnings() {
+    List<Problem> all = new ArrayList<>(managerWarnings);
     all.addAll(debianWarnings);
     all.addAll(warnings);
     return all;
@@ -127,9 +129,10 @@ final class BackgroundMaintenance {
               .limit(MAX_KEPT_WARNINGS)
               .map(
                   kept ->
-                      kept
-                          + " contains commits that the primary lacks; remove it when you have"
-                          + " recovered them or no longer need them")
+                      Problem.of(
+                          ProblemCode.DIVERGED_DATA_KEPT,
+                          kept + " contains commits that the primary lacks",
+                          "remove it when you have recovered them or no longer need them"))
               .toList();
     } catch (IOException e) {
       // The earlier warnings stay.

@@ -9,6 +9,8 @@ import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /**
  * The settings of PostgreSQL under which an acknowledged commit can be lost.
@@ -131,15 +133,17 @@ record Durability(List<Risk> risks) {
   }
 
   /** Returns warnings for the first few risks that are not declared as intended. */
-  List<String> warnings(Settings settings) {
+  List<Problem> warnings(Settings settings) {
     return risks.stream()
         .filter(risk -> !settings.durabilityExceptions().entries().contains(risk.entry()))
         .limit(MAX_REPORTED)
         .map(
             risk ->
-                "%s: run %s or, if that is intended, add %s to %s in rale-pg.conf"
-                    .formatted(
-                        risk.description(), risk.remedy(), risk.entry(), DurabilityExceptions.KEY))
+                Problem.of(
+                    ProblemCode.DURABILITY_RISK,
+                    risk.description(),
+                    "run %s or, if that is intended, add %s to %s in rale-pg.conf"
+                        .formatted(risk.remedy(), risk.entry(), DurabilityExceptions.KEY)))
         .toList();
   }
 }

@@ -18,6 +18,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
+import org.rale.postgres.Problem;
 import org.rale.postgres.Text;
 
 /**
@@ -177,7 +178,7 @@ final class Guard {
   /**
    * Returns a warning for each standby that the guard can't ask. Only the visit thread calls it.
    */
-  List<String> warnings() {
+  List<Problem> warnings() {
     return leaseFiles.warnings();
   }
 

@@ -12,6 +12,8 @@ import org.rale.pg.rules.Action;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.postgres.Address;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
 /** The files that the agent shares with scripts/postgresql/guard-lease, which documents them. */
@@ -37,7 +39,7 @@ final class LeaseFiles {
   private volatile boolean current = true;
   private volatile List<Address> grantors = List.of();
   private Map<Address, Long> askedSince = Map.of();
-  private Map<Address, String> warnings = Map.of();
+  private Map<Address, Problem> warnings = Map.of();
 
   LeaseFiles(Host host) {
     this.host = host;
@@ -105,24 +107,30 @@ final class LeaseFiles {
   }
 
   /** Returns a warning for each standby that has not answered for long. One thread may call it. */
-  List<String> warnings() {
+  List<Problem> warnings() {
     if (checkInterval.due()) {
       long now = Uptime.now();
       Map<Address, Long> asked = new HashMap<>();
-      Map<Address, String> found = new LinkedHashMap<>();
+      Map<Address, Problem> found = new LinkedHashMap<>();
       for (Address address : grantors) {
         long since = askedSince.getOrDefault(address, now);
         asked.put(address, since);
         String[] words =
             Disk.read(host.state("grant." + address)).split("\n")[0].strip().split(" ", 3);
         if (now - Math.max(since, Text.number(words[0])) >= UNANSWERED_MS) {
-          String warning =
-              ("fast failover needs a replication connection to the standby at %s: check its"
-                      + " pg_hba.conf and max_wal_senders (%s)")
-                  .formatted(address, words.length > 2 ? words[2] : "no answer");
+          String reason = words.length > 2 ? words[2] : "no answer";
+          Problem warning =
+              Problem.of(
+                  ProblemCode.FAST_FAILOVER_UNREACHABLE,
+                  "fast failover needs a replication connection to the standby at "
+                      + address
+                      + " ("
+                      + reason
+                      + ")",
+                  "check its pg_hba.conf and max_wal_senders");
           found.put(address, warning);
           if (!warnings.containsKey(address)) {
-            host.log(warning);
+            host.log(warning.text());
           }
         }
       }

@@ -21,6 +21,8 @@ import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /**
  * Finds anything else that starts PostgreSQL on the data directory. Such a server would accept
@@ -96,8 +98,10 @@ final class OtherStarters {
   }
 
   /** Returns warnings about managers that have appeared since the agent's start. */
-  List<String> managerWarnings() {
-    return Stream.concat(problems(managers().running()).stream(), atBoot().stream()).toList();
+  List<Problem> managerWarnings() {
+    return Stream.concat(problems(managers().running()).stream(), atBoot().stream())
+        .map(text -> Problem.of(ProblemCode.OTHER_MANAGER, text))
+        .toList();
   }
 
   /**
@@ -106,22 +110,29 @@ final class OtherStarters {
    *
    * @return warnings about what is left to do, and about edits that have no effect
    */
-  List<String> withdrawFromDebian() throws IOException {
-    List<String> warnings = new ArrayList<>();
+  List<Problem> withdrawFromDebian() throws IOException {
+    List<Problem> warnings = new ArrayList<>();
     for (DebianCluster each : DebianCluster.all()) {
       boolean ours = each.has(data);
       if (ours && each.isKnown()) {
         withdraw(each);
       }
       if (ours && each.isKnown()) {
-        each.warning(host.settings().file()).ifPresent(warnings::add);
+        each.warning(host.settings().file())
+            .ifPresent(text -> warnings.add(Problem.of(ProblemCode.OTHER_MANAGER, text)));
       } else if (ours || each.port().equals(Integer.toString(host.settings().address().port()))) {
         each.ignoredEdit(data)
             .ifPresent(
                 file ->
                     warnings.add(
-                        "the edit of %s has no effect: repeat it in %s, then touch %s/start.conf"
-                            .formatted(file, data, each.directory())));
+                        Problem.of(
+                            ProblemCode.CONFIG_EDIT_IGNORED,
+                            "the edit of " + file + " has no effect",
+                            "repeat it in "
+                                + data
+                                + ", then touch "
+                                + each.directory()
+                                + "/start.conf")));
       }
     }
     return warnings;

@@ -10,6 +10,7 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.session.Session;
+import org.rale.postgres.Answer;
 
 /**
  * What PostgreSQL made of its configuration files in a reload.
@@ -129,12 +130,16 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
   /**
    * Returns the answer to a reload. It begins with the agent's own result unless there are errors.
    */
-  String describe(Reloading agent) {
+  Answer answer(Reloading agent) {
     if (errors.isEmpty()) {
-      return agent.message() + (notes.isEmpty() ? "" : "; " + String.join("; ", notes));
+      return new Answer(
+          agent.outcome(),
+          agent.message() + (notes.isEmpty() ? "" : "; " + String.join("; ", notes)));
     }
-    return "PostgreSQL rejected "
-        + String.join("; ", errors)
-        + (agent.accepted() ? "" : "; " + agent.message());
+    return new Answer(
+        Answer.Outcome.INVALID_CONFIGURATION,
+        "PostgreSQL rejected "
+            + String.join("; ", errors)
+            + (agent.accepted() ? "" : "; " + agent.message()));
   }
 }

@@ -21,6 +21,8 @@ import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.session.Session;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /** Carries out visits: the commands, a look, and then the upkeep. Only the visit thread uses it. */
 final class ServerPoller {
@@ -86,10 +88,10 @@ final class ServerPoller {
     } else if (upkeep == null || !upkeep.belongsTo(monitor)) {
       upkeep = new SqlMaintenance(host, monitor, wal, slots);
     }
-    List<String> warnings = new ArrayList<>(chores.warnings());
+    List<Problem> warnings = new ArrayList<>(chores.warnings());
     warnings.addAll(guard.warnings());
     if (!observer.failure().isEmpty()) {
-      warnings.add(0, observer.failure());
+      warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
     }
     Report.Notes notes =
         upkeep == null
@@ -209,6 +211,6 @@ final class ServerPoller {
     Monitor monitor = observer.monitor();
     ReloadOutcome outcome =
         monitor == null ? ReloadOutcome.UNKNOWN : new Commands(host, monitor).reload();
-    inputs.accept(new Input.Reloaded(reloading.settings().policy(), outcome.describe(reloading)));
+    inputs.accept(new Input.Reloaded(reloading.settings().policy(), outcome.answer(reloading)));
   }
 }

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
@@ -23,6 +24,8 @@ import org.rale.postgres.KeptSlots;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 
 /**
  * Keeps a physical slot for each other server, as {@link SlotPlan} decides, and lets logical slots
@@ -67,8 +70,8 @@ final class Slots {
   /** A worker that waits for the primary outlasts sync_replication_slots. */
   private boolean hasSynchronized;
 
-  private String warning = "";
-  private String eviction = "";
+  private @Nullable Problem warning;
+  private @Nullable Problem eviction;
   private long evictionShownUntil;
 
   Slots(Host host) {
@@ -91,8 +94,8 @@ final class Slots {
   }
 
   /** Returns what needs attention; empty if nothing does. */
-  String warning() {
-    return warning.isEmpty() && Uptime.now() < evictionShownUntil ? eviction : warning;
+  @Nullable Problem warning() {
+    return warning == null && Uptime.now() < evictionShownUntil ? eviction : warning;
   }
 
   /** Starts from the data directory, so that a primary's first report names its slots. */
@@ -155,7 +158,7 @@ final class Slots {
             facts.number(3) - foreign);
     List<SlotPlan.Step> steps =
         SlotPlan.plan(local, slots, peers(nodes, slots, cluster), limits(facts));
-    warning = "";
+    warning = null;
     for (SlotPlan.Step step : steps) {
       take(session, step);
     }
@@ -209,9 +212,13 @@ final class Slots {
   private void evict(Session session, Session.Row slot, String node) throws SQLException {
     session.query("select pg_terminate_backend(" + slot.number(8) + ")");
     eviction =
-        ("an unknown WAL receiver at %s was disconnected, because it used the slot of %s:"
-                + " stop it, or clear its primary_slot_name")
-            .formatted(slot.text(9), node);
+        Problem.of(
+            ProblemCode.UNKNOWN_WAL_RECEIVER,
+            "an unknown WAL receiver at "
+                + slot.text(9)
+                + " was disconnected, because it used the slot of "
+                + node,
+            "stop it, or clear its primary_slot_name");
     evictionShownUntil = Uptime.now() + EVICTION_WARNING_MS;
   }
 
@@ -298,8 +305,12 @@ final class Slots {
         host.log("the slot %s is dropped: %s".formatted(drop.slot(), drop.reason()));
       } else if (step instanceof SlotPlan.NoRoom missing) {
         warning =
-            "there is no room for the slot %s: raise max_replication_slots, or set slot_size to 0"
-                .formatted(missing.slot());
+            Problem.of(
+                ProblemCode.SLOT_LIMIT_REACHED,
+                "could not create the slot "
+                    + missing.slot()
+                    + ": all replication slots are in use",
+                "raise max_replication_slots, or set slot_size to 0");
       }
     } catch (SQLException e) {
       if (SqlMaintenance.endsSession(e)) {
@@ -307,7 +318,7 @@ final class Slots {
       }
       // A standby may have connected since the slots were listed.
       if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
-        warning = "rale-pg can't maintain a replication slot: " + Session.describe(e);
+        warning = SqlMaintenance.taskFailed("maintain a replication slot", Session.describe(e));
       }
     }
   }
@@ -319,9 +330,10 @@ final class Slots {
       String name = row.text(0);
       if (row.isTrue(7) && !synchronizing && !logical) {
         warning =
-            ("the slot %s is no longer synchronized, and retains WAL: set slot_size above 0, or"
-                    + " run rale-pg reinit here")
-                .formatted(name);
+            Problem.of(
+                ProblemCode.SLOT_RETAINS_WAL,
+                "the slot " + name + " is no longer synchronized, and retains WAL",
+                "set slot_size above 0, or run rale-pg reinit here");
       } else if (synchronizing && row.isTrue(6) && !row.isTrue(7) && !row.isTrue(3)) {
         session.query("select pg_drop_replication_slot(" + Session.literal(name) + ")");
         host.log("the logical slot %s is dropped, to be copied from the primary".formatted(name));

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Disk;
@@ -19,6 +20,8 @@ import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.Session;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
 /**
@@ -69,7 +72,7 @@ final class SqlMaintenance {
   private final Interval historyInterval = new Interval(500);
   private final Interval checkInterval = new Interval(5000);
   private final Interval reportInterval = new Interval(20_000);
-  private final Map<String, String> warnings = new TreeMap<>();
+  private final Map<String, Problem> warnings = new TreeMap<>();
   private boolean hasRole;
   private boolean hasAllTablespaces;
   private String reportedLoad = "";
@@ -93,9 +96,9 @@ final class SqlMaintenance {
   }
 
   /** Returns the notes for a report, with these warnings added. */
-  Report.Notes notes(List<String> more) {
+  Report.Notes notes(List<Problem> more) {
     Configuration configuration = monitor.configuration();
-    List<String> all = new ArrayList<>(warnings.values());
+    List<Problem> all = new ArrayList<>(warnings.values());
     all.addAll(more);
     return new Report.Notes(
         configuration == null ? List.of() : configuration.pendingRestart(),
@@ -166,11 +169,11 @@ final class SqlMaintenance {
       if (slots.settings().watch(server, monitor.postmaster(), cluster)) {
         monitor.postmaster().reload();
       }
-      warn("primary_slot_name", "");
+      warnings.remove("primary_slot_name");
     } catch (IOException e) {
       warn(
           "primary_slot_name",
-          "rale-pg can't set primary_slot_name: " + OperationException.of(e).text());
+          taskFailed("set primary_slot_name", OperationException.of(e).text()));
     }
   }
 
@@ -209,9 +212,10 @@ final class SqlMaintenance {
         idle.add("slot " + name);
         warn(
             "slot " + name,
-            ("the slot %s is unused and retains %s of WAL: reconnect its client, or run"
-                    + " select pg_drop_replication_slot('%s')")
-                .formatted(name, size, name));
+            Problem.of(
+                ProblemCode.SLOT_RETAINS_WAL,
+                "the slot " + name + " is unused and retains " + size + " of WAL",
+                "reconnect its client, or run select pg_drop_replication_slot('" + name + "')"));
       } else if (slot.isTrue(1)) {
         session.query(
             "select pg_replication_slot_advance(" + literal + ", pg_last_wal_replay_lsn())");
@@ -239,35 +243,41 @@ final class SqlMaintenance {
     warn(
         "tablespaces",
         missing.isEmpty()
-            ? ""
-            : "the files of tablespace %s are missing: mount or restore them, or run rale-pg %s"
-                .formatted(String.join(", ", missing), primary ? "switchover" : "reinit here"));
+            ? null
+            : Problem.of(
+                ProblemCode.TABLESPACE_MISSING,
+                "the files of tablespace " + String.join(", ", missing) + " are missing",
+                "mount or restore them, or run rale-pg "
+                    + (primary ? "switchover" : "reinit here")));
   }
 
   private void checkDurability(Session session, boolean primary) throws SQLException {
     Durability durability = Durability.read(session, host.settings().policy().mode(), primary);
     durabilityRisks = durability.summary();
-    List<String> found = durability.warnings(host.settings());
+    List<Problem> found = durability.warnings(host.settings());
     warnings
-        .entrySet()
-        .removeIf(
-            each -> each.getKey().startsWith("durability ") && !found.contains(each.getValue()));
-    found.forEach(warning -> warn("durability " + warning, warning));
+        .values()
+        .removeIf(each -> each.code() == ProblemCode.DURABILITY_RISK && !found.contains(each));
+    found.forEach(warning -> warn("durability " + warning.text(), warning));
   }
 
   private void checkArchive(Session session, Configuration configuration, boolean primary)
       throws SQLException {
-    String warning = "";
+    Problem warning = null;
     if (!primary && configuration.cleansArchive()) {
       warning =
-          "archive_cleanup_command deletes WAL that a backup or another standby may need:"
-              + " remove it, unless only this server uses the archive";
+          Problem.of(
+              ProblemCode.ARCHIVE_CLEANUP_UNSAFE,
+              "archive_cleanup_command deletes WAL that a backup or another standby may need",
+              "remove it, unless only this server uses the archive");
     } else if (primary && configuration.archives()) {
       for (Session.Row failed : session.query(ARCHIVE_FAILURE)) {
         if (Files.exists(wal.status(failed.text(0) + ".ready"))) {
           warning =
-              "archive_command fails for %s, so WAL accumulates: see PostgreSQL's log"
-                  .formatted(failed.text(0));
+              Problem.of(
+                  ProblemCode.ARCHIVE_FAILING,
+                  "archive_command fails for " + failed.text(0) + ", so WAL accumulates",
+                  "see the server log");
         }
       }
     }
@@ -284,14 +294,14 @@ final class SqlMaintenance {
     }
     try {
       task.run(monitor.session());
-      warn(purpose, "");
+      warnings.remove(purpose);
     } catch (IOException e) {
-      warn(purpose, "rale-pg can't " + purpose + ": " + OperationException.of(e).text());
+      warn(purpose, taskFailed(purpose, OperationException.of(e).text()));
     } catch (SQLException e) {
       if (endsSession(e)) {
         monitor.disconnect();
       } else if (!Session.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
-        warn(purpose, "rale-pg can't " + purpose + ": " + Session.describe(e));
+        warn(purpose, taskFailed(purpose, Session.describe(e)));
       }
     }
   }
@@ -300,12 +310,16 @@ final class SqlMaintenance {
     return String.valueOf(e.getSQLState()).matches("08...|57P..|40001");
   }
 
-  /** Sets the warning on a topic, and logs it if it is new. An empty one clears it. */
-  private void warn(String topic, String warning) {
-    if (warning.isEmpty()) {
+  /** Sets the warning on a topic, and logs it if it is new. Null clears it. */
+  private void warn(String topic, @Nullable Problem warning) {
+    if (warning == null) {
       warnings.remove(topic);
     } else if (warnings.put(topic, warning) == null) {
-      host.log(warning);
+      host.log(warning.text());
     }
+  }
+
+  static Problem taskFailed(String purpose, String reason) {
+    return Problem.of(ProblemCode.TASK_FAILED, "could not " + purpose + ": " + reason);
   }
 }

@@ -121,7 +121,7 @@ record Waiting(
         doing = activity(self);
         // A copy takes as long as the database is large, and the agent reports if it fails.
         boolean copying = self.state() == Member.State.CLONE || self.state() == Member.State.REWIND;
-        if ((copying && self.problem().isEmpty()) || self.replayed() > replayed) {
+        if ((copying && self.agent().problemText().isEmpty()) || self.replayed() > replayed) {
           replayed = Math.max(replayed, self.replayed());
           deadline = Deadline.in(PATIENCE);
         }
@@ -136,8 +136,8 @@ record Waiting(
   }
 
   private static String activity(Member self) {
-    if (!self.problem().isEmpty()) {
-      return self.problem();
+    if (!self.agent().problemText().isEmpty()) {
+      return self.agent().problemText();
     }
     return switch (self.state()) {
       case EMPTY, UNKNOWN -> "the agent is starting";

@@ -18,7 +18,6 @@ import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
-import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Text;
@@ -69,12 +68,7 @@ public final class ClusterStore {
   public ClusterState read() throws Failure {
     // The keys of the servers are listed afterwards, to find those that the read did not include.
     for (int attempt = 0; attempt < 5; attempt++) {
-      List<String> paths = new ArrayList<>();
-      for (Key key : Key.values()) {
-        paths.add(key.path());
-      }
-      paths.addAll(listed);
-      Map<String, Entry> entries = get(paths);
+      Map<String, Entry> entries = get(ClusterState.paths(listed));
       List<String> asked = listed;
       listed = list(ClusterState.SERVER, ClusterState.NODE);
       if (asked.equals(listed) || new HashSet<>(asked).containsAll(listed)) {
@@ -181,7 +175,8 @@ public final class ClusterStore {
         }
         Bytes value = got.value();
         if (value != null) {
-          entries.put(batch.get(index), new Entry(got.revision(), Text.clean(value.toText())));
+          entries.put(
+              batch.get(index), Entry.read(batch.get(index), got.revision(), value.toText()));
         } else if (got.found()) {
           unread.addLast(batch.get(index));
         }

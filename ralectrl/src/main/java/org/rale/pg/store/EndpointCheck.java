@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.rale.bytes.Bytes;
 import org.rale.postgres.Key;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -18,12 +20,15 @@ public final class EndpointCheck {
    *
    * @return a warning for each endpoint that failed, by endpoint
    */
-  public static Map<String, String> unusable(StoreChannel channel, String cluster) {
-    Map<String, String> warnings = new LinkedHashMap<>();
+  public static Map<String, Problem> unusable(StoreChannel channel, String cluster) {
+    Map<String, Problem> warnings = new LinkedHashMap<>();
     for (Endpoint each : channel.endpoints()) {
       String problem = problem(each, cluster);
       if (!problem.isEmpty()) {
-        warnings.put(each.name(), "an address in rale is unusable: " + problem);
+        warnings.put(
+            each.name(),
+            Problem.of(
+                ProblemCode.STORE_ENDPOINT_UNUSABLE, "an address in rale is unusable: " + problem));
       }
     }
     return warnings;
@@ -46,7 +51,7 @@ public final class EndpointCheck {
   }
 
   /** Returns a warning if there is only one endpoint, although raled has more members. */
-  public static Optional<String> withoutSpare(StoreChannel channel) {
+  public static Optional<Problem> withoutSpare(StoreChannel channel) {
     if (channel.endpoints().size() > 1) {
       return Optional.empty();
     }
@@ -54,10 +59,13 @@ public final class EndpointCheck {
       return endpoint.ask(new Request.ListNodes(), Endpoint.TIMEOUT) instanceof Response.Nodes list
               && list.nodes().size() > 1
           ? Optional.of(
-              "the setting rale names one of "
-                  + list.nodes().size()
-                  + " members of raled, so this server can't accept writes while that member is"
-                  + " down; add the addresses of the others")
+              Problem.of(
+                  ProblemCode.STORE_SINGLE_ENDPOINT,
+                  "the setting rale names one of "
+                      + list.nodes().size()
+                      + " members of raled, so this server can't accept writes while that member is"
+                      + " down",
+                  "add the addresses of the others"))
           : Optional.empty();
     } catch (Endpoint.Unusable e) {
       // This user may not list the members, or the endpoint is reported as unusable.

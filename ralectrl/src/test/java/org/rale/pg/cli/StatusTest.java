@@ -11,8 +11,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 import org.rale.protocol.MessageWord;
 
@@ -148,7 +151,12 @@ class StatusTest {
   @Test
   void anEndpointThatTheLocalAgentReportsIsListedOnce() {
     ClusterState state = healthy(STANDBY + " warn0=unusable:~a:1:~refused");
-    Map<String, String> unusable = Map.of("a:1", "unusable: a:1: silent", "b:1", "unusable: b:1");
+    Map<String, Problem> unusable =
+        Map.of(
+            "a:1",
+            Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "unusable: a:1: silent"),
+            "b:1",
+            Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "unusable: b:1"));
 
     assertThat(Health.of(state).withEndpoints(unusable, state.member("pg2")).problems())
         .containsExactly("pg2: unusable: a:1: refused", "unusable: b:1");
@@ -158,8 +166,20 @@ class StatusTest {
   void historyHasALineForEachChange() {
     List<PrimaryChange> changes =
         List.of(
-            new PrimaryChange(0, 2, "", "pg1", Text.UNKNOWN, "first start"),
-            new PrimaryChange(60_000, 3, "pg1", "pg2", 11_250, "the lock expired"));
+            new PrimaryChange(
+                0,
+                2,
+                "",
+                "pg1",
+                Text.UNKNOWN,
+                new ChangeCause(ChangeCause.Code.FIRST_START, "first start")),
+            new PrimaryChange(
+                60_000,
+                3,
+                "pg1",
+                "pg2",
+                11_250,
+                new ChangeCause(ChangeCause.Code.LOCK_EXPIRED, "the lock expired")));
 
     assertThat(History.text(changes, ZoneOffset.ofHours(2)))
         .isEqualTo(

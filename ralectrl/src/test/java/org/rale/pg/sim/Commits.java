@@ -53,7 +53,7 @@ final class Commits {
     if (!modes.contains(Policy.Mode.OFF)
         || (primary.policy.mode() != Policy.Mode.OFF
             && !world.restores.isPending()
-            && world.store.state().get(Key.SYNC).word(0).equals(primary.name))) {
+            && world.store.state().syncPrimary().equals(primary.name))) {
       stint.promised = stint.acknowledged;
       requireOnStandby(stint, world.store.state());
       if (stint != latest && !stint.abandoned && forcedTo.isEmpty()) {
@@ -68,7 +68,7 @@ final class Commits {
     if (quorum.isEmpty()
         || world.restores.isPending()
         || stint.promised <= stint.destroyed
-        || !state.get(Key.SYNC).word(0).equals(stint.writer)) {
+        || !state.syncPrimary().equals(stint.writer)) {
       return;
     }
     Log promised = stint.upTo(stint.promised);
@@ -85,7 +85,7 @@ final class Commits {
 
   /** Demands that any standbys that can release a commit include as many as the store promises. */
   void requireEnforced(ClusterState state) {
-    Machine primary = state.term() == 0 ? null : world.machine(state.get(Key.SYNC).word(0));
+    Machine primary = state.term() == 0 ? null : world.machine(state.syncPrimary());
     if (primary == null
         || world.restores.isPending()
         || !primary.isWritable()
@@ -129,9 +129,7 @@ final class Commits {
     }
     if (after.get(Key.HANDOVER).revision() > before.get(Key.HANDOVER).revision()) {
       switchedTo =
-          before.has(Key.SWITCHOVER) && before.has(Key.PRIMARY)
-              ? after.get(Key.HANDOVER).word(0)
-              : "";
+          before.has(Key.SWITCHOVER) && before.has(Key.PRIMARY) ? after.handoverTarget() : "";
     }
     if (after.get(Key.PRIMARY).revision() > before.get(Key.PRIMARY).revision()) {
       reported = before.has(Key.SYNC) ? Position.ZERO : before.position();

@@ -89,7 +89,9 @@ final class Faults {
       if (after.quorum().required() > 1) {
         world.saw(Seen.QUORUM_OF_TWO);
       }
-      aim(Moment.SYNC_CHANGED, world.machine(after.get(Key.SYNC).word(dice.below(2))));
+      aim(
+          Moment.SYNC_CHANGED,
+          world.machine(after.get(Key.SYNC).value().concat(" ").split(" ", -1)[dice.below(2)]));
     }
     if (changed(before, after, Key.SUSPECT) && after.has(Key.SUSPECT)) {
       world.saw(Seen.CHALLENGED);

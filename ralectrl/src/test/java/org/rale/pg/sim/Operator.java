@@ -30,8 +30,7 @@ final class Operator {
   }
 
   void request(String verb, Machine machine) {
-    Entry request = world.store.state().get(Key.REQUEST);
-    if (!request.exists() || request.word(0).equals("done")) {
+    if (world.store.state().request() == null) {
       long lease = world.store.grant(REQUEST_MS);
       String value = verb + " " + machine.name + " " + lease;
       world.store.write(Update.NONE.put(Key.REQUEST.path(), value, lease));

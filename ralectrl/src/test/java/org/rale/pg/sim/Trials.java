@@ -54,7 +54,7 @@ final class Trials {
         || !state.holder().equals(primary.name)
         || world.restores.isPending()
         || state.has(Key.SWITCHOVER)
-        || (state.has(Key.REQUEST) && !state.get(Key.REQUEST).word(0).equals("done"))
+        || state.request() != null
         || world.now() - primary.postgres.lastAcknowledgedAt > 500
         || primary.postgres.lastAcknowledgedAt < 0) {
       return false;
@@ -83,8 +83,8 @@ final class Trials {
     }
     return primary.policy.mode() == Policy.Mode.OFF
         ? !state.has(Key.SYNC)
-        : state.get(Key.SYNC).word(0).equals(primary.name)
-            && primary.postgres.syncCommit.counts(state.get(Key.SYNC).word(1));
+        : state.syncPrimary().equals(primary.name)
+            && primary.postgres.syncCommit.counts(state.get(Key.SYNC).value().split(" ", -1)[1]);
   }
 
   private static boolean isCaughtUp(Machine standby, Machine primary) {

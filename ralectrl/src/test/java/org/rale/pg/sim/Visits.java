@@ -10,6 +10,7 @@ import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
+import org.rale.postgres.Answer;
 import org.rale.postgres.Position;
 
 /** Carries out the commands of an agent, and reports on its server. */
@@ -82,7 +83,8 @@ final class Visits {
     } else if (command instanceof Command.Reload) {
       machine.policy = machine.configured;
       world.saw(Seen.RELOADED);
-      agent.deliver(new Input.Reloaded(machine.policy, "reloaded"));
+      agent.deliver(
+          new Input.Reloaded(machine.policy, new Answer(Answer.Outcome.DONE, "reloaded")));
     } else if (command instanceof Command.ScanArchive scan) {
       scanFrom = scan.from();
       world.scannedAt = world.now();

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.pg.config.StoreSettings;
+import org.rale.postgres.Problem;
 import org.rale.ralectrl.FakeServer;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -145,10 +146,10 @@ class StoreChannelTest {
     try (FakeServer raled = FakeServer.tcp(failing("KEY_NOT_FOUND", "key not found"));
         FakeServer locked = FakeServer.tcp(failing("FORBIDDEN", "no access"));
         StoreChannel channel = channel(raled.address(), closed, locked.address())) {
-      Map<String, String> unusable = EndpointCheck.unusable(channel, "main");
+      Map<String, Problem> unusable = EndpointCheck.unusable(channel, "main");
 
       assertThat(unusable).containsOnlyKeys(closed, locked.address());
-      assertThat(unusable.get(closed)).contains("connection refused");
+      assertThat(unusable.get(closed).text()).contains("connection refused");
     }
   }
 }

@@ -1,0 +1,26 @@
+package org.rale.postgres;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an agent reports about itself.
+ *
+ * @param state the name of its state, such as "standby"; empty before release 0.4
+ * @param problem what the agent is waiting for, if anything
+ * @param warnings conditions that need attention but do not block the agent. Only the first nine
+ *     are kept
+ */
+public record AgentStatus(String state, @Nullable Problem problem, List<Problem> warnings) {
+  static final int MAX_WARNINGS = 9;
+
+  public AgentStatus {
+    warnings =
+        List.copyOf(warnings.size() > MAX_WARNINGS ? warnings.subList(0, MAX_WARNINGS) : warnings);
+  }
+
+  /** Returns the text of {@link #problem}; empty if there is none. */
+  public String problemText() {
+    return problem == null ? "" : problem.text();
+  }
+}

@@ -1,0 +1,44 @@
+package org.rale.postgres;
+
+/** Why the lock was released, or a server promoted. */
+public record ChangeCause(Code code, String message) {
+  /** The names are stored, and appear in the JSON of {@code rale-pg history}. */
+  public enum Code {
+    FIRST_START,
+    SWITCHOVER,
+    FORCED_FAILOVER,
+    AGENT_STOPPED,
+    /** The agent released the lock because PostgreSQL had failed. */
+    PRIMARY_FAILED,
+    /** The same server was promoted again. */
+    PRIMARY_RESTARTED,
+    /** A standby took the lock by fast failover. */
+    PRIMARY_SILENT,
+    LOCK_EXPIRED,
+    STORE_RESTORED,
+    /** A code of a later release, or a cause of an earlier one that has no code. */
+    UNKNOWN;
+
+    /** Returns the name in lower case, as programs see it. */
+    public String word() {
+      return Text.word(this);
+    }
+  }
+
+  public static final ChangeCause SWITCHOVER = new ChangeCause(Code.SWITCHOVER, "switchover");
+
+  static ChangeCause parse(String code, String message) {
+    ChangeCause legacy = LegacyMessages.cause(message);
+    return new ChangeCause(Text.constant(code, legacy.code), legacy.message);
+  }
+
+  /** Returns whether it is known that no failure was involved. */
+  public boolean isPlanned() {
+    return code == Code.FIRST_START || code == Code.SWITCHOVER;
+  }
+
+  /** Returns the value of {@link Key#REASON} for releasing the lock with this token. */
+  public String encode(long token) {
+    return token + " " + LegacyMessages.encode(this) + " " + code.word();
+  }
+}

@@ -1,0 +1,122 @@
+package org.rale.postgres;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.bytes.Bytes;
+import org.rale.bytes.MalformedException;
+import org.rale.protocol.JsonLine;
+import org.rale.protocol.JsonObject;
+
+/**
+ * The JSON in {@code detail/KEY}, which has the codes and exact messages that the format of KEY
+ * cannot hold. Both keys are written in one transaction. Older releases write only KEY, so the
+ * details count only while the revisions match.
+ *
+ * <p>A later release may add members and codes without changing the version. If the JSON is
+ * missing, malformed or of another version, each reader returns its fallback, which comes from KEY.
+ */
+final class Details {
+  /** Longer values are ignored. The limits below keep an agent's values shorter. */
+  static final int MAX_CHARS = 64 << 10;
+
+  private static final int VERSION = 1;
+  private static final int MAX_MESSAGE_CHARS = 1200;
+  private static final int MAX_HINT_CHARS = 600;
+  private static final int MAX_STATE_CHARS = 80;
+
+  private interface Reader<T> {
+    T read(JsonObject json) throws MalformedException;
+  }
+
+  private Details() {}
+
+  static String path(String key) {
+    return ClusterState.DETAIL + key;
+  }
+
+  static String encode(AgentStatus status) {
+    JsonLine json = begin().field("state", Text.printable(status.state(), MAX_STATE_CHARS));
+    if (status.problem() != null) {
+      write(json.name("problem").open('{'), status.problem()).close('}');
+    }
+    json.name("warnings").open('[');
+    for (Problem warning : status.warnings()) {
+      write(json.open('{'), warning).close('}');
+    }
+    return json.close(']').end();
+  }
+
+  static String encode(Problem problem) {
+    return write(begin(), problem).end();
+  }
+
+  static String encode(Answer answer) {
+    return begin()
+        .field("outcome", Text.word(answer.outcome()))
+        .field("message", Text.printable(answer.message(), MAX_MESSAGE_CHARS))
+        .end();
+  }
+
+  private static JsonLine begin() {
+    return JsonLine.object().field("version", VERSION);
+  }
+
+  private static JsonLine write(JsonLine json, Problem problem) {
+    return json.field("code", problem.code().word())
+        .field("severity", problem.severity().word())
+        .field("message", Text.printable(problem.message(), MAX_MESSAGE_CHARS))
+        .field("hint", Text.printable(problem.hint(), MAX_HINT_CHARS));
+  }
+
+  static AgentStatus status(String value, AgentStatus fallback) {
+    return read(value, Details::readStatus, fallback);
+  }
+
+  static Problem problem(String value, Problem fallback) {
+    return read(value, Details::readProblem, fallback);
+  }
+
+  static Answer answer(String value, Answer fallback) {
+    return read(
+        value,
+        json ->
+            new Answer(
+                Text.constant(json.text("outcome"), fallback.outcome()),
+                Text.printable(json.text("message"), MAX_MESSAGE_CHARS)),
+        fallback);
+  }
+
+  private static <T> T read(String value, Reader<T> reader, T fallback) {
+    if (value.isEmpty()) {
+      return fallback;
+    }
+    try {
+      JsonObject json = JsonObject.parse(Bytes.utf8(value).shared());
+      return json.number("version") == VERSION ? reader.read(json) : fallback;
+    } catch (MalformedException e) {
+      return fallback;
+    }
+  }
+
+  private static AgentStatus readStatus(JsonObject json) throws MalformedException {
+    List<Problem> warnings = new ArrayList<>();
+    for (Object warning : json.list("warnings")) {
+      warnings.add(readProblem(JsonObject.of(warning)));
+    }
+    Object problem = json.members().get("problem");
+    return new AgentStatus(
+        Text.printable(json.text("state"), MAX_STATE_CHARS),
+        problem == null ? null : readProblem(JsonObject.of(problem)),
+        warnings);
+  }
+
+  private static Problem readProblem(JsonObject json) throws MalformedException {
+    ProblemCode code = Text.constant(json.text("code"), ProblemCode.UNKNOWN);
+    return new Problem(
+        code,
+        Text.constant(json.text("severity"), code.severity()),
+        "",
+        Text.printable(json.text("message"), MAX_MESSAGE_CHARS),
+        Text.printable(json.text("hint"), MAX_HINT_CHARS));
+  }
+}

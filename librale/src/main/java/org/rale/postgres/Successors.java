@@ -1,0 +1,45 @@
+package org.rale.postgres;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Decides from the agents' reports whether a standby could take over. */
+public final class Successors {
+  private Successors() {}
+
+  /**
+   * Returns the standbys that could take over if the primary failed now. One that may not lead is
+   * not among them, but counts towards the number that a failover needs.
+   */
+  public static List<String> ready(ClusterState cluster) {
+    List<String> names = new ArrayList<>();
+    int streaming = 0;
+    for (Member member : cluster.members()) {
+      if (isEligible(cluster, member) && member.streaming()) {
+        streaming++;
+        if (member.mayLead()) {
+          names.add(member.name());
+        }
+      }
+    }
+    return streaming >= cluster.quorum().neededForFailover() ? names : List.of();
+  }
+
+  /**
+   * Returns whether a primary that has already failed can leave the lock to the others. They have
+   * nothing to stream from by then, so it is enough that they run and may lead.
+   */
+  public static boolean canReplace(ClusterState cluster, String failed) {
+    int standbys = 0;
+    for (Member member : cluster.members()) {
+      if (isEligible(cluster, member) && member.mayLead() && !member.name().equals(failed)) {
+        standbys++;
+      }
+    }
+    return standbys >= cluster.quorum().neededForFailover();
+  }
+
+  private static boolean isEligible(ClusterState cluster, Member member) {
+    return member.state() == Member.State.REPLICA && cluster.syncAllows(member.name());
+  }
+}
