@@ -208,6 +208,22 @@ public sealed interface Response {
     public StatusReport {
       fields = List.copyOf(fields);
     }
+
+    /** Returns the value of a field; null if it is missing. */
+    public @Nullable String text(String name) {
+      for (Field field : fields) {
+        if (field.name().equals(name)) {
+          return field.value();
+        }
+      }
+      return null;
+    }
+
+    /** Returns the value of a field; 0 if it is missing, negative or not an integer. */
+    public long number(String name) {
+      String text = text(name);
+      return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
+    }
   }
 
   /**

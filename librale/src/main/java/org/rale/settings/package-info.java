@@ -5,7 +5,8 @@
  *
  * <p>{@link org.rale.settings.EditorText} reads a file, {@link org.rale.settings.ConfigText} splits
  * it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link
- * org.rale.settings.Problem} describes an error.
+ * org.rale.settings.ValueSyntax} parses values, for options too. {@link org.rale.settings.Problem}
+ * describes an error.
  */
 @NullMarked
 package org.rale.settings;

@@ -68,7 +68,7 @@ final class ArchitectureTest {
 
   /** Configuration names certificates and keys. */
   private static final DescribedPredicate<JavaClass> PURE_AND_FILES_AND_PATTERNS =
-      PURE_AND_FILES.or(resideInAnyPackage("java.util.regex..", "java.security.."));
+      PURE_AND_FILES.or(resideInAnyPackage("java.util.regex..", "java.security..", "java.math.."));
 
   /** Jackson's exceptions are IOExceptions, hence java.io. */
   private static final DescribedPredicate<JavaClass> PURE_AND_JSON =

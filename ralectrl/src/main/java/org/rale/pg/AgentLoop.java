@@ -28,8 +28,8 @@ import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Problem;
-import org.rale.ralectrl.Preloader;
-import org.rale.ralectrl.lock.SignalHandlers;
+import org.rale.ralectrl.os.Preloader;
+import org.rale.ralectrl.os.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.settings.ReloadRequests;
@@ -275,7 +275,7 @@ final class AgentLoop {
       return new Reloading(
           old,
           Answer.Outcome.INVALID_CONFIGURATION,
-          postgres + "not rale-pg's, which has a mistake: " + e.text());
+          postgres + "not rale-pg's, which has a mistake: " + e.sentence());
     }
     if (!read.fixed().equals(old.fixed())) {
       return new Reloading(
@@ -290,7 +290,7 @@ final class AgentLoop {
       health.configure(read);
     } catch (Failure e) {
       return new Reloading(
-          old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.text());
+          old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.sentence());
     }
     settings = read;
     store.configure(read);
@@ -310,7 +310,7 @@ final class AgentLoop {
       }
       log.accept(settings.file() + " has a change that needs a restart of PostgreSQL too");
     } catch (Failure e) {
-      log.accept("the next agent would not start, so PostgreSQL is stopped too: " + e.text());
+      log.accept("the next agent would not start, so PostgreSQL is stopped too: " + e.sentence());
     }
     return false;
   }

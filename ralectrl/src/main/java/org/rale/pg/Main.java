@@ -8,10 +8,11 @@ import java.util.List;
 import org.rale.Build;
 import org.rale.InstalledFiles;
 import org.rale.pg.cli.Arguments;
+import org.rale.pg.cli.CommandTable;
 import org.rale.pg.cli.Commands;
+import org.rale.pg.cli.SetupCommand;
 import org.rale.pg.cli.Terminal;
-import org.rale.pg.setup.Setup;
-import org.rale.ralectrl.Preloader;
+import org.rale.ralectrl.os.Preloader;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.ShutdownAction;
@@ -24,28 +25,36 @@ public final class Main {
   public static void main(String[] words) throws InterruptedException {
     InstalledFiles.avoidSpawnHelper();
     Terminal terminal = new Terminal(System.in, utf8(FileDescriptor.out), utf8(FileDescriptor.err));
-    int code;
+    ShutdownAction.exit(run(List.of(words), terminal));
+  }
+
+  private static int run(List<String> words, Terminal terminal) throws InterruptedException {
+    Arguments arguments;
     try {
-      code = run(Arguments.parse(List.of(words), System.getenv("RALE_PG_CONFIG")), terminal);
+      arguments = Arguments.parse(words, System.getenv("RALE_PG_CONFIG"));
     } catch (Failure e) {
-      code = terminal.report(e);
+      return terminal.reportUsage(e);
     }
-    ShutdownAction.exit(code);
+    try {
+      return run(arguments, terminal);
+    } catch (Failure e) {
+      return terminal.report(e);
+    }
   }
 
   private static int run(Arguments arguments, Terminal terminal)
       throws Failure, InterruptedException {
     int code = ExitCode.DONE;
-    if (arguments.verb().equals("run")) {
+    if (arguments.help()) {
+      terminal.out().print(CommandTable.help(arguments.verb()));
+    } else if (arguments.version()) {
+      terminal.out().println(Build.CURRENT.versionLine("rale-pg"));
+    } else if (arguments.verb().equals("run")) {
       return AgentLoop.run(arguments.config(), terminal.out());
     } else if (arguments.verb().startsWith("_")) {
       return ShellAgent.answer(arguments, terminal.out());
     } else if (arguments.verb().equals("setup")) {
-      code = Setup.run(arguments, terminal, AgentLoop.scripts());
-    } else if (arguments.verb().equals("--help")) {
-      terminal.out().print(Arguments.USAGE);
-    } else if (arguments.verb().equals("--version")) {
-      terminal.out().println(Build.CURRENT.versionLine("rale-pg"));
+      SetupCommand.run(arguments, terminal, AgentLoop.scripts());
     } else {
       for (Preloader preloader : Preloader.values()) {
         preloader.start();

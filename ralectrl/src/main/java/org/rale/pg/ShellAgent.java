@@ -29,7 +29,7 @@ final class ShellAgent {
       return ExitCode.DONE;
     }
     if (!WHILE_DOWN.contains(arguments.verb())) {
-      throw Failure.usage("there is no command \"" + arguments.verb() + "\"", Arguments.USAGE);
+      throw Arguments.unknownCommand(arguments.verb());
     }
     Settings settings = Settings.read(arguments.config());
     Optional<ProcessHandle> agent = find(Path.of(settings.dataDirectory() + ".lock"));

@@ -5,6 +5,7 @@ import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import org.rale.InstalledFiles;
+import org.rale.ralectrl.os.Preloader;
 import org.rale.ralectrl.output.ShutdownAction;
 
 /** The main class of ralectrl. */

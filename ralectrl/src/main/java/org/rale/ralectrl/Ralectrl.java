@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
-import org.rale.ralectrl.commands.ArgumentReader;
 import org.rale.ralectrl.commands.Catalog;
 import org.rale.ralectrl.commands.Command;
 import org.rale.ralectrl.commands.CommandContext;
 import org.rale.ralectrl.commands.GlobalOptions;
-import org.rale.ralectrl.commands.ParsedArguments;
 import org.rale.ralectrl.commands.Usage;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.output.Output.Format;
+import org.rale.ralectrl.syntax.ArgumentReader;
+import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.request.ErrorCode;
 
 /**
@@ -89,22 +89,22 @@ public final class Ralectrl {
             "Set LC_ALL=C.UTF-8, and pass binary values on standard input: PUT KEY -.");
       }
     }
-    ParsedArguments before = ArgumentReader.global(words);
+    ParsedArguments before = ArgumentReader.global(GlobalOptions.PROGRAM, words);
     List<String> rest = before.positions();
     if (rest.isEmpty()) {
       return Invocation.of(before, null, ParsedArguments.NONE);
     }
     String name = rest.get(0);
-    if (name.startsWith("-")) {
-      throw Failure.usage("unknown option " + name, "Try \"ralectrl HELP\".");
-    }
     Command command = Catalog.find(name);
     if (command == null) {
       throw Failure.usage(
           "unknown command \"%s\"".formatted(name), "Commands: " + Catalog.names() + ".");
     }
     return Invocation.of(
-        before, command, ArgumentReader.command(command, rest.subList(1, rest.size())));
+        before,
+        command,
+        ArgumentReader.command(
+            GlobalOptions.PROGRAM, command.syntax(), rest.subList(1, rest.size())));
   }
 
   private int execute(Invocation invocation) throws Failure, IOException {

@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import org.rale.pg.store.StoreChannel;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
 
@@ -15,14 +14,15 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
 
   /** Writes a failure, and returns its exit code. */
   public int report(Failure failure) {
-    if (Arguments.USAGE.equals(failure.hint())) {
-      note(failure.text());
-      // The whole text would scroll the error off the screen.
-      err.print(Arguments.USAGE.substring(0, Arguments.USAGE.indexOf('\n') + 1));
-      err.println("Try \"rale-pg --help\" for the commands and their options.");
-    } else {
-      note(StoreChannel.sentence(failure));
-    }
+    note(failure.sentence());
+    return failure.exitCode();
+  }
+
+  /** Writes an error in the command line, and returns its exit code. */
+  public int reportUsage(Failure failure) {
+    note(failure.text());
+    err.println("Usage: " + CommandTable.SYNOPSIS);
+    err.println(failure.hint());
     return failure.exitCode();
   }
 

@@ -18,9 +18,14 @@ public record ClientSettings(Path file, String cluster, String node, StoreSettin
   public static ClientSettings read(Path path) throws Failure {
     SettingsFile file = SettingsFile.read(path);
     SettingsFile filled =
-        file.orElse("node", "none").orElse("host", "none").orElse("data_directory", "/none");
-    Settings settings = Settings.of(filled, /* skipPlaceholders= */ true);
+        file.orElse(Setting.NODE, "none")
+            .orElse(Setting.HOST, "none")
+            .orElse(Setting.DATA_DIRECTORY, "/none")
+            .with(
+                Setting.RALE,
+                file.text(Setting.RALE).replaceAll(StoreSettings.PLACEHOLDER + "[^\\s,]*", ""));
+    Settings settings = Settings.of(filled);
     return new ClientSettings(
-        path, settings.cluster(), file.text("node"), settings.storeWithMembers());
+        path, settings.cluster(), file.text(Setting.NODE), settings.storeWithMembers());
   }
 }

@@ -5,7 +5,9 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.rale.ralectrl.output.Failure;
+import org.rale.settings.BadValueException;
+import org.rale.settings.Kind;
+import org.rale.settings.Kinds;
 
 /**
  * The setting durability_exceptions: where the administrator accepts that commits can be lost.
@@ -24,15 +26,17 @@ public record DurabilityExceptions(Set<String> entries) {
               + PLAIN_NAME
               + ")|\"((?:[^\"]|\"\"){1,63})\"))(?:[\\s,]+|$)");
 
-  static DurabilityExceptions of(SettingsFile file) throws Failure {
-    String text = file.text(KEY).strip();
+  static final Kind<DurabilityExceptions> KIND =
+      SettingKinds.kind(
+          "a list of server, fsync, database:NAME, role:NAME and subscription:NAME",
+          DurabilityExceptions::parse);
+
+  private static DurabilityExceptions parse(String list) throws BadValueException {
+    String text = list.strip();
     Set<String> entries = new HashSet<>();
     Matcher found = ENTRY.matcher(text);
     for (int end = 0; end < text.length(); end = found.end()) {
-      if (!found.find()) {
-        throw file.wrong(
-            KEY, "is a list of server, fsync, database:NAME, role:NAME and subscription:NAME");
-      }
+      Kinds.require(found.find());
       if (found.group(1) != null) {
         entries.add(found.group(1).toLowerCase(Locale.ROOT));
       } else {

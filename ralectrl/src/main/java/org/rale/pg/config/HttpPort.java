@@ -17,14 +17,17 @@ public record HttpPort(int number, boolean explicit) {
 
   static HttpPort of(SettingsFile file, Policy policy) throws Failure {
     int postgres = policy.address().port();
-    if (file.text("http_port").isEmpty()) {
+    Integer given = file.optional(Setting.HTTP_PORT);
+    if (given == null) {
       int number = postgres + OFFSET;
       return new HttpPort(policy.fast() && number <= MAX_PORT ? number : 0, false);
     }
-    int number = (int) file.number("http_port", 0, MAX_PORT);
-    if (number == postgres) {
-      throw file.invalid("http_port must differ from port, which is PostgreSQL's");
+    if (given == postgres) {
+      throw file.invalid(
+          Setting.HTTP_PORT,
+          "http_port must differ from port, which is PostgreSQL's",
+          "Choose another port, or 0 for none.");
     }
-    return new HttpPort(number, true);
+    return new HttpPort(given, true);
   }
 }

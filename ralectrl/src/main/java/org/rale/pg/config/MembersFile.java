@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.rale.owner.Root;
 import org.rale.request.NodeInfo;
+import org.rale.settings.BadValueException;
 
 /**
  * The setting rale_members_file: the addresses of raled's members, one {@code HOST:PORT} a line.
@@ -27,7 +29,8 @@ public record MembersFile(Path path) {
 
   /** Returns the content of the file for these members. */
   public static String text(List<NodeInfo> members) {
-    return String.join("\n", addresses(members)) + "\n";
+    // Release 0.3 ignores addresses in brackets.
+    return String.join("\n", addresses(members)).replace("[", "").replace("]", "") + "\n";
   }
 
   /** Returns what {@link #read} returns for these members. */
@@ -36,9 +39,16 @@ public record MembersFile(Path path) {
   }
 
   private static List<String> addresses(Stream<String> words) {
-    return words
-        .map(String::strip)
-        .filter(word -> StoreSettings.isEndpoint(word) && !word.contains("/"))
-        .toList();
+    List<String> addresses = new ArrayList<>();
+    for (String word : words.toList()) {
+      try {
+        if (!word.contains("/")) {
+          addresses.add(StoreSettings.canonical(word.strip()));
+        }
+      } catch (BadValueException ignored) {
+        // A damaged line must not hide the others.
+      }
+    }
+    return addresses;
   }
 }

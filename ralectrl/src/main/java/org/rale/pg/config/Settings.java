@@ -4,9 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.ralectrl.output.Failure;
@@ -50,6 +49,9 @@ public record Settings(
   /** The agent must have time to wait for a second, and for one attempt that fails. */
   private static final long MIN_RENEWAL_MS = 3000;
 
+  /** Where the package keeps rale-pg.conf. */
+  public static final String DEFAULT_FILE = "/etc/rale/rale-pg.conf";
+
   /**
    * Reads rale-pg.conf on a machine that runs PostgreSQL.
    *
@@ -59,11 +61,14 @@ public record Settings(
     SettingsFile file = SettingsFile.read(path);
     Settings settings = of(file);
     if (!Files.isExecutable(settings.binDirectory.resolve("postgres"))) {
-      throw file.invalid("there is no PostgreSQL in bin_directory, " + settings.binDirectory);
+      throw file.invalid(
+          Setting.BIN_DIRECTORY,
+          "there is no PostgreSQL in bin_directory, " + settings.binDirectory,
+          "Specify the directory that contains the program postgres.");
     }
-    for (String prefix : List.of("ssl", "replication")) {
-      for (String suffix : List.of("_ca_file", "_cert_file", "_key_file")) {
-        var unused = file.readable(prefix + suffix);
+    for (Setting.Tls files : List.of(Setting.SSL_FILES, Setting.REPLICATION_FILES)) {
+      for (Setting<Path> setting : files.all()) {
+        var unused = file.readable(setting);
       }
     }
     return settings;
@@ -75,119 +80,87 @@ public record Settings(
    * @throws Failure with exit code 2 if a setting is missing or invalid
    */
   public static Settings of(SettingsFile file) throws Failure {
-    return of(file, /* skipPlaceholders= */ false);
-  }
-
-  static Settings of(SettingsFile file, boolean skipPlaceholders) throws Failure {
-    String cluster = file.name("cluster");
+    String cluster = file.get(Setting.CLUSTER);
     Policy policy = policy(file);
-    Path data = file.path("data_directory");
-    Path state = file.orElse("state_directory", data + ".rale").path("state_directory");
+    Path data = file.get(Setting.DATA_DIRECTORY);
+    Path state = file.orElse(Setting.STATE_DIRECTORY, data + ".rale").get(Setting.STATE_DIRECTORY);
     if (state.startsWith(data)) {
       throw file.invalid(
-          "state_directory, "
-              + state
-              + ", lies in data_directory, which is copied and replaced: put it beside it");
+          Setting.STATE_DIRECTORY,
+          "state_directory is inside data_directory, which is copied and replaced",
+          "Choose a directory outside it.");
     }
-    Path members = file.optionalPath("rale_members_file");
+    Path members = file.optional(Setting.RALE_MEMBERS_FILE);
     return new Settings(
         file.file(),
         cluster,
         data,
-        file.path("bin_directory"),
-        file.text("listen_addresses"),
+        file.get(Setting.BIN_DIRECTORY),
+        file.get(Setting.LISTEN_ADDRESSES),
         HttpPort.of(file, policy),
-        file.path("socket_directory"),
+        file.get(Setting.SOCKET_DIRECTORY),
         state,
-        file.name("superuser"),
-        file.name("replication_user"),
-        file.optionalPath("passfile"),
-        tls(file, "ssl", "ssl_cert_file"),
-        tls(file, "replication", "replication_ca_file"),
-        file.optionalPath("hba_file"),
-        file.text("watchdog").equals("off") ? null : file.optionalPath("watchdog"),
-        file.text("on_promote"),
-        file.text("on_demote"),
-        file.text("clone_command"),
+        file.get(Setting.SUPERUSER),
+        file.get(Setting.REPLICATION_USER),
+        file.optional(Setting.PASSFILE),
+        tls(file, Setting.SSL_FILES, Setting.SSL_FILES.certificate()),
+        tls(file, Setting.REPLICATION_FILES, Setting.REPLICATION_FILES.ca()),
+        file.optional(Setting.HBA_FILE),
+        file.get(Setting.WATCHDOG).orElse(null),
+        file.get(Setting.ON_PROMOTE),
+        file.get(Setting.ON_DEMOTE),
+        file.get(Setting.CLONE_COMMAND),
         policy,
-        SlotLimits.of(file),
-        DurabilityExceptions.of(file),
-        StoreSettings.of(file, skipPlaceholders),
+        new SlotLimits(file.get(Setting.SLOT_SIZE), file.get(Setting.SLOT_TIMEOUT)),
+        file.get(Setting.DURABILITY_EXCEPTIONS),
+        StoreSettings.of(file),
         members == null ? null : new MembersFile(members));
   }
 
-  private static @Nullable TlsFiles tls(SettingsFile file, String prefix, String required)
-      throws Failure {
-    Path authorities = file.optionalPath(prefix + "_ca_file");
-    Path certificate = file.optionalPath(prefix + "_cert_file");
-    Path key = file.optionalPath(prefix + "_key_file");
-    if ((certificate == null) != (key == null)) {
-      throw file.invalid("set both %1$s_cert_file and %1$s_key_file, or neither".formatted(prefix));
+  private static @Nullable TlsFiles tls(
+      SettingsFile file, Setting.Tls files, Setting<Path> required) throws Failure {
+    Path authorities = file.optional(files.ca());
+    Path certificate = file.optional(files.certificate());
+    Path key = file.optional(files.key());
+    file.requireWith(files.certificate(), files.key());
+    file.requireWith(files.key(), files.certificate());
+    for (Setting<Path> setting : files.all()) {
+      file.requireWith(setting, required);
     }
-    if (authorities == null && certificate == null) {
-      return null;
-    }
-    if (file.text(required).isEmpty()) {
-      throw file.invalid("the other %s_*_file settings need %s".formatted(prefix, required));
-    }
-    return new TlsFiles(authorities, certificate, key);
+    return authorities == null && certificate == null
+        ? null
+        : new TlsFiles(authorities, certificate, key);
   }
 
   private static Policy policy(SettingsFile file) throws Failure {
-    String node = node(file);
-    if (!Address.isHost(file.text("host"))) {
-      throw file.wrong(
-          "host", "is an IPv4 address, an IPv6 address without brackets, or a host name");
-    }
-    long ttl = file.number("ttl", 5, 300);
-    long margin = file.number("fence_margin", 500, 100_000);
-    if (ttl * 950 - margin < MIN_RENEWAL_MS) {
+    long ttl = file.get(Setting.TTL);
+    long marginMs = file.get(Setting.FENCE_MARGIN);
+    if (ttl * 950 - marginMs < MIN_RENEWAL_MS) {
       throw file.invalid(
-          "ttl, %d s, leaves less than 3 s after 5 %% for clock drift and fence_margin, %d ms: raise ttl"
-              .formatted(ttl, margin));
+          Setting.FENCE_MARGIN,
+          "a ttl of %d s, less 5 %% for clock drift and a fence_margin of %d ms, leaves under 3 s to renew the lock"
+              .formatted(ttl, marginMs),
+          "Lower fence_margin, or raise ttl.");
     }
-    Policy.Mode mode =
-        switch (file.text("synchronous_mode")) {
-          case "off" -> Policy.Mode.OFF;
-          case "on" -> Policy.Mode.ON;
-          case "strict" -> Policy.Mode.STRICT;
-          default -> throw file.wrong("synchronous_mode", "is off, on or strict");
-        };
-    if (!List.of("on", "off").contains(file.text("may_lead"))) {
-      throw file.wrong("may_lead", "is on or off");
-    }
-    boolean fast = file.text("failover").equals("fast");
-    if (!fast && !file.text("failover").equals("lease")) {
-      throw file.wrong("failover", "is lease or fast");
-    }
+    Policy.Mode mode = file.get(Setting.SYNCHRONOUS_MODE);
+    boolean fast = file.get(Setting.FAILOVER).equals("fast");
     if (fast && mode == Policy.Mode.OFF) {
-      throw file.wrong("failover", "must be lease unless synchronous_mode is on or strict");
+      throw file.invalid(
+          Setting.FAILOVER,
+          "failover = fast needs a synchronous standby",
+          "Set synchronous_mode to on or strict, or failover to lease.");
     }
-    SettingsFile filled = file.orElse("health_timeout", Long.toString(ttl / 2));
     return new Policy(
-        node,
-        new Address(file.text("host"), (int) file.number("port", 1, 65535)),
+        file.get(Setting.NODE),
+        new Address(file.get(Setting.HOST), file.get(Setting.PORT)),
         ttl * 1000,
-        margin,
+        marginMs,
         mode,
-        filled.number("health_timeout", 2, 300) * 1000,
-        file.number("primary_start_timeout", 5, 3600) * 1000,
-        file.number("maximum_lag", 0, 99_999_999_999L),
-        file.text("may_lead").equals("on"),
+        Objects.requireNonNullElse(file.optional(Setting.HEALTH_TIMEOUT), ttl / 2 * 1000),
+        file.get(Setting.PRIMARY_START_TIMEOUT),
+        file.get(Setting.MAXIMUM_LAG),
+        file.get(Setting.MAY_LEAD),
         fast);
-  }
-
-  private static String node(SettingsFile file) throws Failure {
-    String node = file.name("node");
-    if (!node.equals(node.toLowerCase(Locale.ROOT))) {
-      throw file.invalid(
-          "node needs lower-case letters, since PostgreSQL ignores case in the names of standbys");
-    }
-    if (node.startsWith("-") || node.equals("any") || node.equals(Command.NOBODY)) {
-      throw file.invalid(
-          "node can neither be any nor rale_nobody, nor begin with -: \"" + node + "\"");
-    }
-    return node;
   }
 
   public String node() {

@@ -7,18 +7,20 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Text;
-import org.rale.ralectrl.commands.Passwords;
+import org.rale.postgres.Address;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
+import org.rale.settings.BadValueException;
 import org.rale.settings.PrivateFile;
 
 /**
  * How to reach raled.
  *
- * @param endpoints the words of the setting rale, each {@code unix:PATH} or {@code HOST:PORT}
+ * @param endpoints the items of the setting rale, each {@code unix:PATH} or {@code HOST:PORT}
  * @param tls null if TCP connections are not encrypted
  * @param login null if there is none
  */
@@ -26,24 +28,13 @@ public record StoreSettings(
     List<String> endpoints, @Nullable TlsFiles tls, AccessRequest.@Nullable Login login) {
 
   /** Begins an endpoint that is a control socket. */
-  public static final String UNIX = "unix:";
+  static final String UNIX = "unix:";
 
   /** Begins the addresses in the packaged file that the administrator is to replace. */
-  private static final String PLACEHOLDER = "ADDRESS_OF_NODE";
+  static final String PLACEHOLDER = "ADDRESS_OF_NODE";
 
-  static StoreSettings of(SettingsFile file, boolean skipPlaceholders) throws Failure {
-    Set<String> endpoints = new LinkedHashSet<>();
-    for (String word : file.text("rale").replace('\t', ' ').split(" ", -1)) {
-      if (isEndpoint(word)) {
-        endpoints.add(word);
-      } else if (!word.isEmpty() && !(skipPlaceholders && word.startsWith(PLACEHOLDER))) {
-        throw file.invalid("rale: \"" + word + "\" is neither unix:/path nor host:port");
-      }
-    }
-    if (endpoints.isEmpty()) {
-      throw file.invalid("rale names at least one raled: unix:/path/of/socket or host:port");
-    }
-    return new StoreSettings(List.copyOf(endpoints), tls(file), login(file));
+  static StoreSettings of(SettingsFile file) throws Failure {
+    return new StoreSettings(file.get(Setting.RALE), tls(file), login(file));
   }
 
   /** Returns these settings with further endpoints, which are tried after the present ones. */
@@ -53,60 +44,93 @@ public record StoreSettings(
     return new StoreSettings(List.copyOf(all), tls, login);
   }
 
-  static boolean isEndpoint(String word) {
-    if (word.startsWith(UNIX + "/")) {
-      return word.length() > UNIX.length() + 1;
+  /**
+   * Parses an endpoint. Unlike in ralectrl, the port is required, so an IPv6 address is unambiguous
+   * even without brackets.
+   */
+  public static ServerAddress address(String endpoint) throws BadValueException {
+    if (endpoint.startsWith(UNIX + "/") && endpoint.length() > UNIX.length() + 1) {
+      return new ServerAddress.Unix(Path.of(endpoint.substring(UNIX.length())));
     }
-    return Text.consistsOf(word, ".:-")
-        && word.indexOf(':') > 0
-        && !word.startsWith("-")
-        && !word.contains(":-")
-        && !word.endsWith(":");
+    if (endpoint.startsWith(PLACEHOLDER)) {
+      throw new BadValueException("the placeholder must be replaced with an address");
+    }
+    if (endpoint.contains("/")) {
+      throw new BadValueException("only an absolute path after unix: may contain a slash");
+    }
+    int colon = endpoint.lastIndexOf(':');
+    if (colon < 0
+        || endpoint.endsWith("]")
+        || (endpoint.startsWith("::", colon - 1) && !endpoint.contains(":::"))) {
+      throw new BadValueException("the port is missing");
+    }
+    boolean bareIpv6 = endpoint.indexOf(':') < colon && !endpoint.startsWith("[");
+    ServerAddress.Tcp address =
+        ServerAddress.parse(
+            bareIpv6
+                ? "[" + endpoint.substring(0, colon) + "]" + endpoint.substring(colon)
+                : endpoint);
+    // Like raled, this allows the underscores in the names of containers.
+    if (!Address.isHost(address.host().replace('_', 'x'))) {
+      throw new BadValueException("the host is not a valid name or address");
+    }
+    return address;
+  }
+
+  /** Returns the spelling of an endpoint by which duplicates are recognized. */
+  static String canonical(String endpoint) throws BadValueException {
+    return address(endpoint) instanceof ServerAddress.Tcp tcp ? tcp.toString() : endpoint;
   }
 
   private static @Nullable TlsFiles tls(SettingsFile file) throws Failure {
-    Path authorities = file.readable("rale_ca_file");
-    Path certificate = file.readable("rale_cert_file");
-    Path key = file.readable("rale_key_file");
-    Path secret = key != null ? key : certificate;
-    if (secret != null) {
-      if (authorities == null) {
-        throw file.invalid("rale_cert_file and rale_key_file need rale_ca_file");
-      }
+    Setting.Tls files = Setting.RALE_FILES;
+    Path authorities = file.readable(files.ca());
+    Path certificate = file.readable(files.certificate());
+    Path key = file.readable(files.key());
+    if (key != null || certificate != null) {
+      Setting<Path> secret = key != null ? files.key() : files.certificate();
+      file.requireWith(secret, files.ca());
       requirePrivate(file, secret);
     }
     return authorities == null ? null : new TlsFiles(authorities, certificate, key);
   }
 
   private static AccessRequest.@Nullable Login login(SettingsFile file) throws Failure {
-    Path path = file.readable("rale_login_file");
+    Path path = file.readable(Setting.RALE_LOGIN_FILE);
     if (path == null) {
       return null;
     }
-    requirePrivate(file, path);
+    requirePrivate(file, Setting.RALE_LOGIN_FILE);
+    String hint = "Write the login as the only line of that file.";
     String line;
     try {
       line = Passwords.in(path).stripLeading();
     } catch (Failure e) {
-      throw file.invalid("rale_login_file: " + e.text());
+      throw file.invalid(Setting.RALE_LOGIN_FILE, "rale_login_file: " + e.text(), hint);
     }
     int colon = line.indexOf(':');
     if (colon <= 0 || colon == line.length() - 1) {
-      throw file.invalid("rale_login_file: USER:PASSWORD is expected in " + path);
+      throw file.invalid(
+          Setting.RALE_LOGIN_FILE, "rale_login_file: expected USER:PASSWORD in " + path, hint);
     }
     return new AccessRequest.Login(line.substring(0, colon), new Secret(line.substring(colon + 1)));
   }
 
   /** The remedy leaves the file to the agent's user, even if root runs a command. */
-  private static void requirePrivate(SettingsFile file, Path path) throws Failure {
+  private static void requirePrivate(SettingsFile file, Setting<Path> setting) throws Failure {
+    Path path = file.get(setting);
     try {
       if (PrivateFile.remedy(path).isPresent()) {
         boolean ownedByRoot = Files.getAttribute(path, "unix:uid").equals(0);
         String remedy = ownedByRoot ? "chgrp postgres " + path + " && chmod 640 " : "chmod 600 ";
-        throw file.invalid("other users can read or write " + path + ": " + remedy + path);
+        throw file.invalid(
+            setting,
+            setting.name() + ": other users can read or write " + path,
+            "Run: " + remedy + path);
       }
     } catch (IOException e) {
-      throw file.invalid("could not read the permissions of " + path);
+      throw file.invalid(
+          setting, "could not read the permissions of " + path, "Check " + setting.name() + ".");
     }
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Reads rale-pg.conf. The agent needs the complete {@link org.rale.pg.config.Settings}; most
- * commands need only the {@link org.rale.pg.config.ClientSettings}.
+ * Reads rale-pg.conf, whose keys are declared in {@link org.rale.pg.config.Setting}. The agent
+ * needs the complete {@link org.rale.pg.config.Settings}; most commands need only the {@link
+ * org.rale.pg.config.ClientSettings}.
  */
 @NullMarked
 package org.rale.pg.config;

@@ -21,7 +21,8 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.request.Secret;
 
 /** Makes the certificates, logins and rules with which the servers admit each other and clients. */
-record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Journal journal) {
+record Access(
+    Draft draft, Account postgres, LocalRaled raled, Path scripts, SetupListener listener) {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private static final String CLIENT_RULES =
@@ -48,7 +49,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
   /** Fails unless {@link #useCertificates} has what it needs. It changes nothing. */
   void checkCertificates(@Nullable Path supplied) throws Failure {
     if (!raled.hasTls()) {
-      throw Journal.failure(
+      throw Failure.failed(
           "certificates need an authority, but this machine's raled has no TLS",
           "Turn it on as SECURITY.md describes.");
     }
@@ -59,7 +60,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
     if (supplied == null
         ? raled.authority() == null
         : !files.stream().allMatch(file -> Files.isReadable(supplied.resolve(file)))) {
-      throw Journal.failure(
+      throw Failure.failed(
           supplied == null
               ? "PostgreSQL needs certificates, and this node lacks the authority's key"
                   + " (tls_ca_key_file)"
@@ -103,7 +104,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
         put(copy, readSupplied(directory.resolve(identity.name + ".crt")));
       }
       if (certificate.equals(copy)) {
-        journal.warn(
+        listener.warn(
             "the certificates in "
                 + draft.home
                 + " are not renewed automatically: replace them before they expire");
@@ -146,7 +147,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
     String group = raled.account().group();
     if (!group.isEmpty() && !group.equals("0") && !postgres.test("-r", raled.caFile())) {
       Account.SELF.require("usermod", "-aG", group, postgres.name());
-      journal.changed("added the user " + postgres.name() + " to raled's group");
+      listener.changed("added the user " + postgres.name() + " to raled's group");
     }
   }
 
@@ -179,14 +180,14 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
             Disk.parent(certificate).toString(),
             name,
             identity.name + identity.hosts);
-    journal.changed("issued " + certificate);
+    listener.changed("issued " + certificate);
   }
 
   private static String readSupplied(Path file) throws Failure {
     try (InputStream in = Root.read(file)) {
       return new String(in.readNBytes(Account.MAX_BYTES), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
-      throw Journal.failure("could not read " + e.getMessage(), "Check its name and permissions.");
+      throw Failure.failed("could not read " + e.getMessage(), "Check its name and permissions.");
     }
   }
 
@@ -199,11 +200,11 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
     if (raled.hasTls()) {
       draft.set("rale_ca_file", readableCa());
     } else {
-      journal.warn(
+      listener.warn(
           "raled has no TLS, so its traffic and its logins can be read on the network: see"
               + " SECURITY.md");
     }
-    journal.warn(
+    listener.warn(
         "PostgreSQL gets no certificate: unless its own configuration has TLS, replication and"
             + " clients are not encrypted");
     draft.set("rale_login_file", draft.home.resolve("raled_login"));
@@ -236,7 +237,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
               ? given
               : "*:*:*:" + draft.get("replication_user") + ":" + randomHex(24) + "\n");
     } else if (given != null && !given.equals(forLibpq(postgres.read(file)))) {
-      throw Journal.failure(
+      throw Failure.failed(
           file + " exists, and differs from " + supplied, "Remove it, or leave out --passfile.");
     }
   }
@@ -274,7 +275,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
   private void admit(String user, @Nullable Secret password) throws Failure {
     String cluster = draft.get("cluster");
     if (raled.admit(user, password, role(), cluster)) {
-      journal.changed(
+      listener.changed(
           "gave raled's user %s the keys below %s".formatted(user, ClusterStore.prefix(cluster)));
     }
   }
@@ -302,7 +303,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
           CLIENT_RULES.formatted(draft.get("ssl_cert_file").isEmpty() ? "host" : "hostssl");
       put(file, replicationRules() + "\n# Clients.\n" + clients);
     } else if (draft.fresh && !postgres.read(file).contains(replicationRules())) {
-      throw Journal.failure(
+      throw Failure.failed(
           file + " exists, and lacks the rules for replication", "Remove it, and run this again.");
     }
   }
@@ -311,7 +312,7 @@ record Access(Draft draft, Account postgres, LocalRaled raled, Path scripts, Jou
   void put(Path file, String text) throws Failure {
     if (!postgres.readIfPresent(file).equals(text)) {
       postgres.write(file, text, /* secret= */ true);
-      journal.changed("wrote " + file);
+      listener.changed("wrote " + file);
     }
   }
 }

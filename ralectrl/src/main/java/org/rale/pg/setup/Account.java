@@ -60,7 +60,7 @@ record Account(String name, String group, String home) {
     }
     String[] entry = SELF.run("getent", "passwd", name).out().split(":", -1);
     if (entry.length < 6) {
-      throw Journal.failure("there is no user " + name, "Install PostgreSQL, then run this again.");
+      throw Failure.failed("there is no user " + name, "Install PostgreSQL, then run this again.");
     }
     return new Account(entry[0], entry[3], entry[5]);
   }
@@ -70,7 +70,7 @@ record Account(String name, String group, String home) {
     try {
       return named(Owner.serviceOf(path).map(Owner::name).orElse(SELF.name));
     } catch (IOException e) {
-      throw Journal.failure("could not examine " + path + ": " + e, "Run this again.");
+      throw Failure.failed("could not examine " + path + ": " + e, "Run this again.");
     }
   }
 
@@ -112,7 +112,7 @@ record Account(String name, String group, String home) {
           new String(error.join(), StandardCharsets.UTF_8).strip().replaceAll("\\s+", " ");
       return new Result(process.onExit().join().exitValue(), out, said);
     } catch (IOException e) {
-      throw Journal.failure(
+      throw Failure.failed(
           "could not run " + command[0] + ": " + e.getMessage(), "Install util-linux.");
     }
   }
@@ -133,7 +133,7 @@ record Account(String name, String group, String home) {
   String requirePiped(String input, String... command) throws Failure {
     Result result = pipe(input, command);
     if (!result.succeeded()) {
-      throw Journal.failure(
+      throw Failure.failed(
           "\"%s\" failed as user %s: %s".formatted(String.join(" ", command), name, result.error()),
           "Correct that, and run rale-pg setup again.");
     }
@@ -178,7 +178,7 @@ record Account(String name, String group, String home) {
       SELF.require("install", "-d", "-m", "700", "-o", name, "-g", group, directory.toString());
     }
     if (!test("-w", directory)) {
-      throw Journal.failure(
+      throw Failure.failed(
           "the user %s can't write in %s".formatted(name, directory),
           "Run as root: install -d -o %s -m 700 %s".formatted(name, directory));
     }

@@ -73,7 +73,7 @@ record Adoption(Database database) {
   }
 
   private Failure refusal(String reason, String hint) {
-    return Journal.failure(database + " can't be adopted: " + reason, hint);
+    return Failure.failed(database + " can't be adopted: " + reason, hint);
   }
 
   /** Returns whether clients may rely on a certificate or an authority of its own. */
@@ -84,7 +84,7 @@ record Adoption(Database database) {
   }
 
   /** Says what the administrator has to provide on the other servers. */
-  void warn(Journal journal) throws Failure {
+  void warn(SetupListener listener) throws Failure {
     List<String> needed = new ArrayList<>();
     String libraries = database.setting("shared_preload_libraries");
     if (!libraries.isEmpty()) {
@@ -100,15 +100,16 @@ record Adoption(Database database) {
       needed.add("a certificate in " + database.setting("ssl_cert_file") + ", with its key");
     }
     if (!needed.isEmpty()) {
-      journal.warn("every server needs what the configuration names: " + String.join("; ", needed));
+      listener.warn(
+          "every server needs what the configuration names: " + String.join("; ", needed));
     }
-    journal.warn(
+    listener.warn(
         "the rules for clients in pg_hba.conf are kept: check that they admit your applications,"
             + " and require TLS");
   }
 
   /** Completes the configuration in the data directory, and then stops the server. */
-  void carryOut(String replicationRules, Journal journal) throws Failure {
+  void carryOut(String replicationRules, SetupListener listener) throws Failure {
     Account postgres = database.postgres();
     Path data = database.data();
     Path source = database.configuration();
@@ -123,7 +124,7 @@ record Adoption(Database database) {
           put(
               data.resolve(file),
               file.endsWith(".conf") ? relocated(text, source.resolve(file)) : text,
-              journal);
+              listener);
         }
       }
     }
@@ -131,16 +132,16 @@ record Adoption(Database database) {
     put(
         data.resolve("pg_hba.conf"),
         rules.contains(replicationRules) ? rules : replicationRules + "\n" + rules,
-        journal);
+        listener);
     put(
         data.resolve("pg_ident.conf"),
         postgres.readIfPresent(Path.of(database.setting("ident_file"))),
-        journal);
+        listener);
     Path main = source.resolve("postgresql.conf");
     String settings = relocated(postgres.read(main), main);
     String keep = "\nwal_keep_size = '256MB'\n";
     boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
-    put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, journal);
+    put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, listener);
 
     Database moved = new Database(postgres, database.programs(), data, data, null);
     for (String name : List.of("data_directory", "hba_file", "ident_file")) {
@@ -152,30 +153,31 @@ record Adoption(Database database) {
                 + " it.");
       }
     }
-    database.retire(journal);
+    database.retire(listener);
   }
 
   /** Takes a cluster away from Debian's tools, which would show it as down, and could delete it. */
-  static void withdraw(DebianCluster cluster, Path agentSettings, Journal journal) throws Failure {
+  static void withdraw(DebianCluster cluster, Path agentSettings, SetupListener listener)
+      throws Failure {
     List<DebianCluster.Step> steps = cluster.withdrawal(agentSettings);
     for (DebianCluster.Step step : steps) {
       Account.owning(step.directory()).require(step.command().toArray(String[]::new));
     }
     if (!steps.isEmpty()) {
-      journal.changed(
+      listener.changed(
           "withdrew %s from Debian's tools; its configuration is now in %s"
               .formatted(cluster, cluster.data()));
     }
-    cluster.warning(agentSettings).ifPresent(journal::warn);
+    cluster.warning(agentSettings).ifPresent(listener::warn);
     for (String unit : cluster.backupUnits()) {
-      journal.warn(unit + " no longer works: disable it, and back up as OPERATIONS.md describes");
+      listener.warn(unit + " no longer works: disable it, and back up as OPERATIONS.md describes");
     }
     // Debian protects a version from "apt autoremove" only while it has a cluster.
     String server = "postgresql-" + cluster.version();
     if (Account.isRoot()
         && Account.SELF.run("apt-mark", "showauto", server).out().strip().equals(server)
         && Account.SELF.run("apt-mark", "manual", server).succeeded()) {
-      journal.changed("marked " + server + " as manually installed");
+      listener.changed("marked " + server + " as manually installed");
     }
   }
 
@@ -203,7 +205,7 @@ record Adoption(Database database) {
   }
 
   /** A file that is there already is kept as NAME.~1~, NAME.~2~ and so on. */
-  private void put(Path file, String text, Journal journal) throws Failure {
+  private void put(Path file, String text, SetupListener listener) throws Failure {
     Account postgres = database.postgres();
     boolean exists = Disk.exists(file);
     if (exists && postgres.read(file).equals(text)) {
@@ -214,6 +216,6 @@ record Adoption(Database database) {
       postgres.require("sh", "-c", "sync \"$1\".~*~", "sh", file.toString());
     }
     postgres.write(file, text, /* secret= */ true);
-    journal.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);
+    listener.changed(exists ? "changed " + file + ", and kept a numbered copy" : "wrote " + file);
   }
 }

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cli.Arguments;
+import org.rale.pg.config.Settings;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.others.Managers;
 import org.rale.pg.server.host.Disk;
@@ -100,7 +100,7 @@ record Database(
   }
 
   private List<String> units() {
-    return new Managers(data, Path.of(Arguments.DEFAULT_CONFIG))
+    return new Managers(data, Path.of(Settings.DEFAULT_FILE))
         .atBoot().stream()
             .filter(Managers.Manager::isPackagedUnit)
             .map(Managers.Manager::source)
@@ -148,13 +148,13 @@ record Database(
   }
 
   /** Keeps it from starting at boot, and then stops it. It deletes nothing. */
-  void retire(Journal journal) throws Failure {
+  void retire(SetupListener listener) throws Failure {
     if (debian != null && !debian.start().equals("disabled")) {
       Path file = debian.directory().resolve("start.conf");
       String comments =
           postgres.readIfPresent(file).replaceAll("(?m)^[ \\t]*[^#\\s].*\\n?", "").stripTrailing();
       postgres.write(file, (comments + "\ndisabled\n").stripLeading(), /* secret= */ false);
-      journal.changed("disabled " + this + " in " + file);
+      listener.changed("disabled " + this + " in " + file);
     }
     List<String> units = new ArrayList<>(units());
     if (debian != null && debian.isUnitEnabled()) {
@@ -162,10 +162,10 @@ record Database(
     }
     for (String unit : units) {
       Account.SELF.require("systemctl", "disable", unit);
-      journal.changed("disabled " + unit);
+      listener.changed("disabled " + unit);
     }
     if (isRunning()) {
-      journal.waiting("stopping " + this);
+      listener.waiting("stopping " + this);
       if (Account.isRoot()) {
         // Otherwise systemd would restart the unit, or show it as failed.
         for (String unit : debian == null ? units : List.of(debian.unit())) {
@@ -176,7 +176,7 @@ record Database(
         postgres.require(
             programs.program("pg_ctl"), "stop", "-m", "fast", "-t", "3600", "-D", data.toString());
       }
-      journal.changed("stopped " + this);
+      listener.changed("stopped " + this);
     }
   }
 

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -70,7 +69,14 @@ final class Draft {
     if (fresh) {
       choose(cluster, raled, postgres);
     } else {
-      values.putAll(SettingsFile.read(file).values());
+      SettingsFile existing = SettingsFile.read(file);
+      Settings parsed = check(existing);
+      values.putAll(existing.values());
+      // These have several spellings, and are compared as text.
+      values.put("host", parsed.address().host());
+      values.put("port", Integer.toString(parsed.address().port()));
+      values.put("data_directory", parsed.dataDirectory().toString());
+      values.put("bin_directory", parsed.binDirectory().toString());
     }
     for (Map.Entry<String, String> option : OPTIONS.entrySet()) {
       String given = options.get(option.getKey());
@@ -139,22 +145,25 @@ final class Draft {
 
   /** Returns the settings without the credentials for raled, whose files may not exist yet. */
   Settings settings() throws Failure {
-    Map<String, String> checked = new HashMap<>(values);
-    checked.keySet().removeIf(key -> key.matches("rale_(ca|cert|key|login)_file"));
+    return check(SettingsFile.of(file, values));
+  }
+
+  private Settings check(SettingsFile settings) throws Failure {
     try {
-      return Settings.of(SettingsFile.of(file, checked));
+      return Settings.of(settings.withoutStoreCredentials());
     } catch (Failure e) {
       throw fresh
           ? Failure.usage(
-              e.text().replace(file + ": ", ""),
+              e.sentence().replace(file + ": ", ""),
               "Choose another value with an option; see rale-pg --help.")
           : Failure.usage(
-              e.text(), "The set-up never changes an edited file: complete it, or move it away.");
+              e.sentence(),
+              "The set-up never changes an edited file: complete it, or move it away.");
     }
   }
 
   /** Writes the file, unless it exists. */
-  void save(Journal journal) throws Failure {
+  void save(SetupListener listener) throws Failure {
     if (fresh) {
       var unused = settings();
       StringBuilder text = new StringBuilder(HEADER);
@@ -164,7 +173,7 @@ final class Draft {
         owner.require("install", "-d", Disk.parent(file).toString());
       }
       owner.write(file, text.toString(), /* secret= */ false);
-      journal.changed("wrote " + file);
+      listener.changed("wrote " + file);
     }
   }
 }

@@ -73,7 +73,7 @@ record Installation(Path bin, int version) {
    */
   static Installation choose(List<Installation> available, int wanted) throws Failure {
     if (wanted != NEWEST && wanted < OLDEST_SUPPORTED) {
-      throw Journal.failure(
+      throw Failure.failed(
           "the database has PostgreSQL %d, and rale-pg needs 14 or later".formatted(wanted),
           "Upgrade it first, or make a new database beside it with --port and a free port.");
     }
@@ -92,7 +92,7 @@ record Installation(Path bin, int version) {
           available.stream()
               .map(each -> "; %s has %d".formatted(each.bin, each.version))
               .collect(Collectors.joining());
-      throw Journal.failure(
+      throw Failure.failed(
           missing + others,
           "Install the package postgresql%s, or name its programs with --bin-directory."
               .formatted(wanted == NEWEST ? "" : "-" + wanted));

@@ -17,7 +17,7 @@ import org.rale.postgres.Text;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.SingleServerClient;
-import org.rale.ralectrl.commands.NodeConfiguration;
+import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
@@ -48,7 +48,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
       }
       members = client.ask(new Request.ListNodes()).as(Response.Nodes.class).nodes();
     } catch (Failure e) {
-      throw Journal.failure(
+      throw Failure.failed(
               "the raled of %s does not answer".formatted(configuration.file()),
               "Run this as root, after ralectrl INIT or ralectrl JOIN; see systemctl status raled.")
           .with(e.details());
@@ -60,7 +60,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
             .findAny()
             .orElseThrow(
                 () ->
-                    Journal.failure(
+                    Failure.failed(
                         "this machine's raled is not a member of a cluster",
                         "Run ralectrl INIT, JOIN or ADD first."));
     workingDirectory =
@@ -93,7 +93,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
     try {
       return Account.named(Files.getOwner(socket, LinkOption.NOFOLLOW_LINKS).getName());
     } catch (IOException e) {
-      throw Journal.failure(socket + " has disappeared", "Start raled, and run this again.");
+      throw Failure.failed(socket + " has disappeared", "Start raled, and run this again.");
     }
   }
 

@@ -13,7 +13,7 @@ import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** Refuses a set-up while another manager would restart the server, or promote a standby. */
-record Rivals(Draft draft, LocalRaled raled, Journal journal) {
+record Rivals(Draft draft, LocalRaled raled, SetupListener listener) {
   /** These become the parent of a daemon without supervising it. */
   private static final Set<String> REAPERS =
       Set.of("systemd", "init", "tini", "docker-init", "dumb-init");
@@ -57,7 +57,7 @@ record Rivals(Draft draft, LocalRaled raled, Journal journal) {
     }
     for (Program program : Program.values()) {
       if (program.hasUsed(database.data())) {
-        journal.warn(
+        listener.warn(
             program.title
                 + " has managed this database: it must be stopped and disabled on all other servers"
                 + " too");
@@ -102,6 +102,6 @@ record Rivals(Draft draft, LocalRaled raled, Journal journal) {
   }
 
   private static Failure refusal(String problem, String remedy) {
-    return Journal.failure(problem + "; nothing was changed", remedy);
+    return Failure.failed(problem + "; nothing was changed", remedy);
   }
 }

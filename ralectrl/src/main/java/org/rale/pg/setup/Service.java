@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cli.Arguments;
+import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
@@ -19,19 +19,19 @@ final class Service {
 
   private final Draft draft;
   private final Account postgres;
-  private final Journal journal;
+  private final SetupListener listener;
   private @Nullable Process started;
 
-  Service(Draft draft, Account postgres, Journal journal) {
+  Service(Draft draft, Account postgres, SetupListener listener) {
     this.draft = draft;
     this.postgres = postgres;
-    this.journal = journal;
+    this.listener = listener;
   }
 
   /** Returns whether systemd runs the agent that has this configuration. */
   static boolean isUnit(Path config) {
     return Account.isRoot()
-        && config.equals(Path.of(Arguments.DEFAULT_CONFIG))
+        && config.equals(Path.of(Settings.DEFAULT_FILE))
         && Files.isDirectory(Path.of("/run/systemd/system"));
   }
 
@@ -46,13 +46,13 @@ final class Service {
 
   boolean isRunning() throws Failure {
     long pid = Text.number(postgres.readIfPresent(lockFile(draft.path("data_directory"))).strip());
-    return Processes.commandLine(pid).matches(".* org\\.rale\\.pg\\.Main( .*)? run( .*)?");
+    return Processes.commandLine(pid).matches(".* org\\.rale\\.pg\\.Main( .*)? (?i:run)( .*)?");
   }
 
   /** Starts the agent unless it runs. */
   void start(Path launcher) throws Failure {
     if (!postgres.test("-r", draft.file)) {
-      throw Journal.failure(
+      throw Failure.failed(
           "the user %s can't read %s".formatted(postgres.name(), draft.file),
           "Change the permissions of that file, or of the directories above it.");
     }
@@ -82,15 +82,14 @@ final class Service {
                 .redirectErrorStream(true)
                 .start();
         started = process;
-        journal.changed(
+        listener.changed(
             "started the agent as process %d, which logs to %s"
                 .formatted(process.pid(), logFile()));
       } catch (IOException e) {
-        throw Journal.failure(
-            "could not start the agent: " + e.getMessage(), "Install util-linux.");
+        throw Failure.failed("could not start the agent: " + e.getMessage(), "Install util-linux.");
       }
     }
-    journal.warn(
+    listener.warn(
         "systemd does not run this agent, so start it after each boot, as %s: %s --config %s run"
             .formatted(postgres.name(), launcher, draft.file));
   }
@@ -103,15 +102,15 @@ final class Service {
       root.require("install", "-d", Disk.parent(dropIn).toString());
       root.write(dropIn, "[Unit]\nRequiresMountsFor=" + data + "\n", /* secret= */ false);
       root.require("systemctl", "daemon-reload");
-      journal.changed("wrote " + dropIn);
+      listener.changed("wrote " + dropIn);
     }
     if (!root.run("systemctl", "is-enabled", UNIT).out().strip().equals("enabled")) {
       root.require("systemctl", "enable", UNIT);
-      journal.changed("enabled " + UNIT);
+      listener.changed("enabled " + UNIT);
     }
     if (!isRunning() && !unitRuns()) {
       root.require("systemctl", "restart", UNIT);
-      journal.changed("started " + UNIT);
+      listener.changed("started " + UNIT);
     }
   }
 
@@ -130,7 +129,7 @@ final class Service {
             ? Account.SELF.run(
                 "journalctl", "-q", "-o", "cat", "-n", LOG_LINES, "_SYSTEMD_UNIT=" + UNIT)
             : postgres.run("tail", "-n", LOG_LINES, logFile().toString());
-    throw Journal.failure(
+    throw Failure.failed(
         "the agent has ended: " + String.join("; ", log.out().lines().toList()), hint());
   }
 

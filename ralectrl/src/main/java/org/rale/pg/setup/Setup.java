@@ -2,44 +2,29 @@ package org.rale.pg.setup;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rale.pg.cli.Arguments;
-import org.rale.pg.cli.Terminal;
 import org.rale.pg.config.MembersFile;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.store.ClusterStore;
-import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.ralectrl.commands.NodeConfiguration;
-import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.config.NodeConfiguration;
 import org.rale.ralectrl.output.Failure;
 
 /**
- * The command setup. Nothing is changed before all checks have passed and the user has agreed.
- * rale-pg.conf is written before any database is stopped, so that a repetition continues with the
- * same one.
+ * Makes this machine a database server. Nothing is changed before all checks have passed and the
+ * user has agreed. rale-pg.conf is written before any database is stopped, so that a repetition
+ * continues with the same one.
  */
 public final class Setup {
-  private static final Set<String> PATHS =
-      Set.of(
-          "--adopt",
-          "--raled-config",
-          "--directory",
-          "--bin-directory",
-          "--certificates",
-          "--passfile");
-
-  private final Arguments arguments;
+  private final Path config;
   private final Map<String, String> options;
-  private final Terminal terminal;
-  private final Journal journal;
+  private final SetupListener listener;
   private final Path scripts;
   private final LocalRaled raled;
   private final Account postgres;
@@ -60,50 +45,33 @@ public final class Setup {
       boolean certificates) {}
 
   private Setup(
-      Arguments arguments,
+      Path config,
       Map<String, String> options,
-      Terminal terminal,
-      Journal journal,
+      SetupListener listener,
       Path scripts,
       LocalRaled raled)
       throws Failure {
-    this.arguments = arguments;
+    this.config = config.toAbsolutePath().normalize();
     this.options = options;
-    this.terminal = terminal;
-    this.journal = journal;
+    this.listener = listener;
     this.scripts = scripts.toAbsolutePath();
     this.raled = raled;
     this.postgres = Account.named("postgres");
   }
 
   /**
-   * Runs the command, and returns its exit code.
+   * Sets this machine up, and waits until its server is running.
    *
+   * @param options the options of the command by long name, with absolute paths
    * @param scripts the directory with the launcher of rale-pg
    */
-  public static int run(Arguments arguments, Terminal terminal, Path scripts)
+  public static Summary run(
+      Path config, Map<String, String> options, SetupListener listener, Path scripts)
       throws Failure, InterruptedException {
-    Map<String, String> options = new HashMap<>(arguments.setup());
-    options.replaceAll(
-        (name, value) ->
-            PATHS.contains(name) ? Path.of(value).toAbsolutePath().normalize().toString() : value);
-    if (!arguments.node().isEmpty()) {
-      options.put("--node", arguments.node());
-    }
-    Journal journal = new Journal(terminal, arguments.json());
     try (LocalRaled raled =
         new LocalRaled(NodeConfiguration.read(path(options, "--raled-config"), System.getenv()))) {
-      Setup setup = new Setup(arguments, options, terminal, journal, scripts, raled);
-      Summary summary = setup.carryOut(setup.plan());
-      terminal
-          .out()
-          .print(arguments.json() ? summary.addTo(journal.json()) + "\n" : summary.text());
-      return ExitCode.DONE;
-    } catch (Failure e) {
-      if (arguments.json()) {
-        terminal.out().println(journal.json().text("error", StoreChannel.sentence(e)));
-      }
-      throw e;
+      Setup setup = new Setup(config, options, listener, scripts, raled);
+      return setup.carryOut(setup.plan());
     }
   }
 
@@ -114,17 +82,16 @@ public final class Setup {
 
   private Plan plan() throws Failure {
     while (true) {
-      Draft draft =
-          new Draft(arguments.config().toAbsolutePath().normalize(), options, raled.self, postgres);
+      Draft draft = new Draft(config, options, raled.self, postgres);
       String cluster = draft.get("cluster");
       ClusterStore store = new ClusterStore(raled, cluster);
       ClusterState state = store.read();
       Founder founder = Founder.read(raled, cluster);
       boolean founds = founder.admits(draft.get("node"), state);
       List<Installation> installations = installations(draft);
-      Rivals rivals = new Rivals(draft, raled, journal);
+      Rivals rivals = new Rivals(draft, raled, listener);
       Survey survey;
-      if (new Service(draft, postgres, journal).isRunning()) {
+      if (new Service(draft, postgres, listener).isRunning()) {
         rivals.requireNone(draft.path("data_directory"));
         survey = Survey.ofRunning(draft, postgres);
       } else {
@@ -147,8 +114,8 @@ public final class Setup {
         access(draft).checkCertificates(path(options, "--certificates"));
       }
       String question = (substitution == null ? "" : substitution.question()) + survey.question();
-      if (!question.isEmpty() && !arguments.yes() && agreed.add(question)) {
-        terminal.confirm(question);
+      if (!question.isEmpty() && !options.containsKey("--yes") && agreed.add(question)) {
+        listener.confirm(question);
         // The answer may have taken long, so everything is checked again.
         continue;
       }
@@ -156,8 +123,8 @@ public final class Setup {
         if (!store.write(substitution.update())) {
           continue;
         }
-        journal.changed("made " + draft.get("data_directory") + " the cluster's database");
-        journal.warn(Substitution.NEXT_STEPS);
+        listener.changed("made " + draft.get("data_directory") + " the cluster's database");
+        listener.warn(Substitution.NEXT_STEPS);
       }
       // If another set-up was faster, this server is to clone, which needs another plan.
       if (!founds || founder.claim(store, draft.get("node"), certificates)) {
@@ -218,7 +185,7 @@ public final class Setup {
         && !options.containsKey("--passfile")
         && passfile.isAbsolute()
         && !Files.exists(passfile)) {
-      throw Journal.failure(
+      throw Failure.failed(
           "the servers of this cluster log in to each other with a password",
           "Copy the file that passfile names in rale-pg.conf on the primary, and name the copy with"
               + " --passfile.");
@@ -227,15 +194,15 @@ public final class Setup {
   }
 
   private Access access(Draft draft) {
-    return new Access(draft, postgres, raled, scripts, journal);
+    return new Access(draft, postgres, raled, scripts, listener);
   }
 
   private Summary carryOut(Plan plan) throws Failure, InterruptedException {
     Draft draft = plan.draft();
-    Service service = new Service(draft, postgres, journal);
+    Service service = new Service(draft, postgres, listener);
     Waiting waiting =
         new Waiting(
-            new ClusterStore(raled, draft.get("cluster")), draft, postgres, service, journal);
+            new ClusterStore(raled, draft.get("cluster")), draft, postgres, service, listener);
     waiting.forName();
     provideFiles(plan);
     int version = plan.survey().version();
@@ -245,27 +212,27 @@ public final class Setup {
     }
     Installation programs = Installation.choose(plan.installations(), version);
     draft.set("bin_directory", programs.bin());
-    draft.save(journal);
+    draft.save(listener);
 
     Adoption adoption = plan.survey().adoption();
     if (adoption != null) {
-      adoption.warn(journal);
+      adoption.warn(listener);
       if (plan.certificates() && adoption.hasOwnTls()) {
-        journal.warn(
+        listener.warn(
             "the cluster's certificate replaces the database's own: give your clients "
                 + raled.caFile());
       }
-      adoption.carryOut(access(draft).replicationRules(), journal);
+      adoption.carryOut(access(draft).replicationRules(), listener);
     }
     for (DebianCluster each : DebianCluster.all()) {
       // If Debian has taken the database back, the agent refuses it, and says what to do.
       if (each.has(draft.path("data_directory"))
           && (each.start().equals("disabled") || service.isRunning())) {
-        Adoption.withdraw(each, draft.file, journal);
+        Adoption.withdraw(each, draft.file, listener);
       }
     }
     for (Database each : plan.survey().inTheWay()) {
-      each.retire(journal);
+      each.retire(listener);
     }
     service.start(scripts.resolve("rale-pg"));
     ClusterState state = waiting.forService();
@@ -275,7 +242,7 @@ public final class Setup {
       waiting.forPassword(programs);
     }
     if (raled.members.size() < 3) {
-      journal.warn(
+      listener.warn(
           "raled has fewer than three members, so no failover survives the loss of a machine: add"
               + " more with ralectrl JOIN");
     }
@@ -291,7 +258,7 @@ public final class Setup {
     }
     for (Path directory : draft.fresh ? List.of(draft.home, parent) : List.of(parent)) {
       if (postgres.createDirectory(directory)) {
-        journal.changed("created " + directory);
+        listener.changed("created " + directory);
       }
     }
     Access access = access(draft);

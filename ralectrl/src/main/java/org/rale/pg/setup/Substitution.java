@@ -33,13 +33,13 @@ record Substitution(ClusterState state, String system) {
             ? List.of(state.holder())
             : state.members().stream().map(Member::name).toList();
     if (!agents.isEmpty()) {
-      throw Journal.failure(
+      throw Failure.failed(
           "the cluster's present database is still served by " + String.join(", ", agents),
           "Run \"systemctl stop rale-pg\" on every other server, the primary last, and then this"
               + " command again.");
     }
     if (state.has(Key.PAUSE)) {
-      throw Journal.failure(
+      throw Failure.failed(
           "the cluster is paused, so the adopted database would not start",
           "Run rale-pg resume on another server.");
     }

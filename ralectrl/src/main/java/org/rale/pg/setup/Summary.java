@@ -6,17 +6,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.rale.pg.cli.Json;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
+import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.tls.TlsFiles;
 
 /** What a finished set-up tells the user. */
-record Summary(Settings settings, ClusterState state) {
+public record Summary(Settings settings, ClusterState state) {
   /** Without these, a client of a lost machine hangs long after the failover. */
   private static final String TIMEOUTS =
       "connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1";
@@ -60,18 +60,18 @@ record Summary(Settings settings, ClusterState state) {
             TIMEOUTS);
   }
 
-  Json addTo(Json json) {
-    return json.text("cluster", settings.cluster())
-        .text("node", settings.node())
-        .text("role", isPrimary() ? "primary" : "standby")
-        .text("primary", state.holder())
-        .text("data_directory", settings.dataDirectory().toString())
-        .text("passfile", Objects.toString(settings.passfile(), ""))
-        .text("ca_file", caFile())
-        .text("connection", connection());
+  public JsonLine addTo(JsonLine json) {
+    return json.fieldOrNull("cluster", settings.cluster())
+        .fieldOrNull("node", settings.node())
+        .fieldOrNull("role", isPrimary() ? "primary" : "standby")
+        .fieldOrNull("primary", state.holder())
+        .fieldOrNull("data_directory", settings.dataDirectory().toString())
+        .fieldOrNull("passfile", Objects.toString(settings.passfile(), ""))
+        .fieldOrNull("ca_file", caFile())
+        .fieldOrNull("connection", connection());
   }
 
-  String text() {
+  public String text() {
     Policy policy = settings.policy();
     StringBuilder text = new StringBuilder("\n" + settings.node());
     text.append(isPrimary() ? " is the primary" : " is a standby of " + state.holder());

@@ -60,7 +60,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
       }
     }
     if (used.size() > 1) {
-      throw Journal.failure(
+      throw Failure.failed(
           "this machine has several databases: "
               + used.stream().map(each -> each.data().toString()).collect(Collectors.joining(", ")),
           "Choose one with --adopt DIRECTORY, or make a new one with --port and a free port.");
@@ -93,7 +93,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
         draft.set("port", options.getOrDefault("--port", local.port()));
       }
     } else if (named) {
-      throw Journal.failure(
+      throw Failure.failed(
           "%s has no database, or %s can't read it"
               .formatted(draft.get("data_directory"), Account.SELF.name()),
           "--adopt takes the directory that contains PG_VERSION.");
@@ -109,7 +109,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
   }
 
   private static Failure hasData(Database database, Draft draft, boolean founds) {
-    return Journal.failure(
+    return Failure.failed(
         "%s uses port %s and may have data, so it is left as it is"
             .formatted(database, draft.get("port")),
         howToAdopt(database, founds)
@@ -146,7 +146,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
 
   private static int versionOf(Path data, Account postgres) throws Failure {
     if (!postgres.test("-O", data)) {
-      throw Journal.failure(
+      throw Failure.failed(
           "%s does not belong to the user %s".formatted(data, postgres.name()),
           "Change its owner, or run rale-pg setup as its owner, with --config FILE.");
     }
@@ -167,7 +167,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
       return null;
     }
     if (!founds && !belongs && !replaces) {
-      throw Journal.failure(
+      throw Failure.failed(
           "%s has a database, but another server provides that of the cluster %s"
               .formatted(local.data(), draft.get("cluster")),
           howToAdopt(local, founds) + " To keep both, give this one another name with --cluster.");
@@ -200,7 +200,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(port));
     } catch (IOException e) {
-      throw Journal.failure(
+      throw Failure.failed(
           "port %d can't be used: %s".formatted(port, e.getMessage()),
           "If a PostgreSQL with your data listens there, leave it running, and use --adopt"
               + " DIRECTORY. Otherwise free the port, or choose another with --port.");

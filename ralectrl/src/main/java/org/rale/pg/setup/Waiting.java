@@ -18,7 +18,7 @@ import org.rale.ralectrl.output.Failure;
 
 /** The steps that wait for the cluster. Each gives up when nothing has progressed for a while. */
 record Waiting(
-    ClusterStore store, Draft draft, Account postgres, Service service, Journal journal) {
+    ClusterStore store, Draft draft, Account postgres, Service service, SetupListener listener) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** Longer than the default ttl, after which the keys of a dead agent are gone. */
@@ -36,10 +36,9 @@ record Waiting(
         (other = store.read().member(draft.get("node"))) != null && !service.isRunning(); ) {
       String taken = "the name %s is in use at %s".formatted(other.name(), other.address());
       if (deadline.isOver()) {
-        throw Journal.failure(
-            taken, "Stop that server, or give this one another name with --node.");
+        throw Failure.failed(taken, "Stop that server, or give this one another name with --node.");
       }
-      journal.waiting(taken + ": waiting for that to expire");
+      listener.waiting(taken + ": waiting for that to expire");
       Thread.sleep(POLL_MS);
     }
   }
@@ -61,7 +60,7 @@ record Waiting(
           throw noPrimary(state, founder);
         }
         refused = null;
-        journal.waiting(
+        listener.waiting(
             state.has(Key.SYSTEM) || founder.revision() == 0
                 ? "waiting for a primary"
                 : "waiting for " + founder.node() + " to provide the database");
@@ -81,23 +80,23 @@ record Waiting(
       // The role or its password may be a moment late, and the primary may just have failed.
       refused = refused == null ? Deadline.in(SHORT_PATIENCE) : refused;
       if (refused.isOver()) {
-        throw Journal.failure(
+        throw Failure.failed(
             "%s can't log in to the primary, %s: %s"
                 .formatted(draft.get("replication_user"), leader.name(), answer.error()),
             "Check the firewall and pg_hba.conf there, and the passfile if there is one. Then run"
                 + " rale-pg setup again.");
       }
-      journal.waiting("waiting for " + leader.name() + " to admit this server");
+      listener.waiting("waiting for " + leader.name() + " to admit this server");
       Thread.sleep(LOGIN_POLL_MS);
     }
   }
 
   private Failure noPrimary(ClusterState state, Founder founder) {
     return state.has(Key.SYSTEM) || founder.revision() == 0
-        ? Journal.failure(
+        ? Failure.failed(
             "there is no primary to clone",
             "See rale-pg status on a server that has the data, then run this again.")
-        : Journal.failure(
+        : Failure.failed(
             founder.node() + " has not provided the database",
             "Run rale-pg setup there again. If that machine is gone, run ralectrl DELETE %s, and then this command."
                 .formatted(Founder.key(draft.get("cluster"))));
@@ -127,10 +126,10 @@ record Waiting(
         }
       }
       if (deadline.isOver()) {
-        throw Journal.failure(
+        throw Failure.failed(
             "this server is neither the primary nor streaming: " + doing, service.hint());
       }
-      journal.waiting(doing);
+      listener.waiting(doing);
       Thread.sleep(POLL_MS);
     }
   }
@@ -158,7 +157,7 @@ record Waiting(
         && !state.holder().equals(policy.node())
         && !(state.quorum().contains(policy.node()) && state.term() != 0)) {
       if (deadline.isOver() || !state.members().stream().allMatch(Member::fast)) {
-        journal.warn("this standby is not yet ready for a fast failover: see rale-pg status");
+        listener.warn("this standby is not yet ready for a fast failover: see rale-pg status");
         break;
       }
       Thread.sleep(POLL_MS);
@@ -189,7 +188,7 @@ record Waiting(
     // The agent creates the role just after the promotion.
     while (lacksIt.out().isBlank()) {
       if (deadline.isOver()) {
-        throw Journal.failure(
+        throw Failure.failed(
             "could not find the role " + user + ". " + lacksIt.error(), service.hint());
       }
       Thread.sleep(POLL_MS);
@@ -199,7 +198,7 @@ record Waiting(
       return;
     }
     if (password.isEmpty()) {
-      throw Journal.failure(
+      throw Failure.failed(
           "%s has no password for %s on this server".formatted(draft.get("passfile"), user),
           "Add the line *:*:*:%s:PASSWORD, and run rale-pg setup again.".formatted(user));
     }
@@ -211,9 +210,9 @@ record Waiting(
     Account.Result result =
         programs.psql(postgres, local, "alter role \"%s\" password '%s'".formatted(user, verifier));
     if (!result.succeeded()) {
-      throw Journal.failure(
+      throw Failure.failed(
           "could not set the password of " + user + ": " + result.error(), service.hint());
     }
-    journal.changed("set the password of the role " + user);
+    listener.changed("set the password of the role " + user);
   }
 }

@@ -14,7 +14,6 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.config.StoreSettings;
-import org.rale.postgres.Text;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
@@ -26,8 +25,9 @@ import org.rale.ralectrl.tls.TlsContext;
 import org.rale.request.AccessRequest;
 import org.rale.request.Request;
 import org.rale.request.Response;
+import org.rale.settings.BadValueException;
 
-/** One word of the setting rale, with a lasting connection. It is not thread-safe. */
+/** One item of the setting rale, with a lasting connection. It is not thread-safe. */
 final class Endpoint implements ConnectionSecurity, Closeable {
   /** The time for a name lookup, for connecting, and for an ordinary request. */
   static final Duration TIMEOUT = Duration.ofMillis(1500);
@@ -60,12 +60,11 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     this.name = name;
     this.tls = tls;
     this.login = login;
-    int colon = name.lastIndexOf(':');
-    long port = Text.number(name.substring(colon + 1));
-    address =
-        name.startsWith(StoreSettings.UNIX + "/")
-            ? new ServerAddress.Unix(Path.of(name.substring(StoreSettings.UNIX.length())))
-            : new ServerAddress.Tcp(name.substring(0, colon), port > 65535 ? 0 : (int) port);
+    try {
+      address = StoreSettings.address(name);
+    } catch (BadValueException e) {
+      throw new IllegalArgumentException("invalid endpoint " + name, e);
+    }
     client = new SingleServerClient(address, this, TIMEOUT);
   }
 
@@ -95,9 +94,6 @@ final class Endpoint implements ConnectionSecurity, Closeable {
   private void connect() throws Unusable {
     try {
       if (!connected && address instanceof ServerAddress.Tcp tcp) {
-        if (tcp.port() <= 0) {
-          throw misconfigured("the port is not a number from 1 to 65535; correct the setting rale");
-        }
         resolve(tcp.host());
         // Loading TLS takes long on a busy machine, and must not count against the server.
         var unused = tls();

@@ -91,16 +91,9 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
     }
   }
 
-  /** Returns a failure's message, details and hint in one line. */
+  /** Returns {@link Failure#sentence}. */
   public static String sentence(Failure failure) {
-    StringBuilder text = new StringBuilder(failure.text());
-    for (String detail : failure.details()) {
-      text.append(": ").append(detail);
-    }
-    String hint = failure.hint();
-    return hint == null
-        ? text.toString()
-        : text + (text.toString().endsWith(".") ? " " : ". ") + hint;
+    return failure.sentence();
   }
 
   private static Failure failure(ErrorCode code, String message) {

@@ -80,13 +80,6 @@ final class Protocol {
 
   /** Returns the field {@code last_applied} of a STATUS reply; 0 if it is missing. */
   static long lastApplied(Response response) {
-    if (response instanceof Response.StatusReport status) {
-      for (Response.Field field : status.fields()) {
-        if (field.name().equals("last_applied") && field.value().matches("[0-9]{1,18}")) {
-          return Long.parseLong(field.value());
-        }
-      }
-    }
-    return 0;
+    return response instanceof Response.StatusReport status ? status.number("last_applied") : 0;
   }
 }

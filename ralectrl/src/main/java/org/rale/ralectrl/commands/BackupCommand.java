@@ -11,6 +11,10 @@ import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.BackupBegun;
@@ -41,7 +45,7 @@ final class BackupCommand implements Command {
       throw CommandValues.usageError(
           "BACKUP", "expected 1 FILE, got " + arguments.positions().size());
     }
-    Path file = ServerSelection.path("FILE", arguments.positions().get(0));
+    Path file = ValueParser.path("FILE", arguments.positions().get(0));
     Download download =
         new Download(file, arguments.has(FORCE), context.output(), context.terminal());
     download.requireFree();

@@ -6,6 +6,10 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Catalog {
   /** In the order in which help lists them. */
-  static final List<String> NAMES =
+  public static final List<String> NAMES =
       List.of(
           "PUT",
           "GET",

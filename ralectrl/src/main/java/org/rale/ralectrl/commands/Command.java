@@ -3,6 +3,8 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
 
 /** A command of ralectrl, such as PUT. */
 public interface Command {

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
 
 /**
  * Collects the values of a command. The user may give them all by position or all by option, but
@@ -94,6 +96,6 @@ final class CommandValues {
   }
 
   static Failure usageError(String command, String message) {
-    return Failure.usage(command + ": " + message, "Try \"ralectrl HELP %s\".".formatted(command));
+    return Failure.usage(command + ": " + message, GlobalOptions.PROGRAM.helpHint(command));
   }
 }

@@ -1,10 +1,10 @@
 package org.rale.ralectrl.commands;
 
-import static org.rale.ralectrl.commands.ClientSettings.API_KEY;
-import static org.rale.ralectrl.commands.ClientSettings.CA_FILE;
-import static org.rale.ralectrl.commands.ClientSettings.CERT_FILE;
-import static org.rale.ralectrl.commands.ClientSettings.ENABLE_TLS;
-import static org.rale.ralectrl.commands.ClientSettings.KEY_FILE;
+import static org.rale.ralectrl.config.ClientDefaults.API_KEY;
+import static org.rale.ralectrl.config.ClientDefaults.CA_FILE;
+import static org.rale.ralectrl.config.ClientDefaults.CERT_FILE;
+import static org.rale.ralectrl.config.ClientDefaults.ENABLE_TLS;
+import static org.rale.ralectrl.config.ClientDefaults.KEY_FILE;
 
 import java.io.File;
 import java.io.IOException;
@@ -16,8 +16,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.ClientDefaults;
+import org.rale.ralectrl.config.ConfigFile;
+import org.rale.ralectrl.config.DefaultNode;
+import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.ralectrl.tls.RenewableTls;
 import org.rale.ralectrl.tls.TlsContext;
 import org.rale.ralectrl.tls.TlsFiles;
@@ -29,7 +34,7 @@ import org.rale.settings.SecretLine;
 
 /**
  * Finds the TLS files and the login in the options, then in environment variables, then in {@link
- * ClientSettings}. The TLS files may also come from the local node's configuration, if this user
+ * ClientDefaults}. The TLS files may also come from the local node's configuration, if this user
  * can read it.
  */
 final class Credentials implements ConnectionSecurity {
@@ -100,7 +105,7 @@ final class Credentials implements ConnectionSecurity {
 
   private void find() throws Failure {
     if (!found) {
-      ClientSettings settings = ClientSettings.find(environment);
+      ClientDefaults settings = ClientDefaults.find(environment);
       login = login(settings);
       files = tlsFiles(settings);
       tls = files == null ? null : new RenewableTls(files);
@@ -108,7 +113,7 @@ final class Credentials implements ConnectionSecurity {
     }
   }
 
-  private @Nullable TlsFiles tlsFiles(ClientSettings settings) throws Failure {
+  private @Nullable TlsFiles tlsFiles(ClientDefaults settings) throws Failure {
     Path authorities = path(options.caFile(), CA_FILE, settings);
     Path certificate = path(options.certFile(), CERT_FILE, settings);
     if (options.caFile() == null && options.certFile() == null) {
@@ -123,11 +128,11 @@ final class Credentials implements ConnectionSecurity {
     return new TlsFiles(authorities, certificate, path(options.keyFile(), KEY_FILE, settings));
   }
 
-  private static @Nullable Path path(@Nullable String option, String key, ClientSettings settings)
+  private static @Nullable Path path(@Nullable String option, String key, ClientDefaults settings)
       throws Failure {
     return option == null
         ? settings.path(key)
-        : ServerSelection.path("--" + key.replace('_', '-'), option);
+        : ValueParser.path("--" + key.replace('_', '-'), option);
   }
 
   /** Returns the configuration of the node on this machine; null if this user can read none. */
@@ -177,10 +182,10 @@ final class Credentials implements ConnectionSecurity {
 
   private static @Nullable Path path(ConfigFile node, String key) throws Failure {
     String text = node.setting(List.of(key));
-    return text == null || text.isEmpty() ? null : ServerSelection.path(key, text);
+    return text == null || text.isEmpty() ? null : ValueParser.path(key, text);
   }
 
-  private AccessRequest.@Nullable Login login(ClientSettings settings) throws Failure {
+  private AccessRequest.@Nullable Login login(ClientDefaults settings) throws Failure {
     String option = options.apiKey();
     if (option == null) {
       String text = settings.text(API_KEY);
@@ -192,7 +197,7 @@ final class Credentials implements ConnectionSecurity {
           : login(API_KEY, text);
     }
     if (option.startsWith("@")) {
-      Path file = ServerSelection.path("--api-key", option.substring(1));
+      Path file = ValueParser.path("--api-key", option.substring(1));
       return login(file.toString(), Passwords.in(file));
     }
     // A key without a colon is not a login. It is ignored rather than refused, for compatibility.

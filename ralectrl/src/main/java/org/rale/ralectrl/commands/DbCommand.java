@@ -5,6 +5,10 @@ import java.util.List;
 import java.util.Locale;
 import org.rale.ralectrl.db.Inspector;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 
 final class DbCommand implements Command {
   private static final Option VALUES =
@@ -59,7 +63,7 @@ final class DbCommand implements Command {
     }
     Inspector inspector =
         new Inspector(
-            ServerSelection.path("FILE", arguments.positions().get(1)), context.output(), values);
+            ValueParser.path("FILE", arguments.positions().get(1)), context.output(), values);
     switch (what) {
       case "check" -> inspector.check();
       case "dump" -> inspector.dump();

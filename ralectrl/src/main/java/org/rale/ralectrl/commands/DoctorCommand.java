@@ -11,10 +11,14 @@ import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.ClusterDbFile;
 import org.rale.clusterdb.Survey;
 import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.ConfigFile;
+import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.doctor.Doctor;
 import org.rale.ralectrl.doctor.Report;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
 
 final class DoctorCommand implements Command {
   /** A TLS handshake and a login take seconds on a busy machine. */

@@ -4,6 +4,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output.Format;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.ProgramSyntax;
+import org.rale.ralectrl.syntax.ValueParser;
 
 /**
  * The options that all commands share. They may appear before or after the command; options after
@@ -53,10 +57,16 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
   private static final Option VERSION =
       Option.flag("Show the version and exit.", "-V", "--version");
 
-  static final List<Option> ALL =
-      List.of(
-          SERVER, HOST, PORT, SOCKET, CONFIG, TIMEOUT, OUTPUT, API_KEY, CA_FILE, CERT_FILE,
-          KEY_FILE, HELP, VERSION);
+  /** The command line of ralectrl. */
+  public static final ProgramSyntax PROGRAM =
+      new ProgramSyntax(
+          "ralectrl",
+          "ralectrl [GLOBAL OPTIONS] COMMAND [OPTIONS]",
+          List.of(
+              SERVER, HOST, PORT, SOCKET, CONFIG, TIMEOUT, OUTPUT, API_KEY, CA_FILE, CERT_FILE,
+              KEY_FILE, HELP, VERSION),
+          "ralectrl HELP%s",
+          /* allowsRepeats= */ false);
 
   @Nullable String server() {
     return serverArguments().text(SERVER);
@@ -84,14 +94,7 @@ public record GlobalOptions(ParsedArguments before, ParsedArguments after) {
 
   /** Returns the format of results and errors. */
   public Format format() throws Failure {
-    String output = text(OUTPUT);
-    return switch (output == null ? "text" : output) {
-      case "text" -> Format.TEXT;
-      case "json" -> Format.JSON;
-      default ->
-          throw Failure.usage(
-              "invalid value for --output: \"%s\"".formatted(output), "Use text or json.");
-    };
+    return ValueParser.format(text(OUTPUT));
   }
 
   /** Returns the login: USER:PASSWORD or @FILE. */

@@ -3,6 +3,8 @@ package org.rale.ralectrl.commands;
 import java.io.IOException;
 import java.util.List;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
 
 final class HelpCommand implements Command {
   @Override

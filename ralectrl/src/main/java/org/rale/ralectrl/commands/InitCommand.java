@@ -12,6 +12,9 @@ import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
 import org.rale.ralectrl.setup.Progress;
 import org.rale.ralectrl.setup.Progress.Step;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessResponse;
 
 final class InitCommand implements Command {

@@ -14,6 +14,10 @@ import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.Members;
 import org.rale.ralectrl.setup.NodeFile;
 import org.rale.ralectrl.setup.Progress.Step;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.ralectrl.tls.TlsContext;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.AccessRequest;
@@ -72,9 +76,7 @@ final class JoinCommand implements Command {
     if (argument.equals("-")) {
       text = EditorText.read(context.input(), new Place("standard input", 0), problems).orElse("");
     } else if (argument.startsWith("@")) {
-      text =
-          EditorText.read(ServerSelection.path("@FILE", argument.substring(1)), problems)
-              .orElse("");
+      text = EditorText.read(ValueParser.path("@FILE", argument.substring(1)), problems).orElse("");
     }
     if (!problems.isEmpty()) {
       throw Failure.usage(

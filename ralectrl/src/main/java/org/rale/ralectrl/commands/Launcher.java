@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 /** Finds the raled launcher. */
@@ -25,7 +26,7 @@ final class Launcher {
   static Path raled(Map<String, String> environment) throws Failure {
     String named = environment.getOrDefault(VARIABLE, "");
     if (!named.isEmpty()) {
-      return ServerSelection.path(VARIABLE, named);
+      return ValueParser.path(VARIABLE, named);
     }
     for (String directory : environment.getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
       try {

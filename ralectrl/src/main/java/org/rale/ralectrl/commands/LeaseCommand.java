@@ -9,6 +9,9 @@ import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.ralectrl.output.BoxTable;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 

@@ -13,6 +13,8 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.config.NodeAddresses;
+import org.rale.ralectrl.config.NodeIdentity;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -77,7 +79,7 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
     if (expected != null) {
       expected.require(socket, status);
     }
-    return new LocalNode(socket, (int) number(status, "node_id"), number(status, "pid"));
+    return new LocalNode(socket, (int) status.number("node_id"), status.number("pid"));
   }
 
   /**
@@ -148,20 +150,5 @@ record LocalNode(ServerAddress.Unix socket, int id, long pid) {
         List.of(socket),
         ConnectionSecurity.OPEN,
         Duration.ofMillis(Math.max(1, deadline.leftMs())));
-  }
-
-  /** Returns a field of STATUS; 0 if it is missing or no number. */
-  static long number(Response.StatusReport status, String name) {
-    String text = text(status, name);
-    return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
-  }
-
-  static @Nullable String text(Response.StatusReport status, String name) {
-    for (Response.Field field : status.fields()) {
-      if (field.name().equals(name)) {
-        return field.value();
-      }
-    }
-    return null;
   }
 }

@@ -14,6 +14,10 @@ import org.rale.ralectrl.client.ClusterClient;
 import org.rale.ralectrl.lock.Lock;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 final class LockCommand implements Command {

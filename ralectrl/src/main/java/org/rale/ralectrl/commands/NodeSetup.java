@@ -15,6 +15,9 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.config.ConfigFile;
+import org.rale.ralectrl.config.NodeAddresses;
+import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.LocalNetwork;
@@ -22,6 +25,8 @@ import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
 import org.rale.ralectrl.setup.NodeFile.Author;
 import org.rale.ralectrl.setup.Progress;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -51,7 +56,7 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
     try {
       Machine machine =
           Machine.of(
-              config == null ? null : ServerSelection.path("--config", config),
+              config == null ? null : ValueParser.path("--config", config),
               Launcher.raled(context.environment()),
               context.timeout(CommandContext.LONG_TIMEOUT));
       try (Progress progress = Progress.lock(machine.config())) {
@@ -118,9 +123,7 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
         ValueParser.port("rale_port", setting(file, "5001", "rale_port")),
         ValueParser.port("dstore_port", setting(file, "6001", "dstore_port")),
         (int) ValueParser.number("http_port", setting(file, "0", "http_port"), 0, 65_535),
-        machine
-            .home()
-            .resolve(ServerSelection.path("path", setting(file, "db1", "path", "data_dir"))));
+        machine.home().resolve(ValueParser.path("path", setting(file, "db1", "path", "data_dir"))));
   }
 
   private static String setting(ConfigFile file, String otherwise, String... names) throws Failure {

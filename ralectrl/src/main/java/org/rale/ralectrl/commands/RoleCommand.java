@@ -8,6 +8,8 @@ import org.rale.bytes.Bytes;
 import org.rale.ralectrl.output.BoxTable;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Quoted;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;

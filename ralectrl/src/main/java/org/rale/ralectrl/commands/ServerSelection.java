@@ -1,13 +1,15 @@
 package org.rale.ralectrl.commands;
 
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.ClientDefaults;
+import org.rale.ralectrl.config.DefaultNode;
+import org.rale.ralectrl.config.NodeAddresses;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 /**
@@ -34,7 +36,7 @@ final class ServerSelection {
           "Use only one of these options.");
     }
     if (options.socket() != null) {
-      return List.of(new ServerAddress.Unix(path("--socket", options.socket())));
+      return List.of(new ServerAddress.Unix(ValueParser.path("--socket", options.socket())));
     }
     if (options.server() != null) {
       return ServerAddress.parseList(options.server(), "--server");
@@ -49,7 +51,7 @@ final class ServerSelection {
     if (!variable.isBlank()) {
       return ServerAddress.parseList(variable, VARIABLE);
     }
-    String setting = ClientSettings.find(environment).text(ClientSettings.SERVER);
+    String setting = ClientDefaults.find(environment).text(ClientDefaults.SERVER);
     return setting == null
         ? List.of(DefaultNode.find(environment).addressUnlessListening(DefaultNode.DEFAULT_ADDRESS))
         : ServerAddress.parseList(setting, "server in ralectrl.conf");
@@ -68,28 +70,12 @@ final class ServerSelection {
   /** Whether the user has named the servers, in any way. */
   static boolean isNamed(GlobalOptions options, Map<String, String> environment) throws Failure {
     return options.hasServer()
-        || ClientSettings.find(environment).text(ClientSettings.SERVER) != null;
+        || ClientDefaults.find(environment).text(ClientDefaults.SERVER) != null;
   }
 
   static ServerAddress.Unix controlSocket(String config, Map<String, String> environment)
       throws Failure {
-    return NodeAddresses.of(path("--config", config), environment).socket();
-  }
-
-  static Path path(String option, String text) throws Failure {
-    try {
-      if (!text.isEmpty()) {
-        return Path.of(text);
-      }
-    } catch (InvalidPathException e) {
-      throw invalidPath(option, text);
-    }
-    throw invalidPath(option, text);
-  }
-
-  private static Failure invalidPath(String option, String text) {
-    return Failure.usage(
-        "invalid value for %s: \"%s\"".formatted(option, text), "Specify a file path.");
+    return NodeAddresses.of(ValueParser.path("--config", config), environment).socket();
   }
 
   private static ServerAddress tcp(@Nullable String host, @Nullable String port) throws Failure {

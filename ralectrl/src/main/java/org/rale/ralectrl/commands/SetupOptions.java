@@ -9,6 +9,9 @@ import java.util.List;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.LocalNetwork;
 import org.rale.ralectrl.setup.NodeFile;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.ValueParser;
 
 /** The options that INIT and JOIN share, and the values that are chosen in their absence. */
 record SetupOptions(ParsedArguments arguments) {
@@ -76,7 +79,7 @@ record SetupOptions(ParsedArguments arguments) {
     }
     return text == null
         ? otherwise
-        : ServerSelection.path(DATA.name(), text).toAbsolutePath().normalize();
+        : ValueParser.path(DATA.name(), text).toAbsolutePath().normalize();
   }
 
   private int port(Option option, int otherwise) throws Failure {

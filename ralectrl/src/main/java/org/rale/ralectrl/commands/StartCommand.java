@@ -10,8 +10,13 @@ import org.rale.owner.Root;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.NodeIdentity;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
 final class StartCommand implements Command {
@@ -93,7 +98,7 @@ final class StartCommand implements Command {
     if (stdout == null) {
       return Redirect.DISCARD;
     }
-    Path file = ServerSelection.path("--stdout", stdout);
+    Path file = ValueParser.path("--stdout", stdout);
     Root.dropToWrite(file);
     return Redirect.appendTo(file.toFile());
   }

@@ -6,7 +6,10 @@ import java.util.List;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
 
 final class StopCommand implements Command {
   @Override

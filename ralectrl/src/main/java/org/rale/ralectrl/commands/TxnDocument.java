@@ -20,6 +20,7 @@ import org.rale.protocol.CommandParser;
 import org.rale.protocol.ParsedLine;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 import org.rale.request.Request;
@@ -71,7 +72,7 @@ final class TxnDocument {
     if (argument.equals(STANDARD_INPUT)) {
       return standardInput.readNBytes(Limits.MAX_LINE_BYTES + 1);
     }
-    Path file = ServerSelection.path("DOCUMENT", argument);
+    Path file = ValueParser.path("DOCUMENT", argument);
     try (InputStream in = Root.read(file)) {
       return in.readNBytes(Limits.MAX_LINE_BYTES + 1);
     } catch (IOException e) {

@@ -1,6 +1,9 @@
 package org.rale.ralectrl.commands;
 
+import java.util.List;
 import java.util.Objects;
+import org.rale.ralectrl.syntax.Picocli;
+import org.rale.ralectrl.syntax.Syntax;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Writes the help texts. */
@@ -36,11 +39,10 @@ public final class Usage {
   /** Returns the help of the whole program, without a newline at the end. */
   public static String program() {
     StringBuilder text = new StringBuilder(4096);
-    text.append(Picocli.globalHelp());
+    text.append(Picocli.help(GlobalOptions.PROGRAM.global()));
     text.append("\n\n").append(WHERE).append("\nCommands (case-insensitive):\n");
-    for (String name : Catalog.NAMES) {
-      Command command = Objects.requireNonNull(Catalog.find(name));
-      text.append("  %-12s  %s%n".formatted(name, command.syntax().summary()));
+    for (Syntax command : commands()) {
+      text.append("  %-12s  %s%n".formatted(command.name(), command.summary()));
     }
     text.append("\n\"ralectrl HELP COMMAND\" shows help for a command.\n\n").append(EXIT_CODES);
     return text.toString().stripTrailing();
@@ -48,7 +50,7 @@ public final class Usage {
 
   /** Returns picocli's model of the whole command line, for manual pages and completion. */
   public static CommandSpec definition() {
-    CommandSpec program = Picocli.definition();
+    CommandSpec program = Picocli.definition(GlobalOptions.PROGRAM.global(), commands());
     program
         .usageMessage()
         .header("read and write keys, and manage a RALE cluster")
@@ -60,5 +62,11 @@ public final class Usage {
   /** Returns the help of one command, without a newline at the end. */
   public static String command(Command command) {
     return Picocli.help(command.syntax()) + "\n\nGlobal options: see \"ralectrl HELP\".";
+  }
+
+  private static List<Syntax> commands() {
+    return Catalog.NAMES.stream()
+        .map(name -> Objects.requireNonNull(Catalog.find(name)).syntax())
+        .toList();
   }
 }

@@ -4,8 +4,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.rale.ralectrl.config.Passwords;
 import org.rale.ralectrl.output.BoxTable;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.Secret;
@@ -91,7 +96,7 @@ final class UserCommand implements Command {
     return new Secret(
         file == null || file.equals("-")
             ? Passwords.ask(user, context.input())
-            : Passwords.in(ServerSelection.path("--password-file", file)));
+            : Passwords.in(ValueParser.path("--password-file", file)));
   }
 
   private static List<List<String>> rows(AccessResponse.Users users) {

@@ -12,6 +12,10 @@ import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Quoted;
 import org.rale.ralectrl.output.ShutdownAction;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 
 final class WatchCommand implements Command {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");

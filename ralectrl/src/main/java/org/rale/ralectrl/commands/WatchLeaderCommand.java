@@ -8,6 +8,10 @@ import org.rale.ralectrl.client.ServerReply;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.ShutdownAction;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ParsedArguments;
+import org.rale.ralectrl.syntax.Syntax;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Response;
 
 final class WatchLeaderCommand implements Command {

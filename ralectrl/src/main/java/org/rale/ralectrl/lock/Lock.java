@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.ralectrl.client.ClusterClient;
+import org.rale.ralectrl.os.SignalHandlers;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;

@@ -62,6 +62,7 @@ record Candidates(List<String> words, boolean files) {
   private static boolean isFile(ArgSpec argument) {
     return argument.type() == Path.class
         || argument.paramLabel().contains("FILE")
+        || argument.paramLabel().equals("DIRECTORY")
         || argument.paramLabel().equals("PATH");
   }
 }

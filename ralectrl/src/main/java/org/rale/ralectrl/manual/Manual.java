@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.rale.Build;
+import org.rale.pg.cli.CommandTable;
 import org.rale.ralectrl.commands.Usage;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,7 +19,7 @@ public final class Manual {
   /**
    * Writes the files.
    *
-   * @param arguments the directory in which to create {@code share}, and the help texts of rale-pg,
+   * @param arguments the directory in which to create {@code share}, and the help texts of
    *     rale-restart and rale-certificates
    */
   public static void main(String[] arguments) throws IOException, ClassNotFoundException {
@@ -30,12 +31,11 @@ public final class Manual {
         List.of(
             Usage.definition(),
             raled,
+            CommandTable.definition(),
             HelpText.parse(
-                "rale-pg", "decide which PostgreSQL server is the primary", arguments[1]),
+                "rale-restart", "restart raled when the cluster can spare it", arguments[1]),
             HelpText.parse(
-                "rale-restart", "restart raled when the cluster can spare it", arguments[2]),
-            HelpText.parse(
-                "rale-certificates", "issue the TLS certificates of a RALE cluster", arguments[3]));
+                "rale-certificates", "issue the TLS certificates of a RALE cluster", arguments[2]));
 
     for (CommandSpec program : programs) {
       int section = ManPage.section(program);

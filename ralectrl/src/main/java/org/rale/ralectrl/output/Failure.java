@@ -29,6 +29,11 @@ public final class Failure extends Exception {
     this.json = json;
   }
 
+  /** Creates the failure of a local operation, with exit code 1. */
+  public static Failure failed(String message, String hint) {
+    return of(ExitCode.FAILED, ErrorCode.INTERNAL, message, List.of(), hint);
+  }
+
   /** Creates the failure for a wrong command line. */
   public static Failure usage(String message, String hint) {
     return new Failure(
@@ -104,5 +109,11 @@ public final class Failure extends Exception {
    */
   public @Nullable String json() {
     return json;
+  }
+
+  /** Returns the message, the details and the hint in one line. */
+  public String sentence() {
+    String text = details.isEmpty() ? text() : text() + ": " + String.join(": ", details);
+    return hint == null ? text : text + (text.endsWith(".") ? " " : ". ") + hint;
   }
 }

@@ -24,8 +24,7 @@ class ArgumentsTest {
   void optionsMayStandAnywhere() throws Exception {
     assertThat(parse("--to pg2 switchover --force --output text --config a"))
         .isEqualTo(
-            new Arguments(
-                "switchover", Path.of("a"), "pg2", "", false, false, true, false, Map.of()));
+            new Arguments("switchover", Path.of("a"), Map.of("--to", "pg2", "--force", "true")));
     assertThat(parse("status").config()).isEqualTo(Path.of("default.conf"));
     assertThat(parse("--config a _clone db1 5432").verb()).isEqualTo("_clone");
   }
@@ -35,16 +34,19 @@ class ArgumentsTest {
       delimiter = '|',
       textBlock =
           """
-          --config a | which command?
+          --config a | no command specified
           promote | there is no command "promote"
-          status --verbose | unknown option "--verbose"
-          reinit pg2 | reinit takes no argument "pg2"
-          switchover --to | --to needs a value
+          status --verbose | unknown option --verbose
+          status --ouput=json | Did you mean --output?
+          --confg a status | Did you mean --config?
+          swichover | Did you mean switchover?
+          reinit pg2 | unexpected argument "pg2"
+          switchover --to | missing required parameter
           status --to pg2 | --to is for switchover
-          reinit --node pg2 | --node is for restart
+          reinit --node pg2 | --node is for setup, restart
           reload --all --node pg2 | not both
           status --output xml | text or json
-          pause --output json | --output is for status
+          pause --output json | --output is for setup, status
           failover --yes | failover needs --to
           failover --to pg2 --force | --force is for switchover
           status --port 5433 | --port is for setup
@@ -52,7 +54,7 @@ class ArgumentsTest {
           """)
   void badUsageExitsWithTwo(String line, String message) {
     assertThatThrownBy(() -> parse(line))
-        .hasMessageContaining(message)
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.sentence()).contains(message))
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
   }
 
@@ -63,7 +65,38 @@ class ArgumentsTest {
         new Terminal(InputStream.nullInputStream(), System.out, new PrintStream(err, true, UTF_8));
 
     assertThatThrownBy(() -> parse("stats"))
-        .isInstanceOfSatisfying(Failure.class, terminal::report);
+        .isInstanceOfSatisfying(Failure.class, terminal::reportUsage);
     assertThat(err.toString(UTF_8)).contains("stats", "Usage: ", "--help").hasLineCount(3);
+  }
+
+  @Test
+  void spellingsAreThoseOfRalectrl() throws Exception {
+    assertThat(parse("-c a STATUS --output=json"))
+        .isEqualTo(parse("--config a status --output json"));
+  }
+
+  @Test
+  void theLastOfARepeatedOptionWins() throws Exception {
+    assertThat(parse("--to a failover --yes --to b --to c --yes"))
+        .isEqualTo(parse("failover --to c --yes"));
+  }
+
+  @Test
+  void anEmptyValueCountsAsAbsent() throws Exception {
+    assertThat(Arguments.parse(List.of("restart", "--node", "", "--all"), "a").all()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-h", "failover --help", "--help --frob", "frob --help"})
+  void helpNeedsNoValidCommand(String line) throws Exception {
+    assertThat(parse(line).help()).isTrue();
+  }
+
+  @Test
+  void setupParsesItsOptionsLikeSettings() throws Exception {
+    assertThat(SetupCommand.options(parse("setup --host=[::1] --adopt /a/")))
+        .isEqualTo(Map.of("--host", "::1", "--adopt", "/a"));
+    assertThatThrownBy(() -> SetupCommand.options(parse("setup --port 54o2")))
+        .hasMessageContaining("invalid value for --port");
   }
 }

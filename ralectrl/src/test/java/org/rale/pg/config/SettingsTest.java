@@ -74,7 +74,7 @@ class SettingsTest {
         .containsExactlyInAnyOrder(
             "fsync", "role:Batch", "database:\"a, \"\"b\"", "subscription:feed");
     assertThatThrownBy(() -> Settings.read(file("durability_exceptions = server batch\n")))
-        .hasMessageContaining("role:NAME");
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.hint()).contains("role:NAME"));
   }
 
   @Test
@@ -106,9 +106,9 @@ class SettingsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "ssl_cert_file = /a, set both ssl_cert_file and ssl_key_file",
-    "ssl_ca_file = /a, need ssl_cert_file",
-    "replication_cert_file = /a;replication_key_file = /b, need replication_ca_file",
+    "ssl_cert_file = /a, ssl_cert_file needs ssl_key_file",
+    "ssl_ca_file = /a, needs ssl_cert_file",
+    "replication_cert_file = /a;replication_key_file = /b, needs replication_ca_file",
     "replication_ca_file = /missing, can't read /missing",
   })
   void refusesAnIncompleteSetOfCertificates(String lines, String message) {
@@ -132,8 +132,7 @@ class SettingsTest {
     assertThat(Settings.read(file("slot_size = 64\nslot_timeout = 90\n")).slots())
         .isEqualTo(new SlotLimits(64 << 20, 90_000));
     assertThat(Settings.read(file("slot_size = 0\n")).slots().enabled()).isFalse();
-    for (String line :
-        List.of("slot_size = 1gb", "slot_size = 99999999999TB", "slot_timeout = 0")) {
+    for (String line : List.of("slot_size = 1s", "slot_size = 99999999999TB", "slot_timeout = 0")) {
       assertThatThrownBy(() -> Settings.read(file(line + "\n"))).isInstanceOf(Failure.class);
     }
   }
@@ -164,36 +163,54 @@ class SettingsTest {
       textBlock =
           """
           colour = red | there is no setting "colour"
-          passfile = "/a | line 4: the quote " is not closed
+          synchronus_mode = on | Did you mean synchronous_mode?
+          passfile = "/a | the quote " is not closed
           node = Pg1 | lower-case
-          node = any | neither be any
-          cluster = a/b | cluster needs a value of letters
-          ttl = 4 | ttl is a number from 5 to 300
-          ttl = 010 | ttl is a number from 5 to 300
-          fence_margin = 7000 | raise ttl
-          maximum_lag = 1MB | maximum_lag is a number
-          synchronous_mode = yes | off, on or strict
-          may_lead = true | on or off
-          host = -h | host is an IPv4 address
-          host = db1:5432 | host is an IPv4 address
-          host = fd00::1%eth0 | host is an IPv4 address
+          node = any | reserved
+          cluster = a/b | letters, digits
+          ttl = 4 | from 5 to 300
+          ttl = 7500ms | whole number of seconds
+          ttl = 10MB | whole number of seconds
+          ttl = -10 | from 5 to 300
+          fence_margin = 7s | raise ttl
+          health_timeout = 500ms | from 2 s to 5 min
+          maximum_lag = -1 | number of bytes
+          maximum_lag = 16777216TB | number of bytes
+          port = 54e2 | from 1 to 65535
+          port = 0 | from 1 to 65535
+          http_port = 70000 | from 0 to 65535
+          http_port = 5432 | must differ
+          synchronous_mode = maybe | off, on or strict
+          may_lead = never | true or false
+          failover = fast | Set synchronous_mode
+          watchdog = on | /dev/watchdog
+          host = -h | an IPv4 address
+          host = db1:5432 | without a port
+          host = fd00::1%eth0 | an IPv4 address
           data_directory = data | absolute path
-          data_directory = /srv/data/ | without a trailing /
-          data_directory = /srv/../data | without a trailing /
-          hba_file = /my files/hba | needs a path of letters
-          state_directory = /srv/data/state | lies in data_directory
-          rale = | at least one raled
-          rale = db1 | "db1" is neither
+          data_directory = / | absolute path
+          data_directory = /srv/../data | absolute path
+          hba_file = /my files/hba | path of letters
+          state_directory = /srv/data/state | inside data_directory
+          rale = , | at least one raled
+          rale = db1 | the port is missing
+          rale = fd00::1 | the port is missing
+          rale = a:1, b:74o1 | In "b:74o1", the port must be a number
+          rale = a:0 | from 1 to 65535
+          rale = a:70000 | from 1 to 65535
+          rale = [fd00::1:7401 | the bracket is not closed
+          rale = db1:7400:7401 | the host is not
+          rale = http://db1:7401 | slash
           rale_ca_file = /nowhere | can't read /nowhere
           """)
   void everyCommandRefusesAMalformedSetting(String line, String message) throws Exception {
     Path file = file(line);
 
     assertThatThrownBy(() -> Settings.read(file))
-        .hasMessageStartingWith(file + ": ")
-        .hasMessageContaining(message)
+        .hasMessageStartingWith(file + ":4: ")
+        .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.sentence()).contains(message))
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
-    assertThatThrownBy(() -> ClientSettings.read(file)).hasMessageContaining(message);
+    assertThatThrownBy(() -> ClientSettings.read(file)).hasMessageStartingWith(file + ":4: ");
   }
 
   @Test
@@ -244,5 +261,46 @@ class SettingsTest {
 
     assertThat(address.host()).isEqualTo("fd00::1");
     assertThat(Address.parse(address.toString())).isEqualTo(address);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ttl | 2min | 120
+          fence_margin | 0.5 S | 500
+          health_timeout | 3000ms | 3
+          primary_start_timeout | 1h | 3600
+          maximum_lag | 16MB | 16777216
+          slot_size | 2gb | 2048
+          synchronous_mode | True | on
+          synchronous_mode | STRICT | strict
+          may_lead | No | off
+          failover | Lease | lease
+          watchdog | FALSE | off
+          host | [fd00::1] | fd00::1
+          data_directory | /srv/other/ | /srv/other
+          listen_addresses | a [::1] | a,::1
+          rale | unix:/s,a:1, [fd00::1]:7401, | unix:/s a:1 fd00::1:7401
+          """)
+  void spellingsAreEquivalent(String key, String one, String other) throws Exception {
+    assertThat(Settings.read(file(key + " = " + one)))
+        .isEqualTo(Settings.read(file(key + " = " + other)));
+  }
+
+  @Test
+  void listsOfEarlierReleasesKeepTheirMeaning() throws Exception {
+    Settings settings =
+        Settings.read(file("listen_addresses = a, b\nrale = unix:/a,b/s ::1:7401\n"));
+
+    assertThat(settings.fixed()).contains(" a, b ");
+    assertThat(settings.store().endpoints()).containsExactly("unix:/a,b/s", "[::1]:7401");
+  }
+
+  @Test
+  void theManualListsEverySetting() throws IOException {
+    assertThat(Files.readString(Path.of("../docs/POSTGRESQL.md")))
+        .contains(Setting.defaults().keySet().stream().map(key -> "`" + key + "`").toList());
   }
 }

@@ -4,14 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -19,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.rale.pg.cli.Terminal;
 import org.rale.pg.others.DebianCluster;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
@@ -32,9 +29,25 @@ class SetupTest {
       new NodeInfo(1, "DB1", "10.0.0.1", 7400, 7401, "leader", true, 1, false);
 
   @TempDir Path home;
-  private final PrintStream ignored = new PrintStream(new ByteArrayOutputStream());
-  private final Journal journal =
-      new Journal(new Terminal(InputStream.nullInputStream(), ignored, ignored), true);
+  private final List<String> changes = new ArrayList<>();
+  private final SetupListener listener =
+      new SetupListener() {
+        @Override
+        public void changed(String what) {
+          changes.add(what);
+        }
+
+        @Override
+        public void warn(String warning) {}
+
+        @Override
+        public void waiting(String text) {}
+
+        @Override
+        public void confirm(String question) {
+          throw new AssertionError(question);
+        }
+      };
 
   private Draft draft(Map<String, String> options) throws Failure {
     return new Draft(home.resolve("pg.conf"), options, RALED, Account.SELF);
@@ -45,7 +58,8 @@ class SetupTest {
     Files.copy(TEMPLATE, home.resolve("pg.conf"));
     Draft first = draft(Map.of("--port", "5433"));
     assertThat(first.fresh).as("Draft.TEMPLATES has the hash of " + TEMPLATE).isTrue();
-    first.save(journal);
+    first.save(listener);
+    assertThat(changes).containsExactly("wrote " + first.file);
 
     Draft second = draft(Map.of("--port", "5433"));
     assertThat(second.fresh).isFalse();
@@ -152,8 +166,8 @@ class SetupTest {
             new Database(
                 Account.SELF, new Installation(home, 15), data, etc, new DebianCluster(home, etc)));
 
-    adoption.carryOut("standbys\n", journal);
-    adoption.carryOut("standbys\n", journal);
+    adoption.carryOut("standbys\n", listener);
+    adoption.carryOut("standbys\n", listener);
 
     assertThat(data.toFile().list())
         .containsExactlyInAnyOrder(
@@ -191,5 +205,16 @@ class SetupTest {
 
     assertThat(text).isEqualTo("#  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
     assertThat(Adoption.withoutPlaces(text)).isEqualTo(text);
+  }
+
+  @Test
+  void optionsAreComparedWithTheValuesInTheFileNotTheirSpelling() throws Exception {
+    Files.writeString(
+        home.resolve("pg.conf"),
+        "node = a\nhost = [fd00::1]\nport = 05433\ndata_directory = /srv/data/\n");
+
+    Draft draft = draft(Map.of("--host", "fd00::1", "--port", "5433", "--adopt", "/srv/data"));
+
+    assertThat(draft.get("host")).isEqualTo("fd00::1");
   }
 }

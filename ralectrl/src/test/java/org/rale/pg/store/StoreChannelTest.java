@@ -115,9 +115,9 @@ class StoreChannelTest {
   void aWrongPortIsNamedEvenIfAnotherEndpointWorks() throws Exception {
     try (FakeServer http = FakeServer.tcp(replying("HTTP/1.1 400 Bad Request"));
         FakeServer raled = FakeServer.tcp(replying(LEASE));
-        StoreChannel alone = channel("127.0.0.1:99999", http.address());
+        StoreChannel alone = channel(http.address());
         StoreChannel both = channel(http.address(), raled.address())) {
-      assertThatThrownBy(() -> alone.ask(READ)).hasMessageContaining("the port is not a number");
+      assertThatThrownBy(() -> alone.ask(READ)).hasMessageContaining("dstore_port");
       both.ask(READ);
       assertThat(warnings)
           .singleElement()

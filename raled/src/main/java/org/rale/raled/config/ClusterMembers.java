@@ -8,6 +8,8 @@ import org.rale.RaleConfig.Founder;
 import org.rale.raft.Membership;
 import org.rale.request.Limits;
 import org.rale.settings.BadValueException;
+import org.rale.settings.Kind;
+import org.rale.settings.Kinds;
 
 /** Parses {@code cluster_members}: the nodes that found the cluster together. */
 final class ClusterMembers {

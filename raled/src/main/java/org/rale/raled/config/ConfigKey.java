@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.rale.settings.BadValueException;
+import org.rale.settings.Kind;
 
 /**
  * The definition of one raled setting.

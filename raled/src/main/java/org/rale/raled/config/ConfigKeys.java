@@ -16,6 +16,8 @@ import org.rale.RaleConfig.Founder;
 import org.rale.raled.config.ConfigKey.Trait;
 import org.rale.raled.security.SharedSecret;
 import org.rale.request.Limits;
+import org.rale.settings.Kind;
+import org.rale.settings.Kinds;
 
 /**
  * The table of all keys. The configuration reader uses it, and tests compare the sample file and

@@ -187,7 +187,7 @@ public final class ConfigReader {
         problems.add(Problem.warning(place, key.name() + " has no effect yet", key.help()));
       }
     } catch (BadValueException e) {
-      String detail = e.reason() != null ? e.reason() : "Expected " + key.kind().expected() + ".";
+      String detail = key.kind().explain(e);
       String message =
           text.isEmpty()
               ? key.name() + " has no value"

@@ -7,6 +7,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.rale.raled.io.LinkLocal;
 import org.rale.settings.BadValueException;
+import org.rale.settings.Kind;
+import org.rale.settings.Kinds;
+import org.rale.settings.ValueSyntax;
 
 /**
  * Parses addresses: IPv4, IPv6 with or without brackets, or a host name. Host names are not
@@ -61,10 +64,8 @@ final class HostKinds {
 
   private static List<String> parseNames(String text) throws BadValueException {
     List<String> names = new ArrayList<>();
-    if (!text.isBlank()) {
-      for (String name : text.split(",", -1)) {
-        names.add(parseForm(name.strip()));
-      }
+    for (String name : ValueSyntax.list(text)) {
+      names.add(parseForm(name));
     }
     return List.copyOf(names);
   }

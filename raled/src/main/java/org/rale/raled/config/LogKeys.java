@@ -3,6 +3,7 @@ package org.rale.raled.config;
 import static org.rale.raled.config.ConfigKey.Trait.RELOADABLE;
 
 import java.nio.file.Path;
+import org.rale.settings.Kinds;
 
 /**
  * The five keys of one of the three logs.

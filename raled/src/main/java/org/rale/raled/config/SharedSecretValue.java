@@ -3,6 +3,7 @@ package org.rale.raled.config;
 import java.util.Optional;
 import org.rale.raled.security.SharedSecret;
 import org.rale.settings.BadValueException;
+import org.rale.settings.Kind;
 
 /** Parses {@code shared_secret}. An empty text means that there is no secret. */
 final class SharedSecretValue {

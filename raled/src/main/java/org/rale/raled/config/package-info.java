@@ -5,7 +5,7 @@
  *   <li>{@link org.rale.raled.config.ConfigReader} reads the file, which {@link
  *       org.rale.settings.ConfigText} splits into lines.
  *   <li>It finds each key in the table of {@link org.rale.raled.config.ConfigKeys}, expands
- *       variables, and lets the key's {@link org.rale.raled.config.Kind} parse the value.
+ *       variables, and lets the key's {@link org.rale.settings.Kind} parse the value.
  *   <li>It applies the environment variables, which override the file.
  *   <li>{@link org.rale.raled.config.CrossChecks} checks the rules between keys.
  * </ol>

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Map;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 
 /**
  * Finds a node's listen addresses in its configuration. Reads only the settings that determine
  * them; raled checks the rest.
  */
-final class NodeAddresses {
+public final class NodeAddresses {
   private static final List<String> SOCKET = List.of("communication_socket", "socket_path");
   private static final List<String> PORT = List.of("rale_port");
   private static final String DEFAULT_PORT = "5001";
@@ -26,12 +27,12 @@ final class NodeAddresses {
     this.config = config;
   }
 
-  static NodeAddresses of(Path file, Map<String, String> environment) throws Failure {
+  public static NodeAddresses of(Path file, Map<String, String> environment) throws Failure {
     return new NodeAddresses(ConfigFile.read(file, environment));
   }
 
   /** Returns the control socket, which serves the users of this machine that may open it. */
-  ServerAddress.Unix socket() throws Failure {
+  public ServerAddress.Unix socket() throws Failure {
     String socket = config.setting(SOCKET);
     if (socket == null) {
       String port = config.setting(PORT);
@@ -48,7 +49,7 @@ final class NodeAddresses {
   }
 
   /** Returns the client address as seen from this machine. */
-  ServerAddress.Tcp dstore() throws Failure {
+  public ServerAddress.Tcp dstore() throws Failure {
     String port = config.setting(DSTORE_PORT);
     String host = config.setting(BIND_IP);
     if (host == null) {

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,10 +1,10 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.syntax;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import org.rale.ralectrl.output.Failure;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
@@ -19,22 +19,16 @@ import picocli.CommandLine.UnmatchedArgumentException;
  *
  * <p>It parses only the command lines that {@link ArgumentReader} can't, and reports their errors.
  */
-final class Picocli {
+public final class Picocli {
   private static final int WIDTH = 90;
 
-  private static final Syntax GLOBAL =
-      new Syntax(
-          "ralectrl",
-          "",
-          List.of("ralectrl [GLOBAL OPTIONS] COMMAND [OPTIONS]"),
-          List.of(),
-          null,
-          GlobalOptions.ALL);
+  private final Syntax syntax;
 
   private final CommandSpec spec = CommandSpec.create();
   private final Map<String, OptionSpec> options = new HashMap<>();
 
   private Picocli(Syntax syntax) {
+    this.syntax = syntax;
     spec.name(syntax.name());
     spec.usageMessage()
         .customSynopsis(syntax.synopsis().toArray(String[]::new))
@@ -56,14 +50,15 @@ final class Picocli {
     }
   }
 
-  static ParsedArguments global(List<String> words) throws Failure {
-    Picocli picocli = new Picocli(GLOBAL);
-    return picocli.read(picocli.line().setStopAtUnmatched(true), "", words);
+  static ParsedArguments global(ProgramSyntax program, List<String> words) throws Failure {
+    Picocli picocli = new Picocli(program.global());
+    return picocli.read(program, picocli.line().setStopAtUnmatched(true), "", words);
   }
 
-  static ParsedArguments command(Syntax syntax, List<String> words) throws Failure {
+  static ParsedArguments command(ProgramSyntax program, Syntax syntax, List<String> words)
+      throws Failure {
     Picocli picocli = new Picocli(syntax);
-    for (Option option : GlobalOptions.ALL) {
+    for (Option option : program.options()) {
       // If the command has an option with the same name, such as -p of ADD, that one wins.
       List<String> free =
           option.names().stream()
@@ -73,27 +68,21 @@ final class Picocli {
         picocli.add(option, free, /* hidden= */ true);
       }
     }
-    return picocli.read(picocli.line(), syntax.name(), words);
-  }
-
-  /** Returns the beginning of the program's help. */
-  static String globalHelp() {
-    return help(GLOBAL);
+    return picocli.read(program, picocli.line(), syntax.name(), words);
   }
 
   /** Returns the global options, with each command as a subcommand. */
-  static CommandSpec definition() {
-    CommandSpec program = new Picocli(GLOBAL).spec;
-    for (String name : Catalog.NAMES) {
-      Syntax syntax = Objects.requireNonNull(Catalog.find(name)).syntax();
+  public static CommandSpec definition(Syntax global, List<Syntax> commands) {
+    CommandSpec program = new Picocli(global).spec;
+    for (Syntax syntax : commands) {
       CommandSpec command = new Picocli(syntax).spec;
       command.usageMessage().header(syntax.summary());
-      program.addSubcommand(name, command);
+      program.addSubcommand(syntax.name(), command);
     }
     return program;
   }
 
-  static String help(Syntax syntax) {
+  public static String help(Syntax syntax) {
     return new Picocli(syntax).line().getUsageMessage().stripTrailing();
   }
 
@@ -127,18 +116,18 @@ final class Picocli {
    *
    * @param command the name of the command, for messages; empty in the first step
    */
-  private ParsedArguments read(CommandLine line, String command, List<String> words)
-      throws Failure {
+  private ParsedArguments read(
+      ProgramSyntax program, CommandLine line, String command, List<String> words) throws Failure {
     try {
-      line.parseArgs(words.toArray(String[]::new));
+      line.setOverwrittenOptionsAllowed(program.allowsRepeats())
+          .parseArgs(words.toArray(String[]::new));
     } catch (UnmatchedArgumentException e) {
       // The first step stops at the first unknown argument without an error, so this is the second.
-      throw unmatched(command, e.getUnmatched().get(0));
+      throw unmatched(program, e.getUnmatched().get(0));
     } catch (ParameterException e) {
       String message = lowerFirst(String.valueOf(e.getMessage()));
-      throw command.isEmpty()
-          ? Failure.usage(message, "Try \"ralectrl HELP\".")
-          : CommandValues.usageError(command, message);
+      throw Failure.usage(
+          command.isEmpty() ? message : command + ": " + message, program.helpHint(command));
     }
     Map<String, String> found = new HashMap<>();
     options.forEach(
@@ -156,14 +145,21 @@ final class Picocli {
     return new ParsedArguments(words, found, positions == null ? List.of() : positions);
   }
 
-  private static Failure unmatched(String command, String first) {
+  private Failure unmatched(ProgramSyntax program, String first) {
+    String command = syntax.name();
     if (!first.startsWith("-")) {
-      return CommandValues.usageError(command, "unexpected argument \"%s\"".formatted(first));
+      return Failure.usage(
+          "%s: unexpected argument \"%s\"".formatted(command, first), program.helpHint(command));
     }
+    List<Option> known = new ArrayList<>(syntax.options());
+    known.addAll(program.options());
     return Failure.usage(
         "%s: unknown option %s".formatted(command, first),
-        "Try \"ralectrl HELP %s\". Put -- before a key or value that begins with a hyphen."
-            .formatted(command));
+        Option.suggestion(first, known)
+            + program.helpHint(command)
+            + (syntax.positions() == null
+                ? ""
+                : " Put -- before a key or value that begins with a hyphen."));
   }
 
   private static String lowerFirst(String message) {

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.syntax;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param positions its positional arguments; null if it takes none
  * @param options its own options, without the global ones
  */
-record Syntax(
+public record Syntax(
     String name,
     String summary,
     List<String> synopsis,
@@ -22,5 +22,5 @@ record Syntax(
     List<Option> options) {
 
   /** Positional arguments, any number of them. The command checks how many there are. */
-  record Positions(String label, String description) {}
+  public record Positions(String label, String description) {}
 }

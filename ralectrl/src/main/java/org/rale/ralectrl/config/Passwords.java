@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.io.Console;
 import java.io.IOException;
@@ -21,7 +21,7 @@ public final class Passwords {
    * Set by scripts/ralectrl if standard input is a terminal. Java provides a console only if
    * standard output is a terminal too.
    */
-  static final String TERMINAL_INPUT = "rale.terminal.input";
+  public static final String TERMINAL_INPUT = "rale.terminal.input";
 
   private Passwords() {}
 
@@ -32,7 +32,7 @@ public final class Passwords {
    * @param user the user name, for the prompt
    */
   @SuppressWarnings("SystemConsoleNull") // Java 22 and later always have a usable console.
-  static String ask(String user, InputStream input) throws Failure, IOException {
+  public static String ask(String user, InputStream input) throws Failure, IOException {
     if (!Boolean.getBoolean(TERMINAL_INPUT)) {
       String source = "standard input";
       List<Problem> problems = new ArrayList<>();
@@ -78,7 +78,7 @@ public final class Passwords {
    *
    * @param source where the text comes from, for messages
    */
-  static String onlyLine(String source, String text) throws Failure {
+  public static String onlyLine(String source, String text) throws Failure {
     List<String> lines =
         text.replace("\uFEFF", "").lines().filter(each -> !each.isBlank()).toList();
     if (lines.size() != 1) {
@@ -93,7 +93,7 @@ public final class Passwords {
    *
    * @throws Failure if others can read or write it
    */
-  static void requirePrivate(Path file) throws Failure {
+  public static void requirePrivate(Path file) throws Failure {
     String remedy;
     try {
       remedy = PrivateFile.remedy(file).orElse(null);

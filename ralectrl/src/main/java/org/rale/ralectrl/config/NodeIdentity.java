@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +11,7 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -23,12 +24,12 @@ import org.rale.request.Response;
  * tell apart nodes of different clusters, and are ignored in the file that the node was started
  * with, which may have been edited for its next start.
  */
-record NodeIdentity(ConfigFile config) {
+public record NodeIdentity(ConfigFile config) {
   /** The settings that are compared with the running node's file, because STATUS lacks them. */
   private static final List<String> UNREPORTED =
       List.of("cluster_name", "node_ip", "rale_port", "dstore_port");
 
-  static NodeIdentity of(Path file, Map<String, String> environment) throws Failure {
+  public static NodeIdentity of(Path file, Map<String, String> environment) throws Failure {
     return new NodeIdentity(ConfigFile.read(file, environment));
   }
 
@@ -37,7 +38,8 @@ record NodeIdentity(ConfigFile config) {
    *
    * @throws Failure if it is another node, or does not say who it is
    */
-  void requireAt(ServerAddress server, ConnectionSecurity access, Duration timeout) throws Failure {
+  public void requireAt(ServerAddress server, ConnectionSecurity access, Duration timeout)
+      throws Failure {
     try {
       ClusterClient client = new ClusterClient(List.of(server), access, timeout);
       require(server, client.ask(new Request.Status()).as(Response.StatusReport.class));
@@ -49,22 +51,22 @@ record NodeIdentity(ConfigFile config) {
   }
 
   /** Fails if this is the status of another node. */
-  void require(ServerAddress server, Response.StatusReport status) throws Failure {
+  public void require(ServerAddress server, Response.StatusReport status) throws Failure {
     String id = stated(config, "node_id");
-    long runningId = LocalNode.number(status, "node_id");
+    long runningId = status.number("node_id");
     if (id != null && ValueParser.nodeId("node_id", id) != runningId) {
       throw otherNode(server, "Its node_id is %d, not %s.".formatted(runningId, id));
     }
-    NodeProcess process = NodeProcess.find(LocalNode.number(status, "pid"));
+    NodeProcess process = NodeProcess.find(status.number("pid"));
     Path startedWith = process == null ? null : process.configuration(config.environment());
     if (startedWith != null && NodeProcess.isSameFile(startedWith, config.file())) {
       return;
     }
-    compare(server, "node_name", LocalNode.text(status, "node_name"));
+    compare(server, "node_name", status.text("node_name"));
     String data = stated(config, "path", "data_dir");
     if (process != null
         && data != null
-        && process.lacks(ServerSelection.path("path", data).resolve(FileStorage.LOCK_FILE))) {
+        && process.lacks(ValueParser.path("path", data).resolve(FileStorage.LOCK_FILE))) {
       throw otherNode(server, "It does not use the data directory %s.".formatted(data));
     }
     ConfigFile running = startedWith == null ? null : readIfPossible(startedWith);

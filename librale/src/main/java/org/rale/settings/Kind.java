@@ -1,6 +1,4 @@
-package org.rale.raled.config;
-
-import org.rale.settings.BadValueException;
+package org.rale.settings;
 
 /**
  * A type of value: its parser, and descriptions of the allowed values.
@@ -9,15 +7,21 @@ import org.rale.settings.BadValueException;
  * @param range a shorter form for tables: "1 to 100"
  * @param parser receives the text without quotes and surrounding spaces
  */
-record Kind<T>(String expected, String range, Parser<T> parser) {
+public record Kind<T>(String expected, String range, Parser<T> parser) {
 
   /** Parses a value. */
   @FunctionalInterface
-  interface Parser<T> {
+  public interface Parser<T> {
     T parse(String text) throws BadValueException;
   }
 
-  T parse(String text) throws BadValueException {
+  public T parse(String text) throws BadValueException {
     return parser.parse(text);
+  }
+
+  /** Returns a sentence that says why {@link #parse} refused a value. */
+  public String explain(BadValueException e) {
+    String reason = e.reason();
+    return reason != null ? reason : "Expected " + expected + ".";
   }
 }

@@ -1,6 +1,7 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.syntax;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.rale.ralectrl.commands.GlobalOptions.PROGRAM;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.ralectrl.commands.Catalog;
 import org.rale.ralectrl.output.Failure;
 
 /** What is read without picocli is what picocli reads. */
@@ -48,15 +50,17 @@ class ArgumentReaderTest {
   void readsWhatFollowsACommandAsPicocliDoes(String name) throws Failure {
     Syntax syntax = Objects.requireNonNull(Catalog.find(name)).syntax();
     List<Option> options = new ArrayList<>(syntax.options());
-    options.addAll(GlobalOptions.ALL);
+    options.addAll(PROGRAM.options());
     Random random = new Random(name.hashCode());
     int simple = 0;
     for (int i = 0; i < LINES; i++) {
       List<String> words = line(random, options);
-      ParsedArguments read = ArgumentReader.simpleCommand(syntax, words);
+      ParsedArguments read = ArgumentReader.simpleCommand(PROGRAM, syntax, words);
       if (read != null) {
         simple++;
-        assertThat(read).as("%s %s", name, words).isEqualTo(Picocli.command(syntax, words));
+        assertThat(read)
+            .as("%s %s", name, words)
+            .isEqualTo(Picocli.command(PROGRAM, syntax, words));
       }
     }
     assertThat(simple).isBetween(LINES / 10, LINES * 9 / 10);
@@ -67,11 +71,11 @@ class ArgumentReaderTest {
     Random random = new Random(1);
     int simple = 0;
     for (int i = 0; i < LINES; i++) {
-      List<String> words = line(random, GlobalOptions.ALL);
-      ParsedArguments read = ArgumentReader.simpleGlobal(words);
+      List<String> words = line(random, PROGRAM.options());
+      ParsedArguments read = ArgumentReader.simpleGlobal(PROGRAM, words);
       if (read != null) {
         simple++;
-        assertThat(read).as("%s", words).isEqualTo(Picocli.global(words));
+        assertThat(read).as("%s", words).isEqualTo(Picocli.global(PROGRAM, words));
       }
     }
     assertThat(simple).isBetween(LINES / 10, LINES * 9 / 10);
@@ -101,8 +105,10 @@ class ArgumentReaderTest {
 
   @Test
   void theUsualLinesNeedNoPicocli() {
-    assertThat(ArgumentReader.simpleGlobal(List.of("STATUS"))).isNotNull();
-    assertThat(ArgumentReader.simpleGlobal(List.of("-s", "a:1,b:2", "--output=json", "GET", "-l")))
+    assertThat(ArgumentReader.simpleGlobal(PROGRAM, List.of("STATUS"))).isNotNull();
+    assertThat(
+            ArgumentReader.simpleGlobal(
+                PROGRAM, List.of("-s", "a:1,b:2", "--output=json", "GET", "-l")))
         .isNotNull();
     assertThat(simpleCommand("STATUS", "--pretty", "-S", "s1")).isNotNull();
     assertThat(simpleCommand("GET", "-n", "--local", "key")).isNotNull();
@@ -133,12 +139,12 @@ class ArgumentReaderTest {
     Syntax syntax = Objects.requireNonNull(Catalog.find(name)).syntax();
     assertThat(syntax.name()).isEqualTo(name);
     syntax.options().forEach(option -> longNames.add(option.name()));
-    GlobalOptions.ALL.forEach(option -> longNames.add(option.name()));
+    PROGRAM.options().forEach(option -> longNames.add(option.name()));
     assertThat(longNames).doesNotHaveDuplicates().allMatch(each -> each.startsWith("--"));
   }
 
   private static ParsedArguments simpleCommand(String name, String... words) {
     return ArgumentReader.simpleCommand(
-        Objects.requireNonNull(Catalog.find(name)).syntax(), List.of(words));
+        PROGRAM, Objects.requireNonNull(Catalog.find(name)).syntax(), List.of(words));
   }
 }

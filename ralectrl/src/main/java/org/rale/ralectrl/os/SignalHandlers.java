@@ -1,4 +1,4 @@
-package org.rale.ralectrl.lock;
+package org.rale.ralectrl.os;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.io.File;
 import java.io.IOException;
@@ -24,8 +24,8 @@ import org.rale.ralectrl.output.Failure;
  * @param configuration null if there is none
  * @param notes the failed attempts, for messages
  */
-record DefaultNode(ServerAddress address, @Nullable Path configuration, List<String> notes) {
-  static final ServerAddress.Tcp DEFAULT_ADDRESS =
+public record DefaultNode(ServerAddress address, @Nullable Path configuration, List<String> notes) {
+  public static final ServerAddress.Tcp DEFAULT_ADDRESS =
       new ServerAddress.Tcp(ServerAddress.DEFAULT_HOST, ServerAddress.DEFAULT_PORT);
 
   private static final String NAME = "raled.conf";
@@ -33,7 +33,7 @@ record DefaultNode(ServerAddress address, @Nullable Path configuration, List<Str
   /** A local connection is accepted or refused at once. */
   private static final int CONNECT_MS = 200;
 
-  static DefaultNode find(Map<String, String> environment) {
+  public static DefaultNode find(Map<String, String> environment) {
     List<String> notes = new ArrayList<>();
     for (File place : searchPath(NAME, environment)) {
       if (!place.exists()) {
@@ -51,7 +51,7 @@ record DefaultNode(ServerAddress address, @Nullable Path configuration, List<Str
   }
 
   /** Returns the default address if a process listens there, and otherwise the node's own. */
-  ServerAddress addressUnlessListening(ServerAddress.Tcp defaultAddress) {
+  public ServerAddress addressUnlessListening(ServerAddress.Tcp defaultAddress) {
     // Avoids equals: its first call on a record takes 30 ms.
     if (address instanceof ServerAddress.Tcp tcp
         && tcp.port() == defaultAddress.port()
@@ -70,7 +70,7 @@ record DefaultNode(ServerAddress address, @Nullable Path configuration, List<Str
   }
 
   /** Adds to a failure to reach this node where it was looked for, and whether it exists yet. */
-  Failure explain(Failure failure, Map<String, String> environment) {
+  public Failure explain(Failure failure, Map<String, String> environment) {
     Failure noted = failure.with(notes);
     return isTemplate(environment)
         ? Failure.of(
@@ -107,7 +107,7 @@ record DefaultNode(ServerAddress address, @Nullable Path configuration, List<Str
   }
 
   /** Returns the first readable node configuration; null if there is none. */
-  static @Nullable File file(Map<String, String> environment) {
+  public static @Nullable File file(Map<String, String> environment) {
     for (File file : searchPath(NAME, environment)) {
       if (file.canRead()) {
         return file;
@@ -118,7 +118,7 @@ record DefaultNode(ServerAddress address, @Nullable Path configuration, List<Str
 
   /** Returns the search path for a configuration file, with the user's own directory first. */
   // File rather than Path: usually none exists, and creating the first Path takes milliseconds.
-  static List<File> searchPath(String name, Map<String, String> environment) {
+  public static List<File> searchPath(String name, Map<String, String> environment) {
     File shared = new File("/etc/rale", name);
     String home = environment.getOrDefault("HOME", "");
     return home.isEmpty()

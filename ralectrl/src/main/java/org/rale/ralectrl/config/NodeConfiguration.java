@@ -1,13 +1,15 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.io.File;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 
 /**
  * What a program on a node's machine needs from raled.conf.
@@ -17,6 +19,7 @@ import org.rale.ralectrl.output.Failure;
  */
 public record NodeConfiguration(
     Path file, ServerAddress.Unix socket, boolean tls, String caFile, String caKeyFile) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * Reads a node's configuration.
@@ -34,15 +37,15 @@ public record NodeConfiguration(
           "Run ralectrl INIT or ralectrl JOIN first, or name the file with --raled-config.");
     }
     ConfigFile file = ConfigFile.read(found.toPath(), environment);
-    String enabled = text(file, ClientSettings.ENABLE_TLS);
-    boolean tls = !enabled.isEmpty() && ValueParser.isTrue(ClientSettings.ENABLE_TLS, enabled);
+    String enabled = text(file, ClientDefaults.ENABLE_TLS);
+    boolean tls = !enabled.isEmpty() && ValueParser.isTrue(ClientDefaults.ENABLE_TLS, enabled);
     ServerAddress.Unix socket = NodeAddresses.of(file.file(), environment).socket();
-    new NodeIdentity(file).requireAt(socket, ConnectionSecurity.OPEN, CommandContext.LONG_TIMEOUT);
+    new NodeIdentity(file).requireAt(socket, ConnectionSecurity.OPEN, TIMEOUT);
     return new NodeConfiguration(
         file.file(),
         socket,
         tls,
-        tls ? text(file, ClientSettings.CA_FILE) : "",
+        tls ? text(file, ClientDefaults.CA_FILE) : "",
         tls ? text(file, "tls_ca_key_file") : "");
   }
 

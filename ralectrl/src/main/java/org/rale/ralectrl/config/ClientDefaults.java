@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.io.File;
 import java.nio.file.Path;
@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.settings.ConfigText.Line;
 
 /**
@@ -15,13 +16,13 @@ import org.rale.settings.ConfigText.Line;
  *
  * @param file null if there is none
  */
-record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment) {
-  static final String SERVER = "server";
-  static final String API_KEY = "api_key";
-  static final String ENABLE_TLS = "enable_tls";
-  static final String CA_FILE = "tls_ca_file";
-  static final String CERT_FILE = "tls_cert_file";
-  static final String KEY_FILE = "tls_key_file";
+public record ClientDefaults(@Nullable ConfigFile file, Map<String, String> environment) {
+  public static final String SERVER = "server";
+  public static final String API_KEY = "api_key";
+  public static final String ENABLE_TLS = "enable_tls";
+  public static final String CA_FILE = "tls_ca_file";
+  public static final String CERT_FILE = "tls_cert_file";
+  public static final String KEY_FILE = "tls_key_file";
 
   private static final List<String> KEYS =
       List.of(SERVER, API_KEY, ENABLE_TLS, CA_FILE, CERT_FILE, KEY_FILE);
@@ -31,15 +32,15 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
    *
    * @throws Failure if the file is invalid, or contains a password that other users can read
    */
-  static ClientSettings find(Map<String, String> environment) throws Failure {
+  public static ClientDefaults find(Map<String, String> environment) throws Failure {
     for (File place : DefaultNode.searchPath("ralectrl.conf", environment)) {
       if (place.exists()) {
         ConfigFile file = ConfigFile.read(place.toPath(), environment);
         check(file);
-        return new ClientSettings(file, environment);
+        return new ClientDefaults(file, environment);
       }
     }
-    return new ClientSettings(null, environment);
+    return new ClientDefaults(null, environment);
   }
 
   private static void check(ConfigFile file) throws Failure {
@@ -57,7 +58,7 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
   }
 
   /** Returns the setting; null if it is missing or blank. */
-  @Nullable String text(String key) throws Failure {
+  public @Nullable String text(String key) throws Failure {
     String text = variable(key, environment);
     if (text.isBlank() && file != null) {
       text = file.setting(List.of(key));
@@ -66,7 +67,7 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
   }
 
   /** Returns the variable that overrides a setting; empty if there is none. */
-  static String variable(String key, Map<String, String> environment) {
+  public static String variable(String key, Map<String, String> environment) {
     return environment.getOrDefault("RALE_" + key.toUpperCase(Locale.ROOT), "");
   }
 
@@ -74,14 +75,14 @@ record ClientSettings(@Nullable ConfigFile file, Map<String, String> environment
    * Returns the path in a setting; null if the setting is missing. A path in the file is relative
    * to the file's directory.
    */
-  @Nullable Path path(String key) throws Failure {
+  public @Nullable Path path(String key) throws Failure {
     String text = text(key);
     return text == null ? null : resolved(key, text);
   }
 
   /** Returns the path that a setting names. */
-  Path resolved(String key, String text) throws Failure {
-    Path path = ServerSelection.path(key, text);
+  public Path resolved(String key, String text) throws Failure {
+    Path path = ValueParser.path(key, text);
     return file == null || !variable(key, environment).isBlank()
         ? path
         : file.file().resolveSibling(path);

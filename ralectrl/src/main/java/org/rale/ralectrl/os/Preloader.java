@@ -1,4 +1,4 @@
-package org.rale.ralectrl;
+package org.rale.ralectrl.os;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -42,7 +42,7 @@ public enum Preloader implements Runnable {
   };
 
   /** Returns at once. */
-  static void begin(String[] arguments) {
+  public static void begin(String[] arguments) {
     if (!List.of(arguments).contains("--server") && System.getenv("RALE_SERVER") == null) {
       UNIX_SOCKETS.start();
     }

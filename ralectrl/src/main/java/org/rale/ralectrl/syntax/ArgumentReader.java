@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.syntax;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,21 +32,28 @@ public final class ArgumentReader {
    * Reads the global options before the command. The command and everything after it become
    * positional arguments.
    */
-  public static ParsedArguments global(List<String> words) throws Failure {
-    ParsedArguments simple = simpleGlobal(words);
-    return simple == null ? Picocli.global(words) : simple;
+  public static ParsedArguments global(ProgramSyntax program, List<String> words) throws Failure {
+    ParsedArguments simple = simpleGlobal(program, words);
+    ParsedArguments parsed = simple == null ? Picocli.global(program, words) : simple;
+    String command = parsed.positions().isEmpty() ? "" : parsed.positions().get(0);
+    if (command.startsWith("-")) {
+      throw Failure.usage(
+          "unknown option " + command,
+          Option.suggestion(command, program.options()) + program.helpHint(""));
+    }
+    return parsed;
   }
 
   /** Reads the words after the command: its own options, global options and values. */
-  public static ParsedArguments command(Command command, List<String> words) throws Failure {
-    Syntax syntax = command.syntax();
-    ParsedArguments simple = simpleCommand(syntax, words);
-    return simple == null ? Picocli.command(syntax, words) : simple;
+  public static ParsedArguments command(ProgramSyntax program, Syntax syntax, List<String> words)
+      throws Failure {
+    ParsedArguments simple = simpleCommand(program, syntax, words);
+    return simple == null ? Picocli.command(program, syntax, words) : simple;
   }
 
   /** Returns null if picocli must read these words. */
-  static @Nullable ParsedArguments simpleGlobal(List<String> words) {
-    ArgumentReader reader = new ArgumentReader(GlobalOptions.ALL, words);
+  static @Nullable ParsedArguments simpleGlobal(ProgramSyntax program, List<String> words) {
+    ArgumentReader reader = new ArgumentReader(program.options(), words);
     while (reader.isAtOption()) {
       if (!reader.takeOption()) {
         return null;
@@ -56,11 +63,12 @@ public final class ArgumentReader {
   }
 
   /** Returns null if picocli must read these words. */
-  static @Nullable ParsedArguments simpleCommand(Syntax syntax, List<String> words) {
+  static @Nullable ParsedArguments simpleCommand(
+      ProgramSyntax program, Syntax syntax, List<String> words) {
     // The command's own options come first: they win if a global one has the same name, such as -p
     // of ADD.
     List<Option> options = new ArrayList<>(syntax.options());
-    options.addAll(GlobalOptions.ALL);
+    options.addAll(program.options());
     ArgumentReader reader = new ArgumentReader(options, words);
     List<String> positions = new ArrayList<>();
     while (reader.next < words.size()) {

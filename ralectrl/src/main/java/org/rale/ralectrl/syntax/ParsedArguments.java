@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.syntax;
 
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,7 @@ public record ParsedArguments(
   public static final ParsedArguments NONE = new ParsedArguments(List.of(), Map.of(), List.of());
 
   /** Returns the option's value; null if it was not given. */
-  @Nullable String text(Option option) {
+  public @Nullable String text(Option option) {
     return options.get(option.name());
   }
 
@@ -26,12 +26,12 @@ public record ParsedArguments(
    *
    * @param defaultValue the value if the option was not given
    */
-  String text(Option option, String defaultValue) {
+  public String text(Option option, String defaultValue) {
     return options.getOrDefault(option.name(), defaultValue);
   }
 
   /** Returns whether the option was given. */
-  boolean has(Option option) {
+  public boolean has(Option option) {
     return options.containsKey(option.name());
   }
 }

@@ -1,4 +1,4 @@
-package org.rale.ralectrl.commands;
+package org.rale.ralectrl.config;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,9 +21,9 @@ import org.rale.settings.Problem;
  *
  * @param environment its RALE_KEY variables override the file, as in raled
  */
-record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) {
+public record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) {
 
-  static ConfigFile read(Path file, Map<String, String> environment) throws Failure {
+  public static ConfigFile read(Path file, Map<String, String> environment) throws Failure {
     List<Problem> problems = new ArrayList<>();
     String text = EditorText.read(file, problems).orElse("");
     List<Line> lines = ConfigText.parse(file.toString(), text, problems);
@@ -38,9 +38,9 @@ record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) 
    *
    * @param names the setting's name and aliases
    */
-  @Nullable String setting(List<String> names) throws Failure {
+  public @Nullable String setting(List<String> names) throws Failure {
     for (String name : names) {
-      String value = ClientSettings.variable(name, environment);
+      String value = ClientDefaults.variable(name, environment);
       if (!value.isEmpty()) {
         return value;
       }
@@ -61,7 +61,7 @@ record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) 
     try {
       return Expansion.expand(line.value(), environment);
     } catch (BadValueException e) {
-      boolean secret = line.key().equalsIgnoreCase(ClientSettings.API_KEY);
+      boolean secret = line.key().equalsIgnoreCase(ClientDefaults.API_KEY);
       String reason = secret ? "Write $${ for a literal ${." : e.reason();
       throw Failure.of(
           ExitCode.USAGE,
@@ -72,7 +72,8 @@ record ConfigFile(Path file, Map<String, String> environment, List<Line> lines) 
     }
   }
 
-  private static Failure invalid(Problem problem) {
+  /** Returns the usage error for a problem in a file. */
+  public static Failure invalid(Problem problem) {
     String detail = problem.detail();
     return Failure.of(
         ExitCode.USAGE,

@@ -1,0 +1,103 @@
+package org.rale.pg.config;
+
+import static org.rale.pg.config.SettingKinds.COMMAND;
+import static org.rale.pg.config.SettingKinds.DEVICE;
+import static org.rale.pg.config.SettingKinds.ENDPOINTS;
+import static org.rale.pg.config.SettingKinds.HOST_NAME;
+import static org.rale.pg.config.SettingKinds.LISTEN_LIST;
+import static org.rale.pg.config.SettingKinds.MODE;
+import static org.rale.pg.config.SettingKinds.NAME;
+import static org.rale.pg.config.SettingKinds.NODE_NAME;
+import static org.rale.pg.config.SettingKinds.PATH;
+
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.rale.pg.rules.Policy;
+import org.rale.settings.Kind;
+import org.rale.settings.Kinds;
+import org.rale.settings.Unit;
+
+/** A setting of rale-pg.conf, and the table of all of them. docs/POSTGRESQL.md explains each. */
+public record Setting<T>(String name, Kind<T> kind) {
+  private static final Map<String, String> DEFAULTS = new LinkedHashMap<>();
+
+  public static final Setting<String> CLUSTER = define("cluster", NAME, "main");
+  public static final Setting<String> NODE = define("node", NODE_NAME, "");
+  public static final Setting<String> HOST = define("host", HOST_NAME, "127.0.0.1");
+  public static final Setting<Integer> PORT = define("port", Kinds.number(1, 65535, ""), "5432");
+  static final Setting<String> LISTEN_ADDRESSES = define("listen_addresses", LISTEN_LIST, "*");
+  static final Setting<Integer> HTTP_PORT = define("http_port", Kinds.number(0, 65535, ""), "");
+  static final Setting<Path> DATA_DIRECTORY = define("data_directory", PATH, "");
+  static final Setting<Path> BIN_DIRECTORY =
+      define("bin_directory", PATH, "/usr/lib/postgresql/15/bin");
+  static final Setting<Path> SOCKET_DIRECTORY =
+      define("socket_directory", PATH, "/var/run/postgresql");
+  static final Setting<Path> STATE_DIRECTORY = define("state_directory", PATH, "");
+
+  static final Setting<List<String>> RALE = define("rale", ENDPOINTS, "unix:/tmp/rale_7400.sock");
+  static final Tls RALE_FILES = tls("rale");
+  static final Setting<Path> RALE_LOGIN_FILE = define("rale_login_file", PATH, "");
+  static final Setting<Path> RALE_MEMBERS_FILE = define("rale_members_file", PATH, "");
+
+  static final Setting<Integer> TTL = define("ttl", Kinds.number(5, 300, "seconds"), "10");
+  static final Setting<Long> FENCE_MARGIN =
+      define("fence_margin", Kinds.amount(500, 100_000, Unit.MILLISECONDS), "1500");
+  static final Setting<Long> HEALTH_TIMEOUT =
+      define("health_timeout", Kinds.amount(2000, 300_000, Unit.SECONDS), "");
+  static final Setting<Long> PRIMARY_START_TIMEOUT =
+      define("primary_start_timeout", Kinds.amount(5000, 3_600_000, Unit.SECONDS), "30");
+  static final Setting<Policy.Mode> SYNCHRONOUS_MODE = define("synchronous_mode", MODE, "off");
+  static final Setting<String> FAILOVER = define("failover", Kinds.word("lease", "fast"), "lease");
+  static final Setting<Boolean> MAY_LEAD = define("may_lead", Kinds.BOOL, "on");
+  static final Setting<Long> MAXIMUM_LAG =
+      define("maximum_lag", Kinds.size(0, 99_999_999_999L), "1MB");
+  static final Setting<DurabilityExceptions> DURABILITY_EXCEPTIONS =
+      define("durability_exceptions", DurabilityExceptions.KIND, "");
+  static final Setting<Long> SLOT_SIZE =
+      define("slot_size", Kinds.amount(0, 1000L << 40, Unit.MEGABYTES), "1GB");
+  static final Setting<Long> SLOT_TIMEOUT =
+      define("slot_timeout", Kinds.amount(1000, 365 * 86_400_000L, Unit.SECONDS), "30min");
+  static final Setting<Optional<Path>> WATCHDOG = define("watchdog", DEVICE, "off");
+
+  static final Setting<String> SUPERUSER = define("superuser", NAME, "postgres");
+  static final Setting<String> REPLICATION_USER = define("replication_user", NAME, "replicator");
+  static final Setting<Path> PASSFILE = define("passfile", PATH, "");
+  static final Tls REPLICATION_FILES = tls("replication");
+  static final Tls SSL_FILES = tls("ssl");
+  static final Setting<Path> HBA_FILE = define("hba_file", PATH, "");
+
+  static final Setting<String> ON_PROMOTE = define("on_promote", COMMAND, "");
+  static final Setting<String> ON_DEMOTE = define("on_demote", COMMAND, "");
+  static final Setting<String> CLONE_COMMAND = define("clone_command", COMMAND, "");
+
+  /** The three settings that name the files of one use of TLS. */
+  record Tls(Setting<Path> ca, Setting<Path> certificate, Setting<Path> key) {
+    List<Setting<Path>> all() {
+      return List.of(ca, certificate, key);
+    }
+  }
+
+  private static Tls tls(String prefix) {
+    return new Tls(
+        define(prefix + "_ca_file", PATH, ""),
+        define(prefix + "_cert_file", PATH, ""),
+        define(prefix + "_key_file", PATH, ""));
+  }
+
+  private static <T> Setting<T> define(String name, Kind<T> kind, String defaultText) {
+    DEFAULTS.put(name, defaultText);
+    return new Setting<>(name, kind);
+  }
+
+  /**
+   * Returns the default of every setting by its name, as it would be written in the file. It is
+   * empty if there is none, or if it depends on other settings.
+   */
+  static Map<String, String> defaults() {
+    return Collections.unmodifiableMap(DEFAULTS);
+  }
+}

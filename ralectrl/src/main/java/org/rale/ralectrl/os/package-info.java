@@ -1,0 +1,5 @@
+/** Child processes, signals and start-up, for both ralectrl and rale-pg. */
+@NullMarked
+package org.rale.ralectrl.os;
+
+import org.jspecify.annotations.NullMarked;
