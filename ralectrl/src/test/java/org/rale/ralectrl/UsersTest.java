@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** USER and ROLE: what they send, and what they print. */
 class UsersTest {
@@ -130,9 +131,11 @@ class UsersTest {
     }
   }
 
-  @Test
-  void aChangeWithoutAReplyIsNotSentAgain() throws IOException {
-    try (FakeServer server = FakeServer.tcp(FakeServer.closingAfter(1))) {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aChangeWithoutAValidReplyIsNotSentAgain(boolean garbled) throws IOException {
+    try (FakeServer server =
+        FakeServer.tcp(garbled ? FakeServer.replying("{") : FakeServer.closingAfter(1))) {
       String twice = server.address() + "," + server.address();
       Program.Run run = new Program().run("ROLE", "add", "r", "--server", twice);
       assertThat(run.exit()).isEqualTo(6);

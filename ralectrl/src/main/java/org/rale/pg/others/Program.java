@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Disk;
 
 /** The programs that start or promote PostgreSQL, and how each names its data directory. */
@@ -44,9 +45,12 @@ public enum Program {
               arguments.contains("run") || arguments.contains("--run") ? PG_AUTOCTL : null;
           case "pacemakerd", "pacemaker-execd" -> PACEMAKER;
           case "supervisord" -> SUPERVISORD;
-          case "rale-pg" -> arguments.contains("run") ? RALE_PG : null;
+          case "rale-pg" -> arguments.stream().anyMatch("run"::equalsIgnoreCase) ? RALE_PG : null;
           case "java" ->
-              arguments.contains("org.rale.pg.Main") && arguments.contains("run") ? RALE_PG : null;
+              arguments.contains("org.rale.pg.Main")
+                      && arguments.stream().anyMatch("run"::equalsIgnoreCase)
+                  ? RALE_PG
+                  : null;
           case "pg_ctl" ->
               arguments.contains("start") || arguments.contains("restart") ? POSTGRES : null;
           case "postgres", "postmaster" -> arguments.contains("-C") ? null : POSTGRES;
@@ -78,11 +82,16 @@ public enum Program {
   }
 
   static Path agentSettings(Invocation command) {
-    return command.path(
-        command
-            .option("--config")
-            .or(() -> command.variable("RALE_PG_CONFIG"))
-            .orElse("/etc/rale/rale-pg.conf"));
+    String file = command.variable("RALE_PG_CONFIG").orElse(Settings.DEFAULT_FILE);
+    List<String> words = command.arguments();
+    // Java's own options, such as -cp, precede the main class.
+    for (int index = words.indexOf("org.rale.pg.Main") + 1; index < words.size(); index++) {
+      String value = words.get(index).replaceFirst("^(--config|-c)=?", "");
+      if (!value.equals(words.get(index))) {
+        file = value.isEmpty() && index + 1 < words.size() ? words.get(++index) : value;
+      }
+    }
+    return command.path(file);
   }
 
   private static Stream<Path> dataIn(Path file, Invocation command) {

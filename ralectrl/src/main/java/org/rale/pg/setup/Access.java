@@ -17,6 +17,7 @@ import org.rale.owner.Root;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.store.ClusterStore;
 import org.rale.postgres.Text;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.Secret;
 
@@ -185,7 +186,7 @@ record Access(
 
   private static String readSupplied(Path file) throws Failure {
     try (InputStream in = Root.read(file)) {
-      return new String(in.readNBytes(Account.MAX_BYTES), StandardCharsets.ISO_8859_1);
+      return new String(in.readNBytes(Subprocess.MAX_BYTES), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
       throw Failure.failed("could not read " + e.getMessage(), "Check its name and permissions.");
     }

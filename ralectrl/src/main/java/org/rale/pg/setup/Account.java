@@ -2,20 +2,19 @@ package org.rale.pg.setup;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.rale.owner.Owner;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
+import org.rale.ralectrl.os.Subprocess;
+import org.rale.ralectrl.os.Subprocess.Result;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -28,26 +27,13 @@ record Account(String name, String group, String home) {
   static final Account SELF = new Account(Host.user(), "", System.getProperty("user.home", "/"));
 
   /** As long as the unit allows for a shutdown checkpoint, which is the longest step. */
-  private static final String LIMIT_SECONDS = "3600";
+  private static final Duration LIMIT = Duration.ofHours(1);
 
   /** Comes first, because the caller's PATH may lack usermod, or have another "install". */
   private static final String SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 
-  static final int MAX_BYTES = 16 << 20;
-
   private static final Set<String> INHERITED =
       Set.of("LD_LIBRARY_PATH", "RALE_PG_JAVA_OPTS", "RALE_CERTIFICATE_DAYS", "TZ");
-
-  /**
-   * How a program ended.
-   *
-   * @param out its standard output, a character for each byte, since files may have any encoding
-   */
-  record Result(int code, String out, String error) {
-    boolean succeeded() {
-      return code == 0;
-    }
-  }
 
   static boolean isRoot() {
     return SELF.name.equals("root");
@@ -94,34 +80,16 @@ record Account(String name, String group, String home) {
     return pipe("", command);
   }
 
-  /** Runs a program with this standard input, a byte for each character. */
+  /**
+   * Runs a program whose input and output have a byte for each character, since files may have any
+   * encoding.
+   */
   Result pipe(String input, String... command) throws Failure {
-    List<String> words = new ArrayList<>(List.of("timeout", LIMIT_SECONDS));
-    words.addAll(List.of(command));
     try {
-      Process process = process(words).start();
-      CompletableFuture<byte[]> error =
-          CompletableFuture.supplyAsync(() -> drain(process.getErrorStream()));
-      try (OutputStream stdin = process.getOutputStream()) {
-        stdin.write(input.getBytes(StandardCharsets.ISO_8859_1));
-      } catch (IOException ignored) {
-        // The program has ended early, and its exit code and message say why.
-      }
-      String out = new String(drain(process.getInputStream()), StandardCharsets.ISO_8859_1);
-      String said =
-          new String(error.join(), StandardCharsets.UTF_8).strip().replaceAll("\\s+", " ");
-      return new Result(process.onExit().join().exitValue(), out, said);
+      return Subprocess.run(process(List.of(command)), input, StandardCharsets.ISO_8859_1, LIMIT);
     } catch (IOException e) {
       throw Failure.failed(
           "could not run " + command[0] + ": " + e.getMessage(), "Install util-linux.");
-    }
-  }
-
-  private static byte[] drain(InputStream stream) {
-    try (stream) {
-      return stream.readNBytes(MAX_BYTES);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 

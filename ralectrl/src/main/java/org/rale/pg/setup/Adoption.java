@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.server.host.Disk;
 import org.rale.postgres.Text;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /** Checks an existing database, and prepares it for the agent. It stays where it is. */
@@ -59,7 +60,7 @@ record Adoption(Database database) {
           "Move the data into a subdirectory, or change the owner of " + parent + ".");
     }
     if (database.isRunning()) {
-      Account.Result session = database.query("postgres", "show is_superuser");
+      Subprocess.Result session = database.query("postgres", "show is_superuser");
       if (!session.out().strip().equals("on")) {
         throw refusal(
             "the agent needs a superuser's session as %s without a password (%s)"

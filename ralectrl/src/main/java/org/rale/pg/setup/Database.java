@@ -12,6 +12,7 @@ import org.rale.pg.others.DebianCluster;
 import org.rale.pg.others.Managers;
 import org.rale.pg.server.host.Disk;
 import org.rale.postgres.Text;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -108,10 +109,10 @@ record Database(
   }
 
   /** Runs SQL in the running server, as the agent would: over its socket, without a password. */
-  Account.Result query(String database, String sql) throws Failure {
+  Subprocess.Result query(String database, String sql) throws Failure {
     List<String> lines = postgres.read(data.resolve("postmaster.pid")).lines().toList();
     if (lines.size() < 5 || lines.get(4).isEmpty()) {
-      return new Account.Result(1, "", "it has no Unix-domain socket");
+      return new Subprocess.Result(1, "", List.of("it has no Unix-domain socket"));
     }
     String socket = lines.get(4).replace("\\", "\\\\").replace("'", "\\'");
     return programs.psql(

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.server.host.Disk;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -105,7 +106,7 @@ record Installation(Path bin, int version) {
   }
 
   /** Runs SQL, which is not visible among the arguments of a process. */
-  Account.Result psql(Account postgres, String conninfo, String sql) throws Failure {
+  Subprocess.Result psql(Account postgres, String conninfo, String sql) throws Failure {
     String options =
         " connect_timeout=5 options='-c synchronous_commit=local -c search_path=pg_catalog'";
     return postgres.pipe(

@@ -10,6 +10,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /** The agent's process: the unit rale-pg, or without systemd a process in the background. */
@@ -124,7 +125,7 @@ final class Service {
     if ((started != null && started.isAlive()) || isRunning() || (unit && unitRuns())) {
       return;
     }
-    Account.Result log =
+    Subprocess.Result log =
         unit
             ? Account.SELF.run(
                 "journalctl", "-q", "-o", "cat", "-n", LOG_LINES, "_SYSTEMD_UNIT=" + UNIT)

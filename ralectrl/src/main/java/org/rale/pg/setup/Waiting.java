@@ -14,6 +14,7 @@ import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /** The steps that wait for the cluster. Each gives up when nothing has progressed for a while. */
@@ -73,7 +74,7 @@ record Waiting(
                   address.host(),
                   address.port(),
                   draft.settings().replicationLogin("dbname=postgres"));
-      Account.Result answer = programs.psql(postgres, login, "show server_version_num");
+      Subprocess.Result answer = programs.psql(postgres, login, "show server_version_num");
       if (answer.succeeded()) {
         return (int) (Text.number(answer.out().strip()) / 10_000);
       }
@@ -184,7 +185,7 @@ record Waiting(
             .formatted(settings.socketDirectory(), port, settings.superuser());
     Deadline deadline = Deadline.in(SHORT_PATIENCE);
     String sql = "select rolpassword is null from pg_authid where rolname = '" + user + "'";
-    Account.Result lacksIt = programs.psql(postgres, local, sql);
+    Subprocess.Result lacksIt = programs.psql(postgres, local, sql);
     // The agent creates the role just after the promotion.
     while (lacksIt.out().isBlank()) {
       if (deadline.isOver()) {
@@ -207,7 +208,7 @@ record Waiting(
         PasswordUtil.encodeScramSha256(
             new String(password.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
                 .toCharArray());
-    Account.Result result =
+    Subprocess.Result result =
         programs.psql(postgres, local, "alter role \"%s\" password '%s'".formatted(user, verifier));
     if (!result.succeeded()) {
       throw Failure.failed(

@@ -22,6 +22,8 @@ import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.RenewableTls;
 import org.rale.ralectrl.tls.TlsContext;
+import org.rale.ralectrl.tls.TlsException;
+import org.rale.ralectrl.tls.TlsException.Fault;
 import org.rale.request.AccessRequest;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -137,40 +139,40 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     }
   }
 
-  /** The hints of raled name the options of ralectrl. */
+  /** Replaces raled's hint to anonymous clients, which names the options of ralectrl. */
   private String forbidden(Response.Failed failed) {
-    String refusal = "raled refuses: " + failed.message();
     if (!loginRefusal.isEmpty()) {
       return "raled refuses the login: " + loginRefusal + "; correct rale_login_file";
     }
-    if (tls == null && failed.text().contains("TLS")) {
-      return refusal + "; set rale_ca_file";
+    if (login != null || (tls != null && tls.hasClientCertificate())) {
+      return "raled refuses: " + failed.text();
     }
-    if (String.valueOf(failed.hint()).startsWith("log in first")) {
-      return refusal + ". Set rale_login_file, or rale_cert_file";
-    }
-    return "raled refuses: " + failed.text();
+    return "raled refuses: "
+        + failed.message()
+        + ". Set rale_login_file or rale_cert_file if it requires a login"
+        + (tls == null ? ", and set rale_ca_file if it requires TLS" : "");
   }
 
   private Unusable unusable(IOException e, boolean uncertain) {
     String reason = ServerConnection.reason(e);
+    Fault fault = e instanceof TlsException failure ? failure.fault() : Fault.OTHER;
     String advice = "";
     if (e.getCause() instanceof MalformedException) {
       reason = "it does not answer as raled's dstore_port or socket does";
       advice = "correct the setting rale";
-    } else if (reason.contains("does not use TLS") || reason.contains("has TLS disabled")) {
+    } else if (fault == Fault.SERVER_WITHOUT_TLS) {
       reason = "it does not speak TLS";
       advice = "set enable_tls to true there, or leave out rale_ca_file";
-    } else if (reason.contains("client certificate")) {
+    } else if (fault == Fault.CLIENT_CERTIFICATE) {
       advice = "check rale_cert_file";
-    } else if (reason.contains("certificate")) {
+    } else if (fault == Fault.SERVER_CERTIFICATE) {
       reason = "its certificate is refused: " + reason;
-      advice = "check rale and rale_ca_file";
+      advice = "check the settings rale and rale_ca_file";
     } else if (address instanceof ServerAddress.Unix unix && isClosedToUs(unix.path())) {
       reason = "the socket does not admit the user " + System.getProperty("user.name");
       advice =
           "run this as root, join the socket's group, or name that raled's address and dstore_port"
-              + " in rale";
+              + " in the setting rale";
     }
     close();
     return advice.isEmpty()

@@ -45,7 +45,11 @@ public final class EndpointCheck {
         problem = each.name() + ": raled refuses: " + failed.text();
       }
     } catch (Endpoint.Unusable e) {
-      problem = e.getMessage() + (e.misconfigured ? "" : "; check that raled, or correct rale");
+      problem =
+          e.getMessage()
+              + (e.misconfigured
+                  ? ""
+                  : "; check that raled is running there, or correct the address");
     }
     return problem;
   }

@@ -4,7 +4,9 @@ import java.io.Closeable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.StoreSettings;
+import org.rale.ralectrl.client.ServerRing;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.RenewableTls;
@@ -17,9 +19,8 @@ import org.rale.request.Response;
  * Sends requests to one endpoint until that fails, and then to the next. Only one thread may send.
  */
 public final class StoreChannel implements ClusterStore.Channel, Closeable {
-  private final List<Endpoint> endpoints = new ArrayList<>();
+  private final ServerRing<Endpoint> endpoints;
   private final Consumer<String> warnings;
-  private volatile int current;
   private volatile boolean firstWorks;
 
   /**
@@ -28,9 +29,11 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
   public StoreChannel(StoreSettings settings, Consumer<String> warnings) {
     TlsFiles files = settings.tls();
     RenewableTls tls = files == null ? null : new RenewableTls(files);
+    List<Endpoint> all = new ArrayList<>();
     for (String name : settings.endpoints()) {
-      endpoints.add(new Endpoint(name, tls, settings.login()));
+      all.add(new Endpoint(name, tls, settings.login()));
     }
+    this.endpoints = new ServerRing<>(all);
     this.warnings = warnings;
   }
 
@@ -38,47 +41,55 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
   public Response ask(Request request) throws Failure {
     if (firstWorks) {
       firstWorks = false;
-      if (current != 0) {
+      if (!endpoints.isAtFirst()) {
         inUse().close();
-        current = 0;
+        endpoints.rewind();
       }
     }
     List<String> silent = new ArrayList<>();
     List<String> misconfigured = new ArrayList<>();
-    for (int left = endpoints.size(); left > 0; left--) {
-      Endpoint endpoint = inUse();
-      Response response;
-      try {
-        response = endpoint.ask(request, Endpoint.TIMEOUT);
-      } catch (Endpoint.Unusable e) {
-        endpoint.close();
-        current = (current + 1) % endpoints.size();
-        if (e.uncertain && !request.isRead()) {
-          throw failure(
-              ErrorCode.UNKNOWN_OUTCOME,
-              "the change was not acknowledged (" + e.getMessage() + ")");
-        }
-        (e.misconfigured ? misconfigured : silent).add(e.getMessage());
-        continue;
-      }
-      for (String problem : misconfigured) {
-        warnings.accept(problem + "; meanwhile " + endpoint.name() + " is used");
-      }
-      if (response instanceof Response.Failed failed) {
-        throw failure(failed.code(), "raled refuses: " + failed.text());
-      }
-      return response;
+    Response response =
+        endpoints.tryEach(
+            (endpoint, remaining) -> attempt(endpoint, request, silent, misconfigured));
+    if (response == null) {
+      // The first endpoint is the nearest, so it is preferred when the cluster comes back.
+      endpoints.rewind();
+      throw failure(
+          ErrorCode.NO_LEADER,
+          misconfigured.isEmpty()
+              ? "no raled answers with a quorum; check that raled is running, and that the setting"
+                  + " rale is correct ("
+                  + String.join("; ", silent)
+                  + ")"
+              : misconfigured.get(0));
     }
-    // The first endpoint is the nearest, so it is preferred when the cluster comes back.
-    current = 0;
-    throw failure(
-        ErrorCode.NO_LEADER,
-        misconfigured.isEmpty()
-            ? "no raled answers with a majority behind it; check that raled runs, and the setting"
-                + " rale ("
-                + String.join("; ", silent)
-                + ")"
-            : misconfigured.get(0));
+    for (String problem : misconfigured) {
+      warnings.accept(problem + "; using " + inUse().name() + " instead");
+    }
+    if (response instanceof Response.Failed failed) {
+      throw failure(failed.code(), "raled refuses: " + failed.text());
+    }
+    return response;
+  }
+
+  /**
+   * Returns null to try the next endpoint. A change that may have been made is never sent again.
+   */
+  private @Nullable Response attempt(
+      Endpoint endpoint, Request request, List<String> silent, List<String> misconfigured)
+      throws Failure {
+    try {
+      return endpoint.ask(request, Endpoint.TIMEOUT);
+    } catch (Endpoint.Unusable e) {
+      endpoint.close();
+      if (e.uncertain && !request.isRead()) {
+        endpoints.advance();
+        throw failure(
+            ErrorCode.UNKNOWN_OUTCOME, "the change was not acknowledged (" + e.getMessage() + ")");
+      }
+      (e.misconfigured ? misconfigured : silent).add(e.getMessage());
+      return null;
+    }
   }
 
   /**
@@ -86,7 +97,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
    * be on the primary's machine, and would delay a failover. Any thread may call this.
    */
   public void tryFirst(String cluster) {
-    if (current != 0 && EndpointCheck.problem(endpoints.get(0), cluster).isEmpty()) {
+    if (!endpoints.isAtFirst() && EndpointCheck.problem(endpoints().get(0), cluster).isEmpty()) {
       firstWorks = true;
     }
   }
@@ -101,16 +112,16 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
   }
 
   Endpoint inUse() {
-    return endpoints.get(current);
+    return endpoints.current();
   }
 
   List<Endpoint> endpoints() {
-    return endpoints;
+    return endpoints.all();
   }
 
   @Override
   public void close() {
-    for (Endpoint endpoint : endpoints) {
+    for (Endpoint endpoint : endpoints()) {
       endpoint.close();
     }
   }

@@ -33,30 +33,31 @@ public record AccessClient(
   public Reply ask(AccessRequest request) throws Failure {
     Deadline deadline = Deadline.in(timeout);
     AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
-    for (int index = 0; index < servers.size() && !deadline.isOver(); index++) {
-      Deadline part = deadline.part(servers.size() - index);
-      Reply reply = attempt(servers.get(index), request, part, log);
-      if (reply != null) {
-        return reply;
-      }
+    Reply reply =
+        new ServerRing<>(servers)
+            .tryEach(
+                (server, remaining) ->
+                    deadline.isOver()
+                        ? null
+                        : attempt(server, request, deadline.part(remaining), log));
+    if (reply == null) {
+      throw log.failure();
     }
-    throw log.failure();
+    return reply;
   }
 
   /** Returns null if another server may give a better reply. */
   private @Nullable Reply attempt(
       ServerAddress server, AccessRequest request, Deadline deadline, AttemptLog log)
       throws Failure {
+    boolean sent = false;
     try (ServerConnection connection = ServerConnection.open(server, access, deadline)) {
       ServerConnection.Exchange exchange =
           connection.exchange(Protocol.write(request, deadline.leftMs()), 1, deadline);
+      sent = exchange.sent();
       IOException error = exchange.error();
       if (error != null) {
-        log.noReply(server, ClusterClient.reason(error), exchange.timedOut());
-        if (request.changes() && exchange.sent()) {
-          throw log.failure();
-        }
-        return null;
+        throw error;
       }
       byte[] line = exchange.lines().get(0);
       String json = new String(line, StandardCharsets.UTF_8);
@@ -70,8 +71,14 @@ public record AccessClient(
       }
       log.refused(server, refusal);
     } catch (IOException e) {
-      log.unreached(
-          server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
+      if (!sent) {
+        log.unreached(server, e);
+        return null;
+      }
+      log.noReply(server, e);
+      if (request.changes()) {
+        throw log.failure();
+      }
     }
     return null;
   }

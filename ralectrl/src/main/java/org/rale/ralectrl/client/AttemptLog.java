@@ -1,11 +1,13 @@
 package org.rale.ralectrl.client;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.StoreCommand;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.tls.TlsException;
 import org.rale.request.AccessRequest;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -50,22 +52,24 @@ final class AttemptLog {
   }
 
   /** Notes that the server did not receive the request. */
-  void unreached(ServerAddress server, String reason, boolean deadlinePassed) {
+  void unreached(ServerAddress server, IOException error) {
+    String reason = ServerConnection.reason(error);
     notes.add(server + ": " + reason);
-    if (reason.equals(ClusterClient.PERMISSION_DENIED)) {
+    if (reason.equals(ServerConnection.PERMISSION_DENIED)) {
       advice =
           "Run as raled's user or as a member of the socket's group, or specify a server with"
               + " --server.";
-    } else if (reason.contains("certificate") || reason.contains("TLS")) {
+    } else if (error instanceof TlsException) {
       advice = "Check the certificates and TLS settings of both client and server.";
     }
-    timedOut |= deadlinePassed;
+    timedOut |= error instanceof ServerConnection.TimeoutException;
   }
 
   /** Notes that the server may have received the request, but did not reply. */
-  void noReply(ServerAddress server, String reason, boolean deadlinePassed) {
+  void noReply(ServerAddress server, IOException error) {
+    String reason = ServerConnection.reason(error);
     notes.add(server + ": " + reason);
-    timedOut |= deadlinePassed;
+    timedOut |= error instanceof ServerConnection.TimeoutException;
     outcomeUnknown |= changes;
   }
 

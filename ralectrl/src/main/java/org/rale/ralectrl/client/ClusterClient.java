@@ -1,10 +1,10 @@
 package org.rale.ralectrl.client;
 
 import java.io.IOException;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.dstore.Origin;
 import org.rale.ralectrl.output.Failure;
@@ -34,9 +34,6 @@ public final class ClusterClient {
    */
   private static final int MAX_PASSES = 2;
 
-  /** Why a user can't open a control socket. */
-  static final String PERMISSION_DENIED = "permission denied";
-
   private final ConnectionSecurity access;
   private final Duration timeout;
 
@@ -64,43 +61,67 @@ public final class ClusterClient {
 
   /** Like {@link #ask(Request)}, but with its own timeout. */
   public ServerReply ask(Request request, Duration limit) throws Failure {
-    Deadline deadline = Deadline.in(limit);
-    Servers servers = new Servers(addresses);
-    RetryRule rule = RetryRule.of(request);
-    AttemptLog log = new AttemptLog(request, seconds(limit));
-    Request next = request instanceof Request.Change change ? withClientId(change) : request;
-    boolean anotherPass = true;
-    for (int pass = 0; pass < MAX_PASSES && anotherPass; pass++) {
-      anotherPass = false;
-      for (int index = 0; index < servers.size() && !deadline.isOver(); index++) {
-        ServerAddress server = servers.get(index);
-        Deadline part = deadline.part(servers.size() - index);
-        // If a request must not be retried, no other server can help when this one is silent. So it
-        // may use all the remaining time to reply.
-        Attempt attempt = attempt(server, next, part, rule == RetryRule.NEVER ? deadline : part);
-        ServerReply reply = attempt.reply();
-        if (reply != null) {
-          if (!shouldTryNextServer(reply, rule)) {
-            addresses = servers.from(index);
-            return successOf(log, server, reply);
-          }
-          log.refused(server, reply);
-          servers.addRecommendedBy(reply);
-        } else if (attempt.sent()) {
-          log.noReply(server, attempt.reason(), attempt.timedOut());
-          if (rule == RetryRule.NEVER) {
-            throw log.failure();
-          }
-        } else {
-          log.unreached(server, attempt.reason(), attempt.timedOut());
-        }
-        if (attempt.sent() && next instanceof Request.Change change) {
-          next = asRetry(change, attempt.appliedBefore());
-        }
-        anotherPass |= attempt.sent() && (reply == null || isUnknown(reply));
-      }
+    return new Call(request, limit).run();
+  }
+
+  /** One request with all its attempts. */
+  private final class Call implements ServerRing.Attempt<ServerAddress, ServerReply> {
+    private final ServerRing<ServerAddress> servers = new ServerRing<>(addresses);
+    private final Deadline deadline;
+    private final RetryRule rule;
+    private final AttemptLog log;
+    private Request next;
+    private boolean anotherPass = true;
+
+    Call(Request request, Duration limit) {
+      deadline = Deadline.in(limit);
+      rule = RetryRule.of(request);
+      log = new AttemptLog(request, seconds(limit));
+      next = request instanceof Request.Change change ? withClientId(change) : request;
     }
-    throw log.failure();
+
+    ServerReply run() throws Failure {
+      for (int pass = 0; pass < MAX_PASSES && anotherPass; pass++) {
+        anotherPass = false;
+        ServerReply reply = servers.tryEach(this);
+        if (reply != null) {
+          addresses = servers.fromCurrent();
+          return successOf(log, servers.current(), reply);
+        }
+      }
+      throw log.failure();
+    }
+
+    @Override
+    public @Nullable ServerReply at(ServerAddress server, int remaining) throws Failure {
+      if (deadline.isOver()) {
+        return null;
+      }
+      Deadline part = deadline.part(remaining);
+      // If a request must not be retried, no other server can help when this one is silent. So it
+      // may use all the remaining time to reply.
+      Attempt attempt = attempt(server, next, part, rule == RetryRule.NEVER ? deadline : part);
+      ServerReply reply = attempt.reply();
+      if (reply != null) {
+        if (!shouldTryNextServer(reply, rule)) {
+          return reply;
+        }
+        log.refused(server, reply);
+        servers.addAll(reply.recommended());
+      } else if (attempt.sent()) {
+        log.noReply(server, Objects.requireNonNull(attempt.error()));
+        if (rule == RetryRule.NEVER) {
+          throw log.failure();
+        }
+      } else {
+        log.unreached(server, Objects.requireNonNull(attempt.error()));
+      }
+      if (attempt.sent() && next instanceof Request.Change change) {
+        next = asRetry(change, attempt.appliedBefore());
+      }
+      anotherPass |= attempt.sent() && (reply == null || isUnknown(reply));
+      return null;
+    }
   }
 
   private static ServerReply successOf(AttemptLog log, ServerAddress server, ServerReply reply)
@@ -138,16 +159,11 @@ public final class ClusterClient {
    *
    * @param reply the reply; null if none came
    * @param sent whether the server may have received the request
-   * @param timedOut whether the deadline passed
-   * @param reason why there is no reply
+   * @param error why there is no reply; null if there is one
    * @param appliedBefore a log index that was applied before the change; 0 if unknown
    */
   private record Attempt(
-      @Nullable ServerReply reply,
-      boolean sent,
-      boolean timedOut,
-      String reason,
-      long appliedBefore) {}
+      @Nullable ServerReply reply, boolean sent, @Nullable IOException error, long appliedBefore) {}
 
   private Attempt attempt(
       ServerAddress server, Request request, Deadline toConnect, Deadline toReply) throws Failure {
@@ -156,7 +172,7 @@ public final class ClusterClient {
           ? attemptChange(connection, change, toReply)
           : attemptOther(connection, request, toReply);
     } catch (IOException e) {
-      return new Attempt(null, false, e instanceof ServerConnection.TimeoutException, reason(e), 0);
+      return new Attempt(null, false, e, 0);
     }
   }
 
@@ -193,26 +209,24 @@ public final class ClusterClient {
       if (toStatus.response() instanceof Response.Failed && !exchange.timedOut()) {
         // A server always answers STATUS. An error in its place means that the server refused the
         // connection and closed it, without looking at the change.
-        return new Attempt(toStatus, false, false, "refused", 0);
+        return new Attempt(toStatus, false, null, 0);
       }
       return noReply(exchange, applied);
     } catch (IOException e) {
-      return new Attempt(null, true, false, reason(e), 0);
+      return new Attempt(null, true, e, 0);
     }
   }
 
   private static Attempt parsed(Request request, byte[] line, long applied) {
     try {
-      return new Attempt(Protocol.read(request, line), true, false, "answered", applied);
+      return new Attempt(Protocol.read(request, line), true, null, applied);
     } catch (IOException e) {
-      return new Attempt(null, true, false, reason(e), applied);
+      return new Attempt(null, true, e, applied);
     }
   }
 
   private static Attempt noReply(ServerConnection.Exchange exchange, long applied) {
-    IOException error = exchange.error();
-    String reason = error == null ? "no answer" : reason(error);
-    return new Attempt(null, exchange.sent(), exchange.timedOut(), reason, applied);
+    return new Attempt(null, exchange.sent(), exchange.error(), applied);
   }
 
   private static Request.Change withClientId(Request.Change change) {
@@ -233,27 +247,6 @@ public final class ClusterClient {
     Origin retry =
         new Origin(first.clientHigh(), first.clientLow(), first.sequence(), 0, true, appliedBefore);
     return new Request.Change(change.command().withOrigin(retry));
-  }
-
-  /**
-   * Explains the exception in this program's words: the JDK's messages are terse, and differ
-   * between releases.
-   */
-  static String reason(IOException e) {
-    if (e instanceof UnknownHostException) {
-      return "unknown host name";
-    }
-    String message = String.valueOf(e.getMessage()).replace(" (connect failed)", "");
-    return switch (message) {
-      case "null", "" -> e.getClass().getSimpleName();
-      case "Connection refused" -> "connection refused";
-      case "Connection timed out" -> "connection timed out";
-      case "No such file or directory" -> "no such socket";
-      case "Permission denied" -> PERMISSION_DENIED;
-      case "Connection reset", "Connection reset by peer", "Broken pipe" ->
-          "the server closed the connection without an answer";
-      default -> message;
-    };
   }
 
   /** Formats a duration for messages, such as "5 s" or "1500 ms". */

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import org.rale.bytes.Bytes;
 import org.rale.ralectrl.output.Failure;
-import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -15,15 +14,8 @@ import org.rale.request.Response;
  * then resumes on the next server from the last revision.
  */
 public final class KeyWatcher implements Closeable {
-  /** The pause after each round in which no server gave a usable reply. */
-  private static final long PAUSE_MS = 100;
-
-  private final Servers servers;
+  private final LongPoll poll;
   private final Bytes prefix;
-  private final ConnectionSecurity access;
-  private final Duration timeout;
-  private int current;
-  private SingleServerClient server;
 
   /**
    * All changes up to this revision have been reported; -1 until the first reply tells where to
@@ -42,12 +34,9 @@ public final class KeyWatcher implements Closeable {
       Bytes prefix,
       long from,
       Duration timeout) {
-    this.servers = new Servers(servers);
+    this.poll = new LongPoll(servers, access, timeout);
     this.prefix = prefix;
-    this.access = access;
-    this.timeout = timeout;
     this.revision = from;
-    this.server = new SingleServerClient(servers.get(0), access, timeout);
   }
 
   /**
@@ -59,69 +48,21 @@ public final class KeyWatcher implements Closeable {
    */
   public Response.Events next() throws Failure {
     while (true) {
-      Response.Events events = ask();
+      Response.Events events =
+          poll.ask(() -> new Request.Watch(prefix, revision)).as(Response.Events.class);
       boolean firstReply = revision < 0;
       revision = Math.max(revision, events.revision());
       if (!events.changes().isEmpty()) {
         return events;
       }
-      if (!firstReply && servers.size() > 1) {
-        useNextServer();
+      if (!firstReply) {
+        poll.useNextServer();
       }
-    }
-  }
-
-  /** Returns the first reply of any server that is not an error. */
-  private Response.Events ask() throws Failure {
-    Deadline deadline = Deadline.in(timeout);
-    Request.Watch request = new Request.Watch(prefix, revision);
-    while (true) {
-      AttemptLog log = new AttemptLog(request, ClusterClient.seconds(timeout));
-      ServerReply tooOld = null;
-      int tooOldReplies = 0;
-      for (int left = servers.size(); left > 0; left--) {
-        ServerReply reply = server.attempt(request, deadline.part(left), log);
-        if (reply != null) {
-          if (!(reply.response() instanceof Response.Failed failed)) {
-            return reply.as(Response.Events.class);
-          }
-          if (failed.code() == ErrorCode.REVISION_TOO_OLD) {
-            // Another server may remember more changes.
-            tooOld = reply;
-            tooOldReplies++;
-          } else if (!ClusterClient.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
-            throw AttemptLog.asFailure(reply, List.of());
-          }
-          log.refused(servers.get(current), reply);
-          left += servers.addRecommendedBy(reply);
-        }
-        useNextServer();
-      }
-      if (tooOldReplies < servers.size()) {
-        pause(deadline);
-      }
-      if (tooOldReplies == servers.size() || deadline.isOver()) {
-        throw tooOld == null ? log.failure() : AttemptLog.asFailure(tooOld, List.of());
-      }
-    }
-  }
-
-  private void useNextServer() {
-    server.close();
-    current = (current + 1) % servers.size();
-    server = new SingleServerClient(servers.get(current), access, timeout);
-  }
-
-  private static void pause(Deadline deadline) {
-    try {
-      Thread.sleep(Math.min(PAUSE_MS, deadline.leftMs()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 
   @Override
   public void close() {
-    server.close();
+    poll.close();
   }
 }

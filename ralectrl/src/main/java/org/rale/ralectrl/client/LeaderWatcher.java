@@ -16,17 +16,10 @@ import org.rale.request.Response;
  * that lags behind, and is ignored.
  */
 public final class LeaderWatcher implements Closeable {
-  /** The pause after each round in which no server gave a usable reply. */
-  private static final long PAUSE_MS = 100;
+  private final LongPoll poll;
 
-  private final List<ServerAddress> servers;
-  private final ConnectionSecurity access;
-  private final Duration timeout;
-  private int current;
-  private SingleServerClient server;
-
-  /** The last reply of the current server; null if it was not asked yet. */
-  private Response.@Nullable Leader lastReply;
+  /** What the server had replied before the latest request; null if that was its first. */
+  private Response.@Nullable Leader previous;
 
   /** The last reported change; null if there was none yet. */
   private Response.@Nullable Leader lastReported;
@@ -36,10 +29,7 @@ public final class LeaderWatcher implements Closeable {
    * @param timeout how long to keep trying while no server gives a usable reply
    */
   public LeaderWatcher(List<ServerAddress> servers, ConnectionSecurity access, Duration timeout) {
-    this.servers = List.copyOf(servers);
-    this.access = access;
-    this.timeout = timeout;
-    this.server = new SingleServerClient(servers.get(0), access, timeout);
+    this.poll = new LongPoll(servers, access, timeout);
   }
 
   /**
@@ -50,66 +40,28 @@ public final class LeaderWatcher implements Closeable {
    */
   public ServerReply next() throws Failure {
     while (true) {
-      ServerReply reply = ask();
+      ServerReply reply = poll.ask(this::request);
       Response.Leader leader = (Response.Leader) reply.response();
-      boolean unchanged = leader.equals(lastReply);
-      lastReply = leader;
+      boolean unchanged = leader.equals(previous);
       if (isChange(leader)) {
         lastReported = leader;
         return reply;
       }
       // The server saw no change while it waited. If it knows no leader or lags behind, another
       // server may know more.
-      if (unchanged && servers.size() > 1 && (leader.leaderId() < 0 || lagsBehind(leader))) {
-        useNextServer();
+      if (unchanged && (leader.leaderId() < 0 || lagsBehind(leader))) {
+        poll.useNextServer();
       }
     }
-  }
-
-  /** Returns the first reply of any server that is not an error. */
-  private ServerReply ask() throws Failure {
-    Deadline deadline = Deadline.in(timeout);
-    while (true) {
-      AttemptLog log = new AttemptLog(new Request.WatchLeader(), ClusterClient.seconds(timeout));
-      for (int left = servers.size(); left > 0; left--) {
-        ServerReply reply = ask(deadline.part(left), log);
-        if (reply != null) {
-          return reply;
-        }
-        useNextServer();
-      }
-      pause(deadline);
-      if (deadline.isOver()) {
-        throw log.failure();
-      }
-    }
-  }
-
-  /** Returns the reply of the current server; null if another one may have a better one. */
-  private @Nullable ServerReply ask(Deadline deadline, AttemptLog log) throws Failure {
-    ServerReply reply = server.attempt(request(), deadline, log);
-    if (reply == null || !(reply.response() instanceof Response.Failed)) {
-      return reply;
-    }
-    if (!ClusterClient.shouldTryNextServer(reply, RetryRule.ALWAYS)) {
-      throw AttemptLog.asFailure(reply, List.of());
-    }
-    log.refused(servers.get(current), reply);
-    return null;
   }
 
   private Request.WatchLeader request() {
-    Response.Leader known = lastReply != null ? lastReply : lastReported;
+    ServerReply last = poll.lastReply();
+    previous = last == null ? null : (Response.Leader) last.response();
+    Response.Leader known = previous != null ? previous : lastReported;
     return known == null
         ? new Request.WatchLeader()
         : new Request.WatchLeader(known.leaderId(), known.term());
-  }
-
-  private void useNextServer() {
-    server.close();
-    current = (current + 1) % servers.size();
-    server = new SingleServerClient(servers.get(current), access, timeout);
-    lastReply = null;
   }
 
   private boolean lagsBehind(Response.Leader leader) {
@@ -131,16 +83,8 @@ public final class LeaderWatcher implements Closeable {
     return !same && !lagsBehind(leader);
   }
 
-  private static void pause(Deadline deadline) {
-    try {
-      Thread.sleep(Math.min(PAUSE_MS, deadline.leftMs()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   @Override
   public void close() {
-    server.close();
+    poll.close();
   }
 }

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
 import java.nio.channels.SelectionKey;
@@ -29,6 +30,9 @@ import org.rale.request.Secret;
  * deadline for connecting, sending and receiving on both TCP and Unix sockets.
  */
 public final class ServerConnection implements Closeable {
+  /** Why a user can't open a control socket. */
+  static final String PERMISSION_DENIED = "permission denied";
+
   private final SocketChannel channel;
   private final Selector selector;
   private final SelectionKey key;
@@ -172,9 +176,25 @@ public final class ServerConnection implements Closeable {
         : Optional.empty();
   }
 
-  /** Explains to the user why a connection can't be opened, or was lost. */
+  /**
+   * Explains the exception in this program's words: the JDK's messages are terse, and differ
+   * between releases.
+   */
   public static String reason(IOException e) {
-    return ClusterClient.reason(e);
+    if (e instanceof UnknownHostException) {
+      return "unknown host name";
+    }
+    String message = String.valueOf(e.getMessage()).replace(" (connect failed)", "");
+    return switch (message) {
+      case "null", "" -> e.getClass().getSimpleName();
+      case "Connection refused" -> "connection refused";
+      case "Connection timed out" -> "connection timed out";
+      case "No such file or directory" -> "no such socket";
+      case "Permission denied" -> PERMISSION_DENIED;
+      case "Connection reset", "Connection reset by peer", "Broken pipe" ->
+          "the server closed the connection without an answer";
+      default -> message;
+    };
   }
 
   /**

@@ -1,10 +1,12 @@
 package org.rale.ralectrl.client;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response;
+import org.rale.settings.BadValueException;
 
 /**
  * The reply of a server.
@@ -28,5 +30,18 @@ public record ServerReply(Response response, String json) {
           null);
     }
     return type.cast(response);
+  }
+
+  /** Returns the servers that this refusal recommends. */
+  List<ServerAddress> recommended() {
+    List<ServerAddress> servers = new ArrayList<>();
+    for (String address : ((Response.Failed) response).servers()) {
+      try {
+        servers.add(ServerAddress.parse(address));
+      } catch (BadValueException ignored) {
+        // The refusal itself is reported anyway.
+      }
+    }
+    return servers;
   }
 }

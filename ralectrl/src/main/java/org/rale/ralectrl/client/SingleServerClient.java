@@ -69,14 +69,13 @@ public final class SingleServerClient implements Closeable {
         connect(deadline);
       }
     } catch (IOException e) {
-      log.unreached(
-          server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
+      log.unreached(server, e);
       return null;
     }
     try {
       return send(request, deadline);
     } catch (IOException e) {
-      log.noReply(server, ClusterClient.reason(e), e instanceof ServerConnection.TimeoutException);
+      log.noReply(server, e);
       return null;
     }
   }

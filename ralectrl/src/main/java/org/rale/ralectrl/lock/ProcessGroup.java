@@ -9,13 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rale.ralectrl.os.Subprocess;
 
 /**
  * The command and all processes that it starts.
@@ -132,21 +133,14 @@ final class ProcessGroup {
    */
   private static boolean isKnownToKernel(long group) {
     try {
-      Process kill =
-          new ProcessBuilder("sh", "-c", "kill -s 0 -- \"-$0\"", Long.toString(group))
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      if (kill.waitFor(100, TimeUnit.MILLISECONDS)) {
-        return kill.exitValue() == 0;
-      }
-      kill.destroyForcibly();
-      return true;
+      ProcessBuilder kill =
+          new ProcessBuilder("sh", "-c", "kill -s 0 -- \"-$0\"", Long.toString(group));
+      Subprocess.Result result =
+          Subprocess.run(kill, "", StandardCharsets.UTF_8, Duration.ofMillis(100));
+      return result.succeeded() || result.timedOut();
     } catch (IOException e) {
       // The shell can't be started, so there may still be a process. The caller will ask again.
       return true;
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("unexpected interrupt of the main thread", e);
     }
   }
 

@@ -2,7 +2,6 @@ package org.rale.ralectrl.setup;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -20,12 +19,12 @@ import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
+import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -298,7 +297,6 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
         command[0].equals("sh") ? "preparing " + home : command[0]);
   }
 
-  /** No program here reads or writes more than a pipe holds. */
   private String execute(List<String> prefix, List<String> command, String input, String what)
       throws Failure, IOException {
     ProcessBuilder builder =
@@ -306,35 +304,19 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
             .directory(new File("/"));
     // The daemon has no use for this password, and would pass it on to its hooks.
     builder.environment().remove("RALE_API_KEY");
-    Process process = builder.start();
-    try (OutputStream in = process.getOutputStream()) {
-      in.write(input.getBytes(StandardCharsets.UTF_8));
-    } catch (IOException e) {
-      // The program has ended early, and its own message follows.
-    }
-    try {
-      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        process.destroy();
-        throw Failure.of(
-            ExitCode.UNAVAILABLE,
-            ErrorCode.TIMEOUT,
-            what + " did not end in time",
-            List.of(),
-            "Repeat the command, with a longer --timeout.");
-      }
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("ralectrl never interrupts this thread", e);
-    }
-    if (process.exitValue() != 0) {
+    Subprocess.Result result = Subprocess.run(builder, input, StandardCharsets.UTF_8, timeout);
+    if (result.timedOut()) {
       throw Failure.of(
-          ExitCode.FAILED,
-          ErrorCode.INTERNAL,
-          what + " failed",
-          new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8)
-              .lines()
-              .toList(),
-          "Correct that, and repeat the command.");
+          ExitCode.UNAVAILABLE,
+          ErrorCode.TIMEOUT,
+          what + " did not end in time",
+          List.of(),
+          "Repeat the command, with a longer --timeout.");
     }
-    return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (!result.succeeded()) {
+      throw Failure.failed(what + " failed", "Correct that, and repeat the command.")
+          .with(result.errorLines());
+    }
+    return result.out();
   }
 }

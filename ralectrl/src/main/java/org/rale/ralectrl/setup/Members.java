@@ -3,7 +3,6 @@ package org.rale.ralectrl.setup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -14,6 +13,7 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.client.ServerReply;
+import org.rale.ralectrl.client.ServerRing;
 import org.rale.ralectrl.client.SingleServerClient;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -48,14 +48,14 @@ public final class Members {
           ErrorCode.SHUTTING_DOWN);
 
   /** The errors that any other member would report too. */
-  private static final Set<ErrorCode> OF_CLUSTER =
+  private static final Set<ErrorCode> CLUSTER_WIDE =
       Set.of(ErrorCode.FORBIDDEN, ErrorCode.MEMBERSHIP_REFUSED, ErrorCode.NODE_UNREACHABLE);
 
   private final JoinToken token;
   private final Duration timeout;
 
   /** The one that answered last comes first. */
-  private final List<ServerAddress> servers = new ArrayList<>();
+  private List<ServerAddress> servers = new ArrayList<>();
 
   /**
    * @param timeout for each request, with all its attempts
@@ -150,28 +150,32 @@ public final class Members {
   private <T> T ask(int rounds, String unreachable, Attempt<T> attempt) throws Failure {
     Deadline deadline = Deadline.in(timeout);
     for (int round = 1; ; round++) {
-      Failure refusal = null;
-      boolean passing = false;
+      List<Failure> refusals = new ArrayList<>();
       List<String> notes = new ArrayList<>();
-      for (int index = 0; index < servers.size() && !deadline.isOver(); index++) {
-        try {
-          T result = attempt.at(servers.get(index), deadline);
-          Collections.rotate(servers, -index);
-          return result;
-        } catch (Failure e) {
-          if (e.json() == null) {
-            notes.addAll(e.details());
-            continue;
-          }
-          refusal = e.with(List.of("This answer came from " + servers.get(index) + "."));
-          passing |= TRANSIENT.contains(e.code());
-          if (OF_CLUSTER.contains(e.code())) {
-            passing = false;
-            break;
-          }
-        }
+      ServerRing<ServerAddress> ring = new ServerRing<>(servers);
+      T result =
+          ring.tryEach(
+              (server, remaining) -> {
+                try {
+                  return deadline.isOver() || anyOf(refusals, CLUSTER_WIDE)
+                      ? null
+                      : attempt.at(server, deadline);
+                } catch (Failure e) {
+                  if (e.json() == null) {
+                    notes.addAll(e.details());
+                  } else {
+                    refusals.add(e.with(List.of("This answer came from " + server + ".")));
+                  }
+                  return null;
+                }
+              });
+      if (result != null) {
+        servers = ring.fromCurrent();
+        return result;
       }
-      boolean again = passing || round < (refusal == null ? SILENT_ROUNDS : rounds);
+      Failure refusal = refusals.isEmpty() ? null : refusals.get(refusals.size() - 1);
+      boolean temporary = anyOf(refusals, TRANSIENT) && !anyOf(refusals, CLUSTER_WIDE);
+      boolean again = temporary || round < (refusal == null ? SILENT_ROUNDS : rounds);
       if (!again || deadline.leftMs() < 4 * PAUSE.toMillis()) {
         throw refusal != null
             ? refusal
@@ -184,6 +188,10 @@ public final class Members {
       }
       LockSupport.parkNanos(PAUSE.toNanos());
     }
+  }
+
+  private static boolean anyOf(List<Failure> refusals, Set<ErrorCode> codes) {
+    return refusals.stream().anyMatch(refusal -> codes.contains(refusal.code()));
   }
 
   private record Security(TlsContext tls, List<String> secrets) implements ConnectionSecurity {

@@ -37,4 +37,8 @@ public final class RenewableTls {
     }
     return context;
   }
+
+  public boolean hasClientCertificate() {
+    return files.certificate() != null;
+  }
 }

@@ -77,7 +77,9 @@ public final class TlsChannel implements ByteChannel {
           case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
             if (!unwrap() && !receive()) {
               if (ended) {
-                throw new IOException("the server closed the connection during the TLS handshake");
+                throw new TlsException(
+                    TlsException.Fault.OTHER,
+                    "the server closed the connection during the TLS handshake");
               }
               return SelectionKey.OP_READ;
             }
@@ -90,7 +92,7 @@ public final class TlsChannel implements ByteChannel {
       }
     } catch (SSLException e) {
       closeOutbound();
-      throw new IOException(TlsErrors.reason(e), e);
+      throw TlsException.of(e);
     }
   }
 
@@ -109,7 +111,7 @@ public final class TlsChannel implements ByteChannel {
         }
       }
     } catch (SSLException e) {
-      throw new IOException(TlsErrors.reason(e), e);
+      throw TlsException.of(e);
     }
     int count = target.position() - before;
     return count == 0 && ended && target.hasRemaining() ? -1 : count;
@@ -132,7 +134,7 @@ public final class TlsChannel implements ByteChannel {
         encrypted = wrap(source.duplicate());
       }
     } catch (SSLException e) {
-      throw new IOException(TlsErrors.reason(e), e);
+      throw TlsException.of(e);
     }
     return source.position() - before;
   }

@@ -145,4 +145,18 @@ class ManagersTest {
     write(file, line.replace(" postgres -D", " true # postgres -D"));
     assertThat(ours.atBoot()).isEmpty();
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--config /other.conf run",
+        "run --config=/other.conf",
+        "-c /own.conf RUN -c/other.conf"
+      })
+  void findsAnotherAgentInAnySpelling(String arguments) throws IOException {
+    write("other.conf", "data_directory = /db");
+    run("java -cp ralectrl.jar org.rale.pg.Main " + arguments);
+
+    assertThat(ours.running()).hasSize(1);
+  }
 }

@@ -6,11 +6,11 @@ import javax.net.ssl.SSLException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TlsErrorsTest {
+class TlsExceptionTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "(unknown_ca) "})
   void anAlertIsExplainedInTheWordingOfAnyJavaUpdate(String prefix) {
-    assertThat(TlsErrors.reason(new SSLException(prefix + "Received fatal alert: unknown_ca")))
-        .isEqualTo("the server does not trust the CA of the client certificate");
+    assertThat(TlsException.of(new SSLException(prefix + "Received fatal alert: unknown_ca")))
+        .hasMessage("the server does not trust the CA of the client certificate");
   }
 }
