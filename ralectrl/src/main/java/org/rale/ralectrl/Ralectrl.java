@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.Build;
 import org.rale.ralectrl.commands.Catalog;
-import org.rale.ralectrl.commands.Command;
 import org.rale.ralectrl.commands.CommandContext;
 import org.rale.ralectrl.commands.GlobalOptions;
+import org.rale.ralectrl.commands.Subcommand;
 import org.rale.ralectrl.commands.Usage;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
@@ -72,9 +72,13 @@ public final class Ralectrl {
    * @param arguments the arguments after the command
    */
   private record Invocation(
-      GlobalOptions options, Format format, @Nullable Command command, ParsedArguments arguments) {
+      GlobalOptions options,
+      Format format,
+      @Nullable Subcommand command,
+      ParsedArguments arguments) {
 
-    static Invocation of(ParsedArguments before, @Nullable Command command, ParsedArguments after)
+    static Invocation of(
+        ParsedArguments before, @Nullable Subcommand command, ParsedArguments after)
         throws Failure {
       GlobalOptions options = new GlobalOptions(before, after);
       return new Invocation(options, options.format(), command, after);
@@ -95,7 +99,7 @@ public final class Ralectrl {
       return Invocation.of(before, null, ParsedArguments.NONE);
     }
     String name = rest.get(0);
-    Command command = Catalog.find(name);
+    Subcommand command = Catalog.find(name);
     if (command == null) {
       throw Failure.usage(
           "unknown command \"%s\"".formatted(name), "Commands: " + Catalog.names() + ".");
@@ -110,7 +114,7 @@ public final class Ralectrl {
   private int execute(Invocation invocation) throws Failure, IOException {
     Output output = new Output(out, err, invocation.format());
     GlobalOptions options = invocation.options();
-    Command command = invocation.command();
+    Subcommand command = invocation.command();
     if (options.version()) {
       output.line(Build.CURRENT.versionLine("ralectrl"));
       return ExitCode.DONE;

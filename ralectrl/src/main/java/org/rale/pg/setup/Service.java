@@ -18,12 +18,12 @@ final class Service {
   private static final String UNIT = "rale-pg.service";
   private static final String LOG_LINES = "3";
 
-  private final Draft draft;
+  private final DraftSettings draft;
   private final Account postgres;
   private final SetupListener listener;
   private @Nullable Process started;
 
-  Service(Draft draft, Account postgres, SetupListener listener) {
+  Service(DraftSettings draft, Account postgres, SetupListener listener) {
     this.draft = draft;
     this.postgres = postgres;
     this.listener = listener;

@@ -37,9 +37,9 @@ public final class Setup {
    * @param certificates whether a new rale-pg.conf uses certificates, and not passwords
    */
   private record Plan(
-      Draft draft,
+      DraftSettings draft,
       List<Installation> installations,
-      Survey survey,
+      LocalDatabases databases,
       Founder founder,
       boolean founds,
       boolean certificates) {}
@@ -82,59 +82,59 @@ public final class Setup {
 
   private Plan plan() throws Failure {
     while (true) {
-      Draft draft = new Draft(config, options, raled.self, postgres);
+      DraftSettings draft = new DraftSettings(config, options, raled.self, postgres);
       String cluster = draft.get("cluster");
       ClusterStore store = new ClusterStore(raled, cluster);
       ClusterState state = store.read();
       Founder founder = Founder.read(raled, cluster);
       boolean founds = founder.admits(draft.get("node"), state);
       List<Installation> installations = installations(draft);
-      Rivals rivals = new Rivals(draft, raled, listener);
-      Survey survey;
+      ManagerCheck managers = new ManagerCheck(draft, raled, listener);
+      LocalDatabases databases;
       if (new Service(draft, postgres, listener).isRunning()) {
-        rivals.requireNone(draft.path("data_directory"));
-        survey = Survey.ofRunning(draft, postgres);
+        managers.requireNone(draft.path("data_directory"));
+        databases = LocalDatabases.ofRunning(draft, postgres);
       } else {
-        survey =
-            Survey.of(
+        databases =
+            LocalDatabases.of(
                 draft,
                 options,
                 postgres,
                 installations,
                 founds,
                 state.get(Key.SYSTEM).value(),
-                rivals);
+                managers);
       }
-      Adoption adoption = survey.adoption();
-      Substitution substitution =
-          founds || adoption == null ? null : Substitution.of(adoption.database(), state);
+      DatabaseAdoption adoption = databases.adoption();
+      DatabaseReplacement replacement =
+          founds || adoption == null ? null : DatabaseReplacement.of(adoption.database(), state);
       var unused = draft.settings();
-      boolean certificates = choosesCertificates(draft, survey, founder, founds);
+      boolean certificates = choosesCertificates(draft, databases, founder, founds);
       if (draft.fresh && certificates) {
         access(draft).checkCertificates(path(options, "--certificates"));
       }
-      String question = (substitution == null ? "" : substitution.question()) + survey.question();
+      String question = (replacement == null ? "" : replacement.question()) + databases.question();
       if (!question.isEmpty() && !options.containsKey("--yes") && agreed.add(question)) {
         listener.confirm(question);
         // The answer may have taken long, so everything is checked again.
         continue;
       }
-      if (substitution != null) {
-        if (!store.write(substitution.update())) {
+      if (replacement != null) {
+        if (!store.write(replacement.update())) {
           continue;
         }
         listener.changed("made " + draft.get("data_directory") + " the cluster's database");
-        listener.warn(Substitution.NEXT_STEPS);
+        listener.warn(DatabaseReplacement.NEXT_STEPS);
       }
       // If another set-up was faster, this server is to clone, which needs another plan.
       if (!founds || founder.claim(store, draft.get("node"), certificates)) {
-        return new Plan(draft, installations, survey, founder, founds, certificates);
+        return new Plan(draft, installations, databases, founder, founds, certificates);
       }
     }
   }
 
   /** Returns the installations that this server may use. At least one is recent enough. */
-  private List<Installation> installations(Draft draft) throws Failure {
+  private List<Installation> installations(DraftSettings draft) throws Failure {
     List<Installation> found;
     if (draft.fresh && !options.containsKey("--bin-directory")) {
       found = Installation.all(postgres);
@@ -154,12 +154,13 @@ public final class Setup {
     return found;
   }
 
-  private boolean choosesCertificates(Draft draft, Survey survey, Founder founder, boolean founds)
+  private boolean choosesCertificates(
+      DraftSettings draft, LocalDatabases databases, Founder founder, boolean founds)
       throws Failure {
     if (options.containsKey("--passfile") && options.containsKey("--certificates")) {
       throw Failure.usage("--passfile and --certificates exclude each other", "Leave one out.");
     }
-    Adoption adoption = survey.adoption();
+    DatabaseAdoption adoption = databases.adoption();
     boolean certificates;
     if (!draft.fresh) {
       certificates = !draft.get("replication_cert_file").isEmpty();
@@ -193,28 +194,28 @@ public final class Setup {
     return certificates;
   }
 
-  private Access access(Draft draft) {
-    return new Access(draft, postgres, raled, scripts, listener);
+  private AccessSetup access(DraftSettings draft) {
+    return new AccessSetup(draft, postgres, raled, scripts, listener);
   }
 
   private Summary carryOut(Plan plan) throws Failure, InterruptedException {
-    Draft draft = plan.draft();
+    DraftSettings draft = plan.draft();
     Service service = new Service(draft, postgres, listener);
-    Waiting waiting =
-        new Waiting(
+    ClusterWaiter waiter =
+        new ClusterWaiter(
             new ClusterStore(raled, draft.get("cluster")), draft, postgres, service, listener);
-    waiting.forName();
+    waiter.forName();
     provideFiles(plan);
-    int version = plan.survey().version();
+    int version = plan.databases().version();
     if (version == Installation.NEWEST && !plan.founds() && !service.isRunning()) {
       version =
-          waiting.forPrimary(Installation.choose(plan.installations(), version), plan.founder());
+          waiter.forPrimary(Installation.choose(plan.installations(), version), plan.founder());
     }
     Installation programs = Installation.choose(plan.installations(), version);
     draft.set("bin_directory", programs.bin());
     draft.save(listener);
 
-    Adoption adoption = plan.survey().adoption();
+    DatabaseAdoption adoption = plan.databases().adoption();
     if (adoption != null) {
       adoption.warn(listener);
       if (plan.certificates() && adoption.hasOwnTls()) {
@@ -228,18 +229,18 @@ public final class Setup {
       // If Debian has taken the database back, the agent refuses it, and says what to do.
       if (each.has(draft.path("data_directory"))
           && (each.start().equals("disabled") || service.isRunning())) {
-        Adoption.withdraw(each, draft.file, listener);
+        DatabaseAdoption.withdraw(each, draft.file, listener);
       }
     }
-    for (Database each : plan.survey().inTheWay()) {
+    for (Database each : plan.databases().inTheWay()) {
       each.retire(listener);
     }
     service.start(scripts.resolve("rale-pg"));
-    ClusterState state = waiting.forService();
+    ClusterState state = waiter.forService();
     if (!plan.certificates()
         && !draft.get("passfile").isEmpty()
         && state.holder().equals(draft.get("node"))) {
-      waiting.forPassword(programs);
+      waiter.forPassword(programs);
     }
     if (raled.members.size() < 3) {
       listener.warn(
@@ -250,7 +251,7 @@ public final class Setup {
   }
 
   private void provideFiles(Plan plan) throws Failure {
-    Draft draft = plan.draft();
+    DraftSettings draft = plan.draft();
     Path parent = Disk.parent(draft.path("data_directory"));
     if (!draft.fresh && !Account.owning(draft.file).equals(Account.SELF)) {
       // Root must not hand out a directory that a service has named.
@@ -261,7 +262,7 @@ public final class Setup {
         listener.changed("created " + directory);
       }
     }
-    Access access = access(draft);
+    AccessSetup access = access(draft);
     if (!draft.fresh) {
       access.repair();
       if (!draft.get("passfile").isEmpty()) {
@@ -275,7 +276,7 @@ public final class Setup {
       }
       access.put(draft.path("rale_members_file"), MembersFile.text(raled.members));
     }
-    if (plan.founds() && plan.survey().version() == Installation.NEWEST) {
+    if (plan.founds() && plan.databases().version() == Installation.NEWEST) {
       access.provideRules();
     }
   }

@@ -143,7 +143,7 @@ public final class Bench {
   }
 
   /** Warms up and measures. Returns null if it was stopped during the warm-up. */
-  public @Nullable Report measure() throws Failure, IOException {
+  public @Nullable BenchReport measure() throws Failure, IOException {
     Tally tally = new Tally();
     AtomicBoolean over = new AtomicBoolean();
     BooleanSupplier stop = () -> over.get() || stopped.get();
@@ -170,7 +170,7 @@ public final class Bench {
       drivers.awaitDone();
       double seconds = (System.nanoTime() - start) / 1e9;
       tally.countNew();
-      return new Report(
+      return new BenchReport(
           settings,
           servers,
           lanes.get(0).server(),

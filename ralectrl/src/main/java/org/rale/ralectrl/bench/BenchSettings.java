@@ -17,7 +17,7 @@ import java.time.Duration;
  * @param timeout how long a server may be silent
  */
 public record BenchSettings(
-    Operation operation,
+    BenchOperation operation,
     int readsPercent,
     int valueBytes,
     int keys,

@@ -46,7 +46,7 @@ final class Lane {
   private final RequestLines lines;
   private final Work work;
   private final BooleanSupplier stop;
-  private final Reply reply = new Reply();
+  private final BenchReply reply = new BenchReply();
 
   /**
    * When each request under way was written. This is a ring buffer that starts at {@code oldest}.

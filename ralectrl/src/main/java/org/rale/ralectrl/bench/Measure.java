@@ -37,7 +37,7 @@ final class Measure implements Work {
   }
 
   @Override
-  public void replied(Reply reply, long nanos) {
+  public void replied(BenchReply reply, long nanos) {
     if (reply.isOk()) {
       tally.done(nanos);
     } else {

@@ -49,7 +49,7 @@ final class Pass implements Work {
   }
 
   @Override
-  public void replied(Reply reply, long nanos) {
+  public void replied(BenchReply reply, long nanos) {
     lastReplied = left.nextSetBit(lastReplied + 1);
     handled.incrementAndGet();
     if (!reply.isOk()) {

@@ -11,7 +11,7 @@ interface Work {
    *
    * @param nanos the time from just before the request was written to just after the reply was read
    */
-  void replied(Reply reply, long nanos);
+  void replied(BenchReply reply, long nanos);
 
   /**
    * Handles a broken connection. The replies to the requests under way are lost, so their outcome

@@ -10,7 +10,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class AddCommand implements Command {
+final class AddCommand implements Subcommand {
   private static final Option NODE_ID =
       Option.text("ID", "The node ID, 1 to 10000.", "-i", "--node-id");
   private static final Option NODE_NAME =

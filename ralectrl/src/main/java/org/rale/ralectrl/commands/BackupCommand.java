@@ -19,7 +19,7 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.BackupBegun;
 
-final class BackupCommand implements Command {
+final class BackupCommand implements Subcommand {
   private static final Option LOCAL =
       Option.flag("Copy the node's local state, which may be stale; needs no quorum.", "--local");
   private static final Option FORCE = Option.flag("Overwrite an existing file.", "--force");

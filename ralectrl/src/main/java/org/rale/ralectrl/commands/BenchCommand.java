@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.bench.Bench;
+import org.rale.ralectrl.bench.BenchOperation;
+import org.rale.ralectrl.bench.BenchReport;
 import org.rale.ralectrl.bench.BenchSettings;
-import org.rale.ralectrl.bench.Operation;
-import org.rale.ralectrl.bench.Report;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.ShutdownAction;
@@ -24,7 +24,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
 
-final class BenchCommand implements Command {
+final class BenchCommand implements Subcommand {
   private static final Option VALUE_SIZE =
       Option.text("BYTES", "The size of each value (256).", "--value-size");
   private static final Option KEYS =
@@ -105,7 +105,7 @@ final class BenchCommand implements Command {
     ShutdownAction interrupted = new ShutdownAction(() -> end(bench, ended, exitCode));
     try {
       context.output().note(workload(settings));
-      Report report = report(context, bench, settings, clean);
+      BenchReport report = report(context, bench, settings, clean);
       if (report == null) {
         context.output().note("interrupted before anything was measured");
       } else if (report.allFailed()) {
@@ -135,16 +135,16 @@ final class BenchCommand implements Command {
   }
 
   /** Measures, and prints the result. Returns null if it was interrupted before the measurement. */
-  private static @Nullable Report report(
+  private static @Nullable BenchReport report(
       CommandContext context, Bench bench, BenchSettings settings, boolean clean)
       throws Failure, IOException {
-    if (settings.operation() != Operation.PUT) {
+    if (settings.operation() != BenchOperation.PUT) {
       int missing = bench.fill();
       if (missing > 0) {
         context.output().note("wrote " + missing + " missing keys");
       }
     }
-    Report report = bench.measure();
+    BenchReport report = bench.measure();
     if (report != null) {
       context.output().line(context.output().isJson() ? report.json() : report.text());
     }
@@ -164,9 +164,9 @@ final class BenchCommand implements Command {
     return "BENCH %s %s, %s to %s, with values of %d bytes"
         .formatted(
             settings.operation().word(),
-            settings.operation() == Operation.PUT
+            settings.operation() == BenchOperation.PUT
                 ? "writes %d keys".formatted(settings.keys())
-                : settings.operation() == Operation.MIX
+                : settings.operation() == BenchOperation.MIX
                     ? "reads and writes %d keys".formatted(settings.keys())
                     : "reads %d keys, and writes any that are missing".formatted(settings.keys()),
             settings.key(0),
@@ -188,9 +188,9 @@ final class BenchCommand implements Command {
 
   private static BenchSettings settings(String word, ParsedArguments arguments, Duration timeout)
       throws Failure {
-    Operation operation = operation(word);
+    BenchOperation operation = operation(word);
     String reads = arguments.text(READS);
-    if (reads != null && operation != Operation.MIX) {
+    if (reads != null && operation != BenchOperation.MIX) {
       throw CommandValues.usageError("BENCH", "--reads applies only to mix");
     }
     int all = count(OUTSTANDING, arguments, 64, MAX_OUTSTANDING);
@@ -214,12 +214,12 @@ final class BenchCommand implements Command {
   }
 
   /** Parses the operation. For "clean" the result has no effect. */
-  private static Operation operation(String word) throws Failure {
+  private static BenchOperation operation(String word) throws Failure {
     return switch (word) {
-      case "put", CLEANING -> Operation.PUT;
-      case "get" -> Operation.GET;
-      case "local" -> Operation.LOCAL;
-      case "mix" -> Operation.MIX;
+      case "put", CLEANING -> BenchOperation.PUT;
+      case "get" -> BenchOperation.GET;
+      case "local" -> BenchOperation.LOCAL;
+      case "mix" -> BenchOperation.MIX;
       default ->
           throw CommandValues.usageError(
               "BENCH",

@@ -13,7 +13,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class CasCommand implements Command {
+final class CasCommand implements Subcommand {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
   private static final Option REVISION =
       Option.text("REVISION", "The same as REVISION.", "--revision");

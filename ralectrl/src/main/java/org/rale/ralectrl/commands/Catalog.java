@@ -50,7 +50,7 @@ public final class Catalog {
    */
   // A switch rather than a map of constructors: each constructor reference takes time to create,
   // and only one is needed.
-  public static @Nullable Command find(String name) {
+  public static @Nullable Subcommand find(String name) {
     return switch (name.toUpperCase(Locale.ROOT)) {
       case "PUT", "SET" -> new PutCommand();
       case "GET" -> new GetCommand();

@@ -155,7 +155,7 @@ public record CommandContext(
   }
 
   /** Runs the command. If no server is reachable, adds to the failure how the server was chosen. */
-  public void run(Command command, ParsedArguments arguments) throws Failure, IOException {
+  public void run(Subcommand command, ParsedArguments arguments) throws Failure, IOException {
     String key = options.apiKey();
     // A key in any other form is not a login.
     if (options.socket() != null && key != null && (key.startsWith("@") || key.contains(":"))) {

@@ -10,7 +10,7 @@ import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 
-final class DbCommand implements Command {
+final class DbCommand implements Subcommand {
   private static final Option VALUES =
       Option.flag("Also print the values, quoted and escaped.", "--values");
   private static final Option SNAPSHOT =

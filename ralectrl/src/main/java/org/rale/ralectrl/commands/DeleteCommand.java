@@ -11,7 +11,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class DeleteCommand implements Command {
+final class DeleteCommand implements Subcommand {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
 
   @Override

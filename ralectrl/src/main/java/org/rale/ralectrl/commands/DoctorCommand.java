@@ -14,13 +14,13 @@ import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.doctor.Doctor;
-import org.rale.ralectrl.doctor.Report;
+import org.rale.ralectrl.doctor.DoctorReport;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 
-final class DoctorCommand implements Command {
+final class DoctorCommand implements Subcommand {
   /** A TLS handshake and a login take seconds on a busy machine. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
@@ -47,7 +47,7 @@ final class DoctorCommand implements Command {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
-    Report report;
+    DoctorReport report;
     try {
       report = examine(new Doctor(context.access(), context.timeout(TIMEOUT)), context);
     } catch (InterruptedException e) {
@@ -62,7 +62,7 @@ final class DoctorCommand implements Command {
     return exitCode;
   }
 
-  private static Report examine(Doctor doctor, CommandContext context)
+  private static DoctorReport examine(Doctor doctor, CommandContext context)
       throws Failure, InterruptedException {
     try {
       return doctor.examine(context.servers());

@@ -10,7 +10,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class GetCommand implements Command {
+final class GetCommand implements Subcommand {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
   private static final Option LOCAL =
       Option.flag(

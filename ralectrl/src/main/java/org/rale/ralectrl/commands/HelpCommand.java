@@ -6,7 +6,7 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 
-final class HelpCommand implements Command {
+final class HelpCommand implements Subcommand {
   @Override
   public Syntax syntax() {
     return new Syntax(
@@ -25,7 +25,7 @@ final class HelpCommand implements Command {
       context.output().line(Usage.program());
       return;
     }
-    Command command = Catalog.find(name);
+    Subcommand command = Catalog.find(name);
     if (command == null) {
       throw Failure.usage(
           "unknown command \"%s\"".formatted(name), "Commands: " + Catalog.names() + ".");

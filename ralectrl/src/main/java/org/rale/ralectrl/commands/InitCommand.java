@@ -10,14 +10,14 @@ import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
-import org.rale.ralectrl.setup.Progress;
-import org.rale.ralectrl.setup.Progress.Step;
+import org.rale.ralectrl.setup.SetupProgress;
+import org.rale.ralectrl.setup.SetupProgress.Step;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.AccessResponse;
 
-final class InitCommand implements Command {
+final class InitCommand implements Subcommand {
   @Override
   public Syntax syntax() {
     List<Option> options = new ArrayList<>(SetupOptions.ALL);
@@ -83,7 +83,7 @@ final class InitCommand implements Command {
     machine.makeDirectories(node.data());
     machine.makeAuthority();
     if (Files.notExists(machine.tls("secret"))) {
-      machine.writeTls("secret", "600", Progress.random().text() + "\n");
+      machine.writeTls("secret", "600", SetupProgress.random().text() + "\n");
     }
     setup.configure(node);
   }

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.setup.JoinClient;
 import org.rale.ralectrl.setup.Machine;
-import org.rale.ralectrl.setup.Members;
 import org.rale.ralectrl.setup.NodeFile;
-import org.rale.ralectrl.setup.Progress.Step;
+import org.rale.ralectrl.setup.SetupProgress.Step;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
@@ -32,7 +32,7 @@ import org.rale.settings.Problem;
 import org.rale.settings.SecretLine;
 import org.rale.tls.JoinToken;
 
-final class JoinCommand implements Command {
+final class JoinCommand implements Subcommand {
   private static final Option REPLACE =
       Option.text("NAME", "Remove this member first. It must be down.", "--replace");
 
@@ -107,7 +107,7 @@ final class JoinCommand implements Command {
           "this machine has the certificates of another cluster than the token's",
           setup.startOver());
     }
-    Members members = new Members(token, machine.timeout());
+    JoinClient members = new JoinClient(token, machine.timeout());
     String replaced = null;
     if (setup.progress().step() != Step.ENTER || !setup.isConfigured() || !hasAuthority) {
       if (setup.hasData()) {
@@ -136,7 +136,7 @@ final class JoinCommand implements Command {
 
   /** Returns the name of the member that was removed, or null. */
   private static @Nullable String writeFiles(
-      NodeSetup setup, Members members, JoinToken token, @Nullable String replace)
+      NodeSetup setup, JoinClient members, JoinToken token, @Nullable String replace)
       throws Failure, IOException {
     Machine machine = setup.machine();
     setup.requireUnedited();

@@ -16,7 +16,7 @@ import org.rale.request.Limits;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class KeysCommand implements Command {
+final class KeysCommand implements Subcommand {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");
   private static final Option START = Option.text("KEY", "Start at this key.", "--start");
   private static final Option END = Option.text("KEY", "Stop before this key.", "--end");

@@ -13,7 +13,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class LeaderCommand implements Command {
+final class LeaderCommand implements Subcommand {
   private int exitCode;
 
   @Override

@@ -15,7 +15,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class LeaseCommand implements Command {
+final class LeaseCommand implements Subcommand {
   private static final String WORDS = "grant, keepalive, revoke or list";
   private static final List<String> COLUMNS = List.of("lease", "ttl_s", "keys");
 

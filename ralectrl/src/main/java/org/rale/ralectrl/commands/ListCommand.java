@@ -9,7 +9,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class ListCommand implements Command {
+final class ListCommand implements Subcommand {
   private static final Option PRETTY =
       Option.flag("Print a table with borders, and the number of nodes.", "--pretty");
 

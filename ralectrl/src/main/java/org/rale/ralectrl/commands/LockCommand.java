@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.rale.InstalledFiles;
 import org.rale.ralectrl.client.ClusterClient;
-import org.rale.ralectrl.lock.Lock;
+import org.rale.ralectrl.lock.LockedRun;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -20,7 +20,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
-final class LockCommand implements Command {
+final class LockCommand implements Subcommand {
   private static final Option TTL =
       Option.text("SECONDS", "How long the lock outlives its holder, 1 to 86400 (10).", "--ttl");
   private static final Option WAIT =
@@ -66,13 +66,13 @@ final class LockCommand implements Command {
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
     InstalledFiles.pin();
-    Lock.Plan plan = plan(arguments);
+    LockedRun.Plan plan = plan(arguments);
     ClusterClient client =
         new ClusterClient(
             context.servers(), context.access(), context.timeout(CommandContext.REQUEST_TIMEOUT));
     try {
       requireExecutable(plan.command().get(0), context.environment());
-      exitCode = new Lock(plan, client, context.output()).run();
+      exitCode = new LockedRun(plan, client, context.output()).run();
     } catch (Failure e) {
       if (e.exitCode() >= ExitCode.LOCK_IS_HELD) {
         throw e;
@@ -87,7 +87,7 @@ final class LockCommand implements Command {
     return exitCode;
   }
 
-  private static Lock.Plan plan(ParsedArguments arguments) throws Failure {
+  private static LockedRun.Plan plan(ParsedArguments arguments) throws Failure {
     int end = arguments.words().indexOf(END_OF_OPTIONS);
     if (end < 0) {
       throw CommandValues.usageError("LOCK", "-- is missing before the command");
@@ -101,10 +101,10 @@ final class LockCommand implements Command {
       throw CommandValues.usageError("LOCK", "COMMAND is missing after --");
     }
     String name = ValueParser.notEmpty("NAME", arguments.positions().get(0));
-    KeyArguments.key(Lock.PREFIX + name);
+    KeyArguments.key(LockedRun.PREFIX + name);
     String ttl = arguments.text(TTL);
     String wait = arguments.text(WAIT);
-    return new Lock.Plan(
+    return new LockedRun.Plan(
         name,
         ttl == null ? DEFAULT_TTL : ValueParser.lockTtl("--ttl", ttl),
         wait == null ? Duration.ZERO : ValueParser.wait("--wait", wait),

@@ -24,7 +24,7 @@ import org.rale.ralectrl.setup.LocalNetwork;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
 import org.rale.ralectrl.setup.NodeFile.Author;
-import org.rale.ralectrl.setup.Progress;
+import org.rale.ralectrl.setup.SetupProgress;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
@@ -32,7 +32,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /** The steps that INIT and JOIN share. Each can be repeated. */
-record NodeSetup(Machine machine, Progress progress, SetupOptions options, CommandContext context) {
+record NodeSetup(
+    Machine machine, SetupProgress progress, SetupOptions options, CommandContext context) {
   /** How long a member may take to find its leader. */
   private static final Duration LEADER_WAIT = Duration.ofSeconds(10);
 
@@ -59,7 +60,7 @@ record NodeSetup(Machine machine, Progress progress, SetupOptions options, Comma
               config == null ? null : ValueParser.path("--config", config),
               Launcher.raled(context.environment()),
               context.timeout(CommandContext.LONG_TIMEOUT));
-      try (Progress progress = Progress.lock(machine.config())) {
+      try (SetupProgress progress = SetupProgress.lock(machine.config())) {
         NodeSetup setup = new NodeSetup(machine, progress, new SetupOptions(arguments), context);
         setup.requireOwnFiles();
         work.run(setup);

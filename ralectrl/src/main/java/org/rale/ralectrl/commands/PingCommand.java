@@ -8,7 +8,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class PingCommand implements Command {
+final class PingCommand implements Subcommand {
   @Override
   public Syntax syntax() {
     return new Syntax(

@@ -13,7 +13,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class PutCommand implements Command {
+final class PutCommand implements Subcommand {
   private static final Option KEY = Option.text("KEY", "The same as KEY.", "--key");
   private static final Option VALUE = Option.text("VALUE", "The same as VALUE.", "--value");
   private static final Option LEASE =

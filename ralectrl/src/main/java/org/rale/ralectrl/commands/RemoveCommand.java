@@ -10,7 +10,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class RemoveCommand implements Command {
+final class RemoveCommand implements Subcommand {
   private static final Option NODE_ID = Option.text("ID", "The same as ID.", "-i", "--node-id");
 
   @Override

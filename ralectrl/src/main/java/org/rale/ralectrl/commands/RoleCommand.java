@@ -15,7 +15,7 @@ import org.rale.request.AccessResponse;
 import org.rale.request.AccessRight;
 import org.rale.request.AccessRight.Kind;
 
-final class RoleCommand implements Command {
+final class RoleCommand implements Subcommand {
   private static final List<String> COLUMNS = List.of("role", "right", "prefix");
 
   @Override

@@ -19,7 +19,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
 
-final class StartCommand implements Command {
+final class StartCommand implements Subcommand {
   private static final Option STDOUT =
       Option.text(
           "FILE", "Append raled's standard output to this file (default: discard it).", "--stdout");

@@ -10,7 +10,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class StatusCommand implements Command {
+final class StatusCommand implements Subcommand {
   private static final Option PRETTY = Option.flag("Print one field per line.", "--pretty");
 
   @Override

@@ -11,7 +11,7 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 
-final class StopCommand implements Command {
+final class StopCommand implements Subcommand {
   @Override
   public Syntax syntax() {
     return new Syntax(

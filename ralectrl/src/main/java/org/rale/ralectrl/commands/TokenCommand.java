@@ -18,7 +18,7 @@ import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 
-final class TokenCommand implements Command {
+final class TokenCommand implements Subcommand {
   static final Option TTL =
       Option.text("SECONDS", "How long a token is valid, at most a day (3600).", "--ttl");
 

@@ -16,7 +16,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class TxnCommand implements Command {
+final class TxnCommand implements Subcommand {
   private boolean succeeded;
 
   @Override

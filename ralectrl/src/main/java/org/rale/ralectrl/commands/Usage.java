@@ -60,7 +60,7 @@ public final class Usage {
   }
 
   /** Returns the help of one command, without a newline at the end. */
-  public static String command(Command command) {
+  public static String command(Subcommand command) {
     return Picocli.help(command.syntax()) + "\n\nGlobal options: see \"ralectrl HELP\".";
   }
 

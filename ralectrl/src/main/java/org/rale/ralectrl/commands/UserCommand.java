@@ -15,7 +15,7 @@ import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.Secret;
 
-final class UserCommand implements Command {
+final class UserCommand implements Subcommand {
   private static final Option PASSWORD_FILE =
       Option.text(
           "FILE", "Read the password from this file; - for standard input.", "--password-file");

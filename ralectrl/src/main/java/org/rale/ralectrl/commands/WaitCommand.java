@@ -15,7 +15,7 @@ import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-final class WaitCommand implements Command {
+final class WaitCommand implements Subcommand {
   private static final Option NO_NEWLINE =
       Option.flag("Do not print a trailing newline.", "-n", "--no-newline");
 

@@ -17,7 +17,7 @@ import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 
-final class WatchCommand implements Command {
+final class WatchCommand implements Subcommand {
   private static final Option PREFIX = Option.text("PREFIX", "The same as PREFIX.", "--prefix");
   private static final Option FROM =
       Option.text(

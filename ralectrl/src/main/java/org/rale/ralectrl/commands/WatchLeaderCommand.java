@@ -14,7 +14,7 @@ import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.Response;
 
-final class WatchLeaderCommand implements Command {
+final class WatchLeaderCommand implements Subcommand {
   private static final Option COUNT =
       Option.text("NUMBER", "Exit after this many lines; 1 prints the current leader.", "--count");
 

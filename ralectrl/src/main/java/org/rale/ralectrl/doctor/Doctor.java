@@ -37,10 +37,10 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
    *
    * @throws Failure if none does, or the login is refused
    */
-  public Report examine(List<ServerAddress> servers) throws Failure, InterruptedException {
+  public DoctorReport examine(List<ServerAddress> servers) throws Failure, InterruptedException {
     Node first = first(servers);
     if (!first.serves()) {
-      return new Report(NodeChecks.nodes(new Cluster(List.of(first))));
+      return new DoctorReport(NodeChecks.nodes(new Cluster(List.of(first))));
     }
     Cluster cluster = survey(first);
     for (int attempt = 1;
@@ -63,7 +63,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
         findings.addAll(PostgresCheck.of(request -> client.ask(request).response()));
       }
     }
-    return new Report(findings);
+    return new DoctorReport(findings);
   }
 
   static List<Finding> checkNodes(Cluster cluster, Instant now) {

@@ -1,5 +1,5 @@
 /**
- * Runs a command while it holds a lock. Start with {@link org.rale.ralectrl.lock.Lock}.
+ * Runs a command while it holds a lock. Start with {@link org.rale.ralectrl.lock.LockedRun}.
  *
  * <ul>
  *   <li>{@link org.rale.ralectrl.lock.Acquisition} gets the lock: a lease, and a key attached to it

@@ -3,8 +3,8 @@
  *
  * <p>{@link org.rale.ralectrl.setup.Machine} knows the paths and runs programs as raled's user.
  * {@link org.rale.ralectrl.setup.NodeFile} is the configuration that they write, and {@link
- * org.rale.ralectrl.setup.Progress} lets them continue after an interruption. {@link
- * org.rale.ralectrl.setup.Members} are the servers that a token names.
+ * org.rale.ralectrl.setup.SetupProgress} lets them continue after an interruption. {@link
+ * org.rale.ralectrl.setup.JoinClient} are the servers that a token names.
  */
 @NullMarked
 package org.rale.ralectrl.setup;

@@ -49,19 +49,19 @@ class SetupTest {
         }
       };
 
-  private Draft draft(Map<String, String> options) throws Failure {
-    return new Draft(home.resolve("pg.conf"), options, RALED, Account.SELF);
+  private DraftSettings draft(Map<String, String> options) throws Failure {
+    return new DraftSettings(home.resolve("pg.conf"), options, RALED, Account.SELF);
   }
 
   @Test
   void replacesTheTemplateOnce() throws Exception {
     Files.copy(TEMPLATE, home.resolve("pg.conf"));
-    Draft first = draft(Map.of("--port", "5433"));
+    DraftSettings first = draft(Map.of("--port", "5433"));
     assertThat(first.fresh).as("Draft.TEMPLATES has the hash of " + TEMPLATE).isTrue();
     first.save(listener);
     assertThat(changes).containsExactly("wrote " + first.file);
 
-    Draft second = draft(Map.of("--port", "5433"));
+    DraftSettings second = draft(Map.of("--port", "5433"));
     assertThat(second.fresh).isFalse();
     assertThat(second.settings()).isEqualTo(first.settings());
     assertThat(second.settings().node()).isEqualTo("db1");
@@ -142,10 +142,10 @@ class SetupTest {
     byte[] saved =
         "\ufeff# a:b:c:d:e\r\n\\:\\:1:*:*:repl:x\r\n".getBytes(Charset.forName(encoding));
 
-    String text = Access.forLibpq(new String(saved, ISO_8859_1));
+    String text = AccessSetup.forLibpq(new String(saved, ISO_8859_1));
 
     assertThat(text).isEqualTo("# a:b:c:d:e\n\\:\\:1:*:*:repl:x\n");
-    assertThat(Access.userIn(text)).isEqualTo("repl");
+    assertThat(AccessSetup.userIn(text)).isEqualTo("repl");
   }
 
   @Test
@@ -161,8 +161,8 @@ class SetupTest {
     Path program =
         Files.writeString(home.resolve("postgres"), "#!/bin/sh\necho \"$4/pg_${2%_file}.conf\"\n");
     assertThat(program.toFile().setExecutable(true)).isTrue();
-    Adoption adoption =
-        new Adoption(
+    DatabaseAdoption adoption =
+        new DatabaseAdoption(
             new Database(
                 Account.SELF, new Installation(home, 15), data, etc, new DebianCluster(home, etc)));
 
@@ -191,9 +191,9 @@ class SetupTest {
               home.resolve("empty"),
               home,
               new DebianCluster(home, home));
-      Draft draft = draft(Map.of("--port", port, "--directory", home.toString()));
+      DraftSettings draft = draft(Map.of("--port", port, "--directory", home.toString()));
 
-      assertThatThrownBy(() -> Survey.holders(List.of(stopped), draft, null))
+      assertThatThrownBy(() -> LocalDatabases.holders(List.of(stopped), draft, null))
           .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.hint()).contains("--adopt"));
     }
   }
@@ -201,10 +201,11 @@ class SetupTest {
   @Test
   void anAdoptedConfigurationNamesNoOtherPlace() {
     String text =
-        Adoption.withoutPlaces("  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
+        DatabaseAdoption.withoutPlaces(
+            "  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
 
     assertThat(text).isEqualTo("#  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");
-    assertThat(Adoption.withoutPlaces(text)).isEqualTo(text);
+    assertThat(DatabaseAdoption.withoutPlaces(text)).isEqualTo(text);
   }
 
   @Test
@@ -213,7 +214,8 @@ class SetupTest {
         home.resolve("pg.conf"),
         "node = a\nhost = [fd00::1]\nport = 05433\ndata_directory = /srv/data/\n");
 
-    Draft draft = draft(Map.of("--host", "fd00::1", "--port", "5433", "--adopt", "/srv/data"));
+    DraftSettings draft =
+        draft(Map.of("--host", "fd00::1", "--port", "5433", "--adopt", "/srv/data"));
 
     assertThat(draft.get("host")).isEqualTo("fd00::1");
   }

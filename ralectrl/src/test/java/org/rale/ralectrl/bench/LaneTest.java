@@ -62,7 +62,7 @@ class LaneTest {
     }
 
     @Override
-    public void replied(Reply reply, long latency) {
+    public void replied(BenchReply reply, long latency) {
       replies.add(reply.text());
       nanos.add(latency);
     }
@@ -105,7 +105,7 @@ class LaneTest {
 
   private static BenchSettings settings(int valueBytes) {
     return new BenchSettings(
-        Operation.GET, 90, valueBytes, 1000, 1, 1, PATIENT, Duration.ZERO, "b/", 1, PATIENT);
+        BenchOperation.GET, 90, valueBytes, 1000, 1, 1, PATIENT, Duration.ZERO, "b/", 1, PATIENT);
   }
 
   private static RequestLines lines(int valueBytes) {

@@ -18,7 +18,7 @@ import org.rale.ralectrl.client.ServerAddress;
 class TallyTest {
   private static final BenchSettings SETTINGS =
       new BenchSettings(
-          Operation.MIX,
+          BenchOperation.MIX,
           75,
           256,
           1000,
@@ -39,10 +39,10 @@ class TallyTest {
     return tally;
   }
 
-  private static Report report(Tally tally) {
+  private static BenchReport report(Tally tally) {
     List<ServerAddress> servers =
         List.of(new ServerAddress.Tcp("a", 1), new ServerAddress.Tcp("b", 2));
-    return new Report(
+    return new BenchReport(
         SETTINGS, servers, servers.get(1), 2.5, false, tally.latencies(), tally.errors().counts());
   }
 

@@ -88,7 +88,7 @@ class ChecksTest {
 
   @Test
   void aHealthyClusterPassesEveryCheck() {
-    assertThat(new Report(examine(WELL, WELL, WELL)).text())
+    assertThat(new DoctorReport(examine(WELL, WELL, WELL)).text())
         .isEqualTo(
             """
             ok       nodes         n1, n2, n3: running, and n1 is the leader
@@ -159,7 +159,7 @@ class ChecksTest {
 
   @Test
   void itNamesTheNodesThatDoNotRenewTheirCertificates() {
-    assertThat(new Report(examine(WELL, WELL, WELL + " certificate_renewal=manual")).text())
+    assertThat(new DoctorReport(examine(WELL, WELL, WELL + " certificate_renewal=manual")).text())
         .contains("raled lacks the authority's key to renew them on n3\n");
   }
 
@@ -190,8 +190,8 @@ class ChecksTest {
 
   @Test
   void jsonHasTheWorstStatusAndQuotesWhatNodesSay() {
-    Report report =
-        new Report(
+    DoctorReport report =
+        new DoctorReport(
             List.of(
                 new Finding(Level.OK, "a", "fine", ""),
                 new Finding(Level.WARNING, "b", "\"\033", "do")));

@@ -22,7 +22,7 @@ import org.rale.ralectrl.output.Output;
 import org.rale.request.ErrorCode;
 
 /** Gets a lock, runs a command while it holds the lock, and releases it. */
-public final class Lock {
+public final class LockedRun {
   /** The key of a lock is this prefix and the lock's name. */
   public static final String PREFIX = "lock/";
 
@@ -57,7 +57,7 @@ public final class Lock {
     }
   }
 
-  public Lock(Plan plan, ClusterClient client, Output output) {
+  public LockedRun(Plan plan, ClusterClient client, Output output) {
     this.plan = plan;
     this.store = new LockStore(client);
     this.output = output;
@@ -82,7 +82,7 @@ public final class Lock {
               plan.name(),
               Bytes.utf8(plan.key()),
               plan.ttl(),
-              Lock::holder,
+              LockedRun::holder,
               this::noSignalWithin);
       Optional<Acquisition.Held> held = acquisition.acquire(plan.maxWait());
       if (held.isPresent() && noSignalWithin(Duration.ZERO)) {

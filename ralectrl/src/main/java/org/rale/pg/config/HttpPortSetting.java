@@ -9,18 +9,18 @@ import org.rale.ralectrl.output.Failure;
  * @param number 0 for none
  * @param explicit whether http_port is set
  */
-public record HttpPort(int number, boolean explicit) {
+public record HttpPortSetting(int number, boolean explicit) {
   /** Turns PostgreSQL's 5432 into Patroni's 8008, and keeps servers on one machine apart. */
   private static final int OFFSET = 2576;
 
   private static final int MAX_PORT = 65535;
 
-  static HttpPort of(SettingsFile file, Policy policy) throws Failure {
+  static HttpPortSetting of(SettingsFile file, Policy policy) throws Failure {
     int postgres = policy.address().port();
     Integer given = file.optional(Setting.HTTP_PORT);
     if (given == null) {
       int number = postgres + OFFSET;
-      return new HttpPort(policy.fast() && number <= MAX_PORT ? number : 0, false);
+      return new HttpPortSetting(policy.fast() && number <= MAX_PORT ? number : 0, false);
     }
     if (given == postgres) {
       throw file.invalid(
@@ -28,6 +28,6 @@ public record HttpPort(int number, boolean explicit) {
           "http_port must differ from port, which is PostgreSQL's",
           "Choose another port, or 0 for none.");
     }
-    return new HttpPort(given, true);
+    return new HttpPortSetting(given, true);
   }
 }

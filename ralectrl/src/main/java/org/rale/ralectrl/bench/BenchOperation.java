@@ -1,7 +1,7 @@
 package org.rale.ralectrl.bench;
 
 /** The operation to measure. All but PUT need existing keys. */
-public enum Operation {
+public enum BenchOperation {
   PUT("put"),
   GET("get"),
   LOCAL("local"),
@@ -9,7 +9,7 @@ public enum Operation {
 
   private final String word;
 
-  Operation(String word) {
+  BenchOperation(String word) {
     this.word = word;
   }
 

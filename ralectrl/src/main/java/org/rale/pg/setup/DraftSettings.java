@@ -16,11 +16,11 @@ import org.rale.pg.server.host.Disk;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 
-/** The settings of this server: those of an existing rale-pg.conf, or those of the one to come. */
-final class Draft {
+/** The settings of this server: those of an existing rale-pg.conf, or of the one to be written. */
+final class DraftSettings {
   /** How the SHA-256 of conf/package/rale-pg.conf begins, in each release. */
   private static final Set<String> TEMPLATES =
-      Set.of("f93ef68472881b7f", "4156977284624753", "74e91baca0550f02");
+      Set.of("f93ef68472881b7f", "4156977284624753", "74e91baca0550f02", "faddbf99f1078df5");
 
   /** The setting that each option gives. */
   private static final Map<String, String> OPTIONS =
@@ -59,7 +59,8 @@ final class Draft {
    * @param options by name, with absolute paths
    * @throws Failure with exit code 2 if the settings are invalid, or contradict the options
    */
-  Draft(Path file, Map<String, String> options, NodeInfo raled, Account postgres) throws Failure {
+  DraftSettings(Path file, Map<String, String> options, NodeInfo raled, Account postgres)
+      throws Failure {
     this.file = file;
     fresh = !Files.exists(file) || isTemplate(file);
     String cluster = options.getOrDefault("--cluster", "main");

@@ -13,7 +13,7 @@ import org.rale.ralectrl.output.Failure;
  *
  * @param system the system identifier of the adopted database
  */
-record Substitution(ClusterState state, String system) {
+record DatabaseReplacement(ClusterState state, String system) {
   static final String NEXT_STEPS =
       "on each other server, run \"systemctl start rale-pg\" and \"rale-pg reinit\", which keeps"
           + " its previous data in DATA.kept-TIME";
@@ -23,7 +23,7 @@ record Substitution(ClusterState state, String system) {
    *
    * @throws Failure if an agent still runs the previous one
    */
-  static @Nullable Substitution of(Database database, ClusterState state) throws Failure {
+  static @Nullable DatabaseReplacement of(Database database, ClusterState state) throws Failure {
     String system = database.system();
     if (system.equals(state.get(Key.SYSTEM).value())) {
       return null;
@@ -43,7 +43,7 @@ record Substitution(ClusterState state, String system) {
           "the cluster is paused, so the adopted database would not start",
           "Run rale-pg resume on another server.");
     }
-    return new Substitution(state, system);
+    return new DatabaseReplacement(state, system);
   }
 
   String question() {

@@ -7,7 +7,7 @@ import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 
 /** A command of ralectrl, such as PUT. */
-public interface Command {
+public interface Subcommand {
   /** Describes the arguments and the help of this command. */
   Syntax syntax();
 

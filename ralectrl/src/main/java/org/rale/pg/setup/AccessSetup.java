@@ -22,8 +22,8 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.request.Secret;
 
 /** Makes the certificates, logins and rules with which the servers admit each other and clients. */
-record Access(
-    Draft draft, Account postgres, LocalRaled raled, Path scripts, SetupListener listener) {
+record AccessSetup(
+    DraftSettings draft, Account postgres, LocalRaled raled, Path scripts, SetupListener listener) {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private static final String CLIENT_RULES =
@@ -66,8 +66,8 @@ record Access(
               ? "PostgreSQL needs certificates, and this node lacks the authority's key"
                   + " (tls_ca_key_file)"
               : "a certificate or key is missing in " + supplied,
-          ("Where the authority is, run \"rale-certificates node DIR %s%s\" and, once for all"
-               + " servers, \"rale-certificates user DIR %s\". Copy %s to a directory here, and"
+          ("On the machine that has the key, run \"rale-certificates node DIR %s%s\" and, once for"
+               + " all servers, \"rale-certificates user DIR %s\". Copy %s to a directory here, and"
                + " name that with --certificates. Or do without TLS for PostgreSQL: use --passfile"
                + " on all servers.")
               .formatted(

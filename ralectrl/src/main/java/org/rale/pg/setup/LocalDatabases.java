@@ -21,7 +21,7 @@ import org.rale.ralectrl.output.Failure;
  * @param inTheWay the databases that hold the port, and are empty or given up
  * @param version the major version of the local data; {@link Installation#NEWEST} if there are none
  */
-record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version) {
+record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheWay, int version) {
   static final String IGNORE_LOCAL = "--ignore-local";
   static final String REPLACE = "--replace";
 
@@ -29,14 +29,14 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
    * @param founds whether this server makes the cluster's database
    * @param system the system identifier of the cluster's database; empty if it has none
    */
-  static Survey of(
-      Draft draft,
+  static LocalDatabases of(
+      DraftSettings draft,
       Map<String, String> options,
       Account postgres,
       List<Installation> installations,
       boolean founds,
       String system,
-      Rivals rivals)
+      ManagerCheck managers)
       throws Failure {
     boolean named = options.containsKey("--adopt");
     boolean ignoresLocal = options.containsKey(IGNORE_LOCAL);
@@ -70,9 +70,9 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
       // Although it is stopped, its clients would take the new database for it.
       throw hasData(displaced.get(0), draft, founds);
     }
-    rivals.requireNone(draft.path("data_directory"));
+    managers.requireNone(draft.path("data_directory"));
 
-    Adoption adoption = null;
+    DatabaseAdoption adoption = null;
     int version = Installation.NEWEST;
     if (hasDatabase(draft)) {
       Path data = Disk.real(draft.path("data_directory"));
@@ -85,7 +85,7 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
               .orElse(new Database(postgres, programs, data, data, null));
       adoption = adoptionOf(local, draft, founds, system, options.containsKey(REPLACE));
       if (adoption != null) {
-        rivals.requireNone(local);
+        managers.requireNone(local);
         draft.set("data_directory", data);
         draft.set("port", options.getOrDefault("--port", local.setting("port")));
       } else if (local.debian() != null) {
@@ -100,15 +100,15 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
     }
     List<Database> holders = holders(inTheWay, draft, adoption);
     for (Database each : holders) {
-      rivals.requireNone(each);
+      managers.requireNone(each);
       if (!ignoresLocal && !each.isEmpty()) {
         throw hasData(each, draft, founds);
       }
     }
-    return new Survey(adoption, holders, version);
+    return new LocalDatabases(adoption, holders, version);
   }
 
-  private static Failure hasData(Database database, Draft draft, boolean founds) {
+  private static Failure hasData(Database database, DraftSettings draft, boolean founds) {
     return Failure.failed(
         "%s uses port %s and may have data, so it is left as it is"
             .formatted(database, draft.get("port")),
@@ -127,8 +127,8 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
   }
 
   /** Returns the survey of a server whose agent runs, so that nothing is in its way. */
-  static Survey ofRunning(Draft draft, Account postgres) throws Failure {
-    return new Survey(
+  static LocalDatabases ofRunning(DraftSettings draft, Account postgres) throws Failure {
+    return new LocalDatabases(
         null,
         List.of(),
         hasDatabase(draft)
@@ -136,11 +136,11 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
             : Installation.NEWEST);
   }
 
-  private static boolean hasDatabase(Draft draft) {
+  private static boolean hasDatabase(DraftSettings draft) {
     return Files.exists(draft.path("data_directory").resolve("PG_VERSION"));
   }
 
-  private static boolean holdsPort(Database database, Draft draft) throws Failure {
+  private static boolean holdsPort(Database database, DraftSettings draft) throws Failure {
     return database.port().equals(draft.get("port"));
   }
 
@@ -159,8 +159,9 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
   }
 
   /** Returns null if an agent has run these data for this cluster. */
-  private static @Nullable Adoption adoptionOf(
-      Database local, Draft draft, boolean founds, String system, boolean replaces) throws Failure {
+  private static @Nullable DatabaseAdoption adoptionOf(
+      Database local, DraftSettings draft, boolean founds, String system, boolean replaces)
+      throws Failure {
     boolean hadAgent = Files.exists(Service.lockFile(draft.path("data_directory")));
     boolean belongs = system.equals(local.system());
     if (hadAgent && (belongs || (!draft.fresh && !replaces))) {
@@ -172,13 +173,14 @@ record Survey(@Nullable Adoption adoption, List<Database> inTheWay, int version)
               .formatted(local.data(), draft.get("cluster")),
           howToAdopt(local, founds) + " To keep both, give this one another name with --cluster.");
     }
-    Adoption adoption = new Adoption(local);
+    DatabaseAdoption adoption = new DatabaseAdoption(local);
     adoption.check(hadAgent || belongs);
     return adoption;
   }
 
   /** Returns the databases that hold the port, and fails unless it is free without them. */
-  static List<Database> holders(List<Database> others, Draft draft, @Nullable Adoption adoption)
+  static List<Database> holders(
+      List<Database> others, DraftSettings draft, @Nullable DatabaseAdoption adoption)
       throws Failure {
     List<Database> holders = new ArrayList<>();
     boolean explained =

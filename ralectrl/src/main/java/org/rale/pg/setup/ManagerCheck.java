@@ -13,7 +13,7 @@ import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
 /** Refuses a set-up while another manager would restart the server, or promote a standby. */
-record Rivals(Draft draft, LocalRaled raled, SetupListener listener) {
+record ManagerCheck(DraftSettings draft, LocalRaled raled, SetupListener listener) {
   /** These become the parent of a daemon without supervising it. */
   private static final Set<String> REAPERS =
       Set.of("systemd", "init", "tini", "docker-init", "dumb-init");

@@ -18,7 +18,7 @@ import org.rale.ralectrl.output.Output;
  * @param latencies the latencies of successful operations, in nanoseconds
  * @param errors the errors, by kind
  */
-public record Report(
+public record BenchReport(
     BenchSettings settings,
     List<ServerAddress> servers,
     ServerAddress server,
@@ -29,7 +29,7 @@ public record Report(
   private static final double[] PERCENTILES = {50, 90, 99, 99.9};
   private static final double NANOS_PER_MS = 1e6;
 
-  public Report {
+  public BenchReport {
     servers = List.copyOf(servers);
     errors = List.copyOf(errors);
   }
@@ -51,7 +51,7 @@ public record Report(
   }
 
   private String operation() {
-    return settings.operation() == Operation.MIX
+    return settings.operation() == BenchOperation.MIX
         ? "mix, %d %% get, %d %% put"
             .formatted(settings.readsPercent(), 100 - settings.readsPercent())
         : settings.operation().word();
@@ -96,7 +96,7 @@ public record Report(
   public String json() {
     JsonLine line = new JsonLine(1024).open('{').field("status", "ok");
     line.field("operation", settings.operation().word());
-    if (settings.operation() == Operation.MIX) {
+    if (settings.operation() == BenchOperation.MIX) {
       line.field("reads_percent", settings.readsPercent());
     }
     line.name("servers").open('[');

@@ -18,8 +18,12 @@ import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /** The steps that wait for the cluster. Each gives up when nothing has progressed for a while. */
-record Waiting(
-    ClusterStore store, Draft draft, Account postgres, Service service, SetupListener listener) {
+record ClusterWaiter(
+    ClusterStore store,
+    DraftSettings draft,
+    Account postgres,
+    Service service,
+    SetupListener listener) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** Longer than the default ttl, after which the keys of a dead agent are gone. */

@@ -13,7 +13,7 @@ import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.Failure;
 
 /** Checks an existing database, and prepares it for the agent. It stays where it is. */
-record Adoption(Database database) {
+record DatabaseAdoption(Database database) {
   private static final int MIN_WAL_SENDERS = 5;
 
   /** Settings that name places outside the data directory, which the other servers lack. */

@@ -26,7 +26,7 @@ import org.rale.request.Response;
 import org.rale.tls.JoinToken;
 
 /** The members that a token names. Requests go to one after another until one succeeds. */
-public final class Members {
+public final class JoinClient {
   /** The time for one server, so that a dead one leaves some for the others. */
   private static final Duration ATTEMPT = Duration.ofSeconds(15);
 
@@ -60,7 +60,7 @@ public final class Members {
   /**
    * @param timeout for each request, with all its attempts
    */
-  public Members(JoinToken token, Duration timeout) {
+  public JoinClient(JoinToken token, Duration timeout) {
     this.token = token;
     this.timeout = timeout;
     token

@@ -8,12 +8,12 @@ import org.rale.ralectrl.doctor.Finding.Level;
 import org.rale.ralectrl.output.Output;
 
 /** The findings of all checks, as text or JSON. */
-public final class Report {
+public final class DoctorReport {
   private static final String ROW = "%-8s %-13s %s";
 
   private final List<Finding> findings;
 
-  Report(List<Finding> findings) {
+  DoctorReport(List<Finding> findings) {
     this.findings = List.copyOf(findings);
   }
 

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /** A reply line, which stays in the buffer. Each lane uses a single object for all its replies. */
-final class Reply {
+final class BenchReply {
   /** The bytes of "OK: ". */
   private static final int OK = 0x4f4b3a20;
 
@@ -21,7 +21,7 @@ final class Reply {
    * @param from the position of the first byte
    * @param to the position after the last byte, without the newline
    */
-  Reply at(ByteBuffer buffer, int from, int to) {
+  BenchReply at(ByteBuffer buffer, int from, int to) {
     this.buffer = buffer;
     this.from = from;
     this.length = to - from;

@@ -23,7 +23,7 @@ import org.rale.request.Secret;
  * The file beside the configuration that says how far an unfinished INIT or JOIN has come. Its lock
  * keeps a second one from running at the same time.
  */
-public final class Progress implements Closeable {
+public final class SetupProgress implements Closeable {
   /** The last step that was begun. The file holds its name, and a line with {@link #machine}. */
   public enum Step {
     NONE,
@@ -42,7 +42,7 @@ public final class Progress implements Closeable {
   private Step step = Step.NONE;
   private Secret machine = random();
 
-  private Progress(Path file, FileChannel channel) throws IOException {
+  private SetupProgress(Path file, FileChannel channel) throws IOException {
     this.file = file;
     this.channel = channel;
     // Closing a second descriptor of the file would release the lock.
@@ -57,7 +57,7 @@ public final class Progress implements Closeable {
     }
   }
 
-  public static Progress lock(Path config) throws Failure, IOException {
+  public static SetupProgress lock(Path config) throws Failure, IOException {
     Path file = config.resolveSibling(config.getFileName() + ".pending");
     Files.createDirectories(file.resolveSibling(""));
     FileChannel channel =
@@ -78,7 +78,7 @@ public final class Progress implements Closeable {
           List.of(),
           "Wait until it has ended.");
     }
-    return new Progress(file, channel);
+    return new SetupProgress(file, channel);
   }
 
   /** Returns 256 random bits, in hex. */
