@@ -40,7 +40,6 @@
     <logback.version>1.6.10</logback.version>
     <jna.version>5.19.1</jna.version>
     <netty.version>4.2.22.Final</netty.version>
-    <jmh.version>1.37</jmh.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
     <checker-qual.version>3.55.1</checker-qual.version>
     <picocli.version>4.7.7</picocli.version>
@@ -205,16 +204,6 @@
         <groupId>net.java.dev.jna</groupId>
         <artifactId>jna</artifactId>
         <version>${jna.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-generator-annprocess</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

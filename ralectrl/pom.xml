@@ -108,7 +108,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- What scripts/chaos, scripts/torture and the measurements need beside ralectrl.jar. -->
+          <!-- What scripts/chaos and the measurements need beside ralectrl.jar. -->
           <execution>
             <id>copy-test-lib</id>
             <phase>package</phase>

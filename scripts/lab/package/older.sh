@@ -52,7 +52,7 @@ older() {
     org.rale.process.chaos.UpgradeLoad 1000 7401 "${address[@]}" <"$work/end" &
   load=$!
   exec 9>"$work/end"
-  within 20 at pg1 ralectrl --server 10.0.0.1 GET upgrade/0/0/1
+  within 20 at pg1 ralectrl --server 10.0.0.1 GET w0/0/1
   # A question of dpkg about a configuration file would fail, since there is no input.
   everywhere apt_get install "$package"
   exec 9>&-

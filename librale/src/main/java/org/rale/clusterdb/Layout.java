@@ -47,8 +47,8 @@ final class Layout {
 
   /**
    * The file is extended by an eighth of its length, but at least and at most by these. A sync
-   * takes about half the time if the length stays the same (scripts/bench/sync), but an idle node
-   * should not use megabytes.
+   * takes about half the time if the length stays the same, but an idle node should not use
+   * megabytes.
    */
   static final int MIN_GROWTH_BYTES = 64 << 10;
 

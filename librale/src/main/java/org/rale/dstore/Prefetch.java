@@ -5,7 +5,7 @@ import org.rale.bytes.Bytes;
 
 /**
  * Loads the rows of commands or reads into the processor's caches before these are carried out one
- * by one. Only speed depends on it; scripts/bench/micro shows how much.
+ * by one. Only speed depends on it.
  *
  * <p>In a large table, nothing that leads to a row is in the caches. So each look-up waits for
  * memory several times: for the leaf, the position in it, the page, the row and its key. Here, each

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import javax.net.SocketFactory;
 
 /** One node: its directory, ports and configuration, and its process while there is one. */
-public final class Daemon implements AutoCloseable {
+public final class Daemon implements AutoCloseable, Writer.Server {
   private static final String SECRET = "a secret that all daemons share";
 
   private static final Path RALED = Path.of("../scripts/raled").toAbsolutePath().normalize();
@@ -330,6 +330,7 @@ public final class Daemon implements AutoCloseable {
   /**
    * @param patience how long to wait for the connection, and for each reply
    */
+  @Override
   public Client connect(Duration patience) throws IOException {
     if (overSocket) {
       return Client.unix(socket());

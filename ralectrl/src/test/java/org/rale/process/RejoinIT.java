@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -45,9 +44,7 @@ class RejoinIT {
   void S_05_aVoterWhoseFileIsDamagedUnderLoadExitsWith3AndRejoinBringsItBack() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       Ledger ledger = new Ledger();
-      Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1)).paced();
-      Thread thread = new Thread(writer, "writer");
-      thread.start();
+      Writer writer = new Writer(0, cluster.nodes, ledger).start();
       Until.holds("some writes", () -> ledger.acknowledgements() > 200);
       Daemon node = cluster.follower();
       node.kill9();
@@ -61,7 +58,6 @@ class RejoinIT {
       long before = ledger.acknowledgements();
       Until.holds("writes go on", () -> ledger.acknowledgements() > before + 50);
       writer.stop();
-      thread.join();
       isBack(cluster, node);
       try (Client client = node.connect()) {
         assertThat(ledger.check(client)).isPositive();

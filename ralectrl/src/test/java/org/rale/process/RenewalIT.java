@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Random;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,9 +73,7 @@ class RenewalIT {
       }
       cluster.form();
       Ledger ledger = new Ledger();
-      Writer writer = new Writer(0, cluster.nodes, ledger, new Random(1)).paced();
-      Thread thread = new Thread(writer, "writer");
-      thread.start();
+      Writer writer = new Writer(0, cluster.nodes, ledger).start();
       for (Daemon node : cluster.nodes) {
         replacement.of(cluster, node);
         cluster.whole();
@@ -85,7 +82,6 @@ class RenewalIT {
         }
       }
       writer.stop();
-      thread.join();
       for (Daemon node : cluster.nodes) {
         try (Client client = node.connect()) {
           assertThat(ledger.check(client)).isPositive();

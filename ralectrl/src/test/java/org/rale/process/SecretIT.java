@@ -11,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -74,13 +73,10 @@ class SecretIT {
       String term = cluster.leader().status().get("term");
       Ledger ledger = new Ledger();
       List<Writer> writers = new ArrayList<>();
-      List<Thread> threads = new ArrayList<>();
       for (int number = 0; number < WRITERS; number++) {
-        Writer writer = new Writer(number, cluster.nodes, ledger, new Random(number)).paced();
+        Writer writer = new Writer(number, cluster.nodes, ledger).start();
         writers.add(writer);
-        threads.add(new Thread(writer));
       }
-      threads.forEach(Thread::start);
       try {
         round(
             cluster,
@@ -93,9 +89,6 @@ class SecretIT {
         round(cluster, node -> node.secrets(SECOND));
       } finally {
         writers.forEach(Writer::stop);
-        for (Thread thread : threads) {
-          thread.join();
-        }
       }
       assertThat(cluster.leader().status()).containsEntry("term", term);
       try (Client client = cluster.follower().connect()) {

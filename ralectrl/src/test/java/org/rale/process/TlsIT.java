@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
@@ -67,11 +66,8 @@ class TlsIT {
       cluster.form().whole();
       Ledger ledger = new Ledger();
       List<Writer> writers = new ArrayList<>();
-      List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
-        writers.add(new Writer(i, List.of(cluster.nodes.get(i)), ledger, new Random(i)).paced());
-        threads.add(new Thread(writers.get(i)));
-        threads.get(i).start();
+        writers.add(new Writer(i, List.of(cluster.nodes.get(i)), ledger).start());
       }
       Elections before = Elections.of(cluster);
 
@@ -94,9 +90,6 @@ class TlsIT {
       cluster.whole();
 
       writers.forEach(Writer::stop);
-      for (Thread thread : threads) {
-        thread.join();
-      }
       assertThat(Elections.of(cluster).since(before)).matches(Elections::none);
       try (Client client = cluster.leader().connect()) {
         assertThat(ledger.check(client)).isPositive();

@@ -5,55 +5,79 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
+import org.rale.process.bench.Acks;
 
-/** A client that writes continuously, one write at a time, to whichever node takes it. */
-public final class Writer implements Runnable {
+/**
+ * A client that writes continuously, one write at a time, and moves to the next node after a
+ * failure. It records each outcome in a {@link Ledger}.
+ */
+public final class Writer {
+  /** A node to write to. */
+  public interface Server {
+    Client connect(Duration timeout) throws IOException;
+  }
+
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int KEYS = 8;
 
   private final int number;
-  private final List<Daemon> nodes;
+  private final List<? extends Server> nodes;
   private final Ledger ledger;
-  private final Random random;
+  private final Thread thread = new Thread(this::run, "writer");
   private volatile boolean stopping;
-  private long pauseNanos;
-  private int timeoutMs = 3_000;
+  private List<Acks> timings = List.of();
+  private int pauseMs = 10;
+  private int timeoutMs = 15_000;
   private int generation;
   private long value;
   private long lastRevision;
 
-  public Writer(int number, List<Daemon> nodes, Ledger ledger, Random random) {
+  /**
+   * @param number selects the writer's keys and its first node
+   */
+  public Writer(int number, List<? extends Server> nodes, Ledger ledger) {
     this.number = number;
     this.nodes = nodes;
     this.ledger = ledger;
-    this.random = random;
   }
 
-  /** Leaves the processors to the tests beside this one, and tolerates their load. */
-  Writer paced() {
-    pauseNanos = Duration.ofMillis(10).toNanos();
-    timeoutMs = 15_000;
+  /** Writes more often and gives up sooner than suits a busy machine, to measure outages. */
+  public Writer timed(int requestTimeoutMs, Acks... acks) {
+    pauseMs = 5;
+    timeoutMs = requestTimeoutMs;
+    timings = List.of(acks);
     return this;
   }
 
-  public void stop() {
-    stopping = true;
+  public Writer start() {
+    thread.setDaemon(true);
+    thread.start();
+    return this;
   }
 
-  @Override
-  public void run() {
-    while (!stopping) {
-      try (Client client = nodes.get(random.nextInt(nodes.size())).connect()) {
-        boolean goOn = true;
-        while (goOn && !stopping) {
-          goOn = write(client);
-          LockSupport.parkNanos(pauseNanos);
+  /** Waits for the outcome of the last write. */
+  public void stop() {
+    stopping = true;
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void run() {
+    for (int turn = number; !stopping; turn++) {
+      try (Client client =
+          nodes.get(turn % nodes.size()).connect(Duration.ofMillis(2L * timeoutMs))) {
+        boolean stays = true;
+        while (stays && !stopping) {
+          stays = write(client) || nodes.size() == 1;
+          pause();
         }
       } catch (IOException e) {
-        // Nobody listens there now: another node.
-        LockSupport.parkNanos(pauseNanos);
+        // The node is suspended, stopping or down.
+        pause();
       } catch (RuntimeException e) {
         ledger.fault("writer " + number + ": " + e);
         return;
@@ -61,10 +85,15 @@ public final class Writer implements Runnable {
     }
   }
 
-  /** Returns whether this node is worth another write. */
-  private boolean write(Client client) {
+  private void pause() {
+    LockSupport.parkNanos(pauseMs * 1_000_000L);
+  }
+
+  /** Returns whether the write was acknowledged. */
+  private boolean write(Client client) throws IOException {
     value++;
     String key = "w" + number + "/" + generation + "/" + value % KEYS;
+    long sent = System.nanoTime();
     JsonNode reply;
     try {
       reply =
@@ -74,9 +103,11 @@ public final class Writer implements Runnable {
                       .formatted(key, value, timeoutMs)));
     } catch (IOException e) {
       giveUpKeys();
-      return false;
+      throw e;
     }
     if (reply.path("status").asText().equals("ok")) {
+      long answered = System.nanoTime();
+      timings.forEach(acks -> acks.add(sent, answered));
       long revision = reply.path("revision").asLong();
       ledger.acknowledged(key, value, revision, lastRevision);
       lastRevision = revision;

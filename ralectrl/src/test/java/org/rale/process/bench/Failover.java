@@ -6,6 +6,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -13,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.rale.process.Cluster;
 import org.rale.process.Daemon;
 import org.rale.process.Elections;
+import org.rale.process.Ledger;
 import org.rale.process.Until;
+import org.rale.process.Writer;
 
 /**
  * A cluster with a writing client at each node. Each round takes the leader away, and begins only
@@ -23,9 +26,17 @@ final class Failover implements AutoCloseable {
   /** How long the clients are observed without a fault, or after one. */
   private static final long WATCHED_MS = 1_000;
 
+  private static final int WRITE_TIMEOUT_MS = 1_000;
+
+  private interface Action {
+    void run() throws Exception;
+  }
+
   private final Cluster cluster;
   private final Acks acks = new Acks();
-  private final List<SteadyWriter> writers = new ArrayList<>();
+  private final Map<Daemon, Acks> acksByNode = new HashMap<>();
+  private final Ledger ledger = new Ledger();
+  private final List<Writer> writers = new ArrayList<>();
   private final Signals signals = new Signals();
 
   /**
@@ -52,7 +63,10 @@ final class Failover implements AutoCloseable {
   Failover(Cluster cluster) throws IOException {
     this.cluster = cluster;
     for (Daemon node : cluster.nodes) {
-      writers.add(new SteadyWriter(node, acks));
+      Acks own = new Acks();
+      acksByNode.put(node, own);
+      writers.add(
+          new Writer(node.id, List.of(node), ledger).timed(WRITE_TIMEOUT_MS, own, acks).start());
     }
   }
 
@@ -205,17 +219,15 @@ final class Failover implements AutoCloseable {
 
   private void forget() {
     acks.forget();
-    writers.forEach(writer -> writer.acks.forget());
+    acksByNode.values().forEach(Acks::forget);
   }
 
   /** Measures all clients together, and each client of these nodes. */
   private Outage outage(List<Daemon> nodes, Measure measure) throws Exception {
     double any = measure.of(acks);
     double each = any;
-    for (SteadyWriter writer : writers) {
-      if (nodes.contains(writer.node)) {
-        each = Math.max(each, measure.of(writer.acks));
-      }
+    for (Daemon node : nodes) {
+      each = Math.max(each, measure.of(acksByNode.get(node)));
     }
     return new Outage(any, each);
   }
@@ -229,7 +241,7 @@ final class Failover implements AutoCloseable {
   }
 
   /** The longest pauses during an action and shortly after it. */
-  private Outage watched(List<Daemon> nodes, LatencyProbe.Work work) throws Exception {
+  private Outage watched(List<Daemon> nodes, Action work) throws Exception {
     long from = System.nanoTime();
     work.run();
     TimeUnit.MILLISECONDS.sleep(WATCHED_MS);
@@ -251,6 +263,7 @@ final class Failover implements AutoCloseable {
   @Override
   public void close() {
     signals.close();
-    writers.forEach(SteadyWriter::close);
+    writers.forEach(Writer::stop);
+    ledger.faults().forEach(fault -> System.out.println("FAULT: " + fault));
   }
 }

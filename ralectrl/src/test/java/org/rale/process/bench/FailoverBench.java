@@ -5,18 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.rale.process.Client;
 import org.rale.process.Cluster;
 import org.rale.process.Daemon;
 import org.rale.process.Elections;
 import org.rale.process.bench.Failover.Outage;
 import org.rale.process.bench.FailoverTable.Goal;
+import org.rale.process.load.Protocol;
 
 /**
  * scripts/bench/failover: how long writes pause when a leader is lost, and whether leaders are lost
@@ -25,8 +23,6 @@ import org.rale.process.bench.FailoverTable.Goal;
 final class FailoverBench {
   private static final int FAR_ROUNDS = 5;
   private static final int KEYS = 1_000_000;
-  private static final int CHUNK = 50_000;
-  private static final int VALUE_BYTES = 256;
   private static final Goal LOST_LEADER = new Goal(400, 900);
   private static final Goal FAR_LEADER = new Goal(0, 2_000);
   private static final Goal BACK = new Goal(0, 1_000);
@@ -128,56 +124,24 @@ final class FailoverBench {
   private void load() throws Exception {
     try (Cluster cluster = cluster("load").form()) {
       Elections before = Elections.of(cluster);
-      Snapshots snapshots = new Snapshots(cluster);
-      long end = System.nanoTime() + load.toNanos();
-      double longest = 0;
-      long puts = 0;
-      while (System.nanoTime() < end) {
-        try (Client client = cluster.leader().connect()) {
-          while (System.nanoTime() < end) {
-            int from = (int) (puts % KEYS);
-            longest =
-                Math.max(longest, new BulkWriter(VALUE_BYTES).put(client, from, from + CHUNK));
-            puts += CHUNK;
-            snapshots.look();
-          }
-        } catch (IOException e) {
-          System.out.printf("load: %s%n", e.getMessage());
-        }
-      }
+      Daemon leader = cluster.leader();
+      Workload.Target target =
+          new Workload.Target("text", Protocol.TEXT.address(leader), "", List.of());
+      Measurement result =
+          new LoadProcess(new Workspace(), "")
+              .measure(
+                  new Workload(
+                      target, new LoadShape("put", 512), KEYS, 0, (double) load.toSeconds()));
       System.out.printf(
           Locale.ROOT,
-          "load: %d PUT, %.0f/s, %.0f ms at most without a reply, %d snapshots%n",
-          puts,
-          (double) puts / load.toSeconds(),
-          longest,
-          snapshots.count);
+          "load: %.0f PUT/s, 99th percentile %.0f ms, %d errors%n",
+          result.rate(),
+          result.p99Ms(),
+          result.errors());
       Elections elections = Elections.of(cluster).since(before);
       table.elections("load, " + load.toSeconds() + " s: new leaders, terms", elections);
-      if (snapshots.count == 0) {
+      if (leader.says("snapshot_index", "0")) {
         table.failed("load: too short for a snapshot");
-      }
-    }
-  }
-
-  /** The number of snapshots that the nodes made meanwhile. */
-  private static final class Snapshots {
-    private final Cluster cluster;
-    private final Map<Integer, String> last = new HashMap<>();
-    private int count;
-
-    private Snapshots(Cluster cluster) throws IOException {
-      this.cluster = cluster;
-      look();
-      count = 0;
-    }
-
-    private void look() throws IOException {
-      for (Daemon node : cluster.nodes) {
-        String index = node.status().get("snapshot_index");
-        if (!index.equals(last.put(node.id, index))) {
-          count++;
-        }
       }
     }
   }

@@ -54,13 +54,18 @@ final class Chaos {
    * @param cluster already running
    * @param capabilities of this machine and run
    */
-  Chaos(Cluster cluster, Set<Capability> capabilities, long seed, Duration floodDuration) {
+  Chaos(
+      Cluster cluster,
+      Set<Capability> capabilities,
+      long seed,
+      Duration floodDuration,
+      int crashRounds) {
     this.cluster = cluster;
     this.capabilities = capabilities;
     this.random = new Random(seed);
     this.testbed = new Testbed(cluster, recorder);
     this.operator = new Operator(testbed);
-    this.scenarios = new Scenarios(testbed, seed, floodDuration);
+    this.scenarios = new Scenarios(testbed, seed, floodDuration, crashRounds);
     for (int i = 0; i < CALLERS; i++) {
       Random own = new Random(random.nextLong());
       RecordedClient caller = new RecordedClient(i, cluster.nodes, keys, recorder, own);
@@ -250,7 +255,8 @@ final class Chaos {
 
   /**
    * @param args directory, nodes, seed, seconds, scenario or "all", the prefix of the namespaces or
-   *     "-" for loopback, "open", "secret" or "secure", and the daemons' heap in MiB
+   *     "-" for loopback, "open", "secret" or "secure", the daemons' heap in MiB, and the rounds of
+   *     crashes
    */
   public static void main(String[] args) throws Exception {
     Path home = Path.of(args[0]);
@@ -290,7 +296,12 @@ final class Chaos {
     }
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
     Chaos chaos =
-        new Chaos(cluster.form(), capabilities, seed, args[4].equals("flood") ? time : SHORT_FLOOD);
+        new Chaos(
+            cluster.form(),
+            capabilities,
+            seed,
+            args[4].equals("flood") ? time : SHORT_FLOOD,
+            Integer.parseInt(args[8]));
     List<String> faults = chaos.run(args[4], time);
     chaos.summary();
     faults.forEach(fault -> System.out.println("FAULT: " + fault));

@@ -7,9 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.rale.process.Client;
 import org.rale.process.Daemon;
+import org.rale.process.Ledger;
 import org.rale.process.Until;
+import org.rale.process.Writer;
 
 /** Named faults with a known expected outcome. */
 final class Scenarios {
@@ -41,13 +45,14 @@ final class Scenarios {
   /** Longer than the longest election timeout. */
   private static final int PAUSE_MS = 700;
 
+  private static final int MAX_CRASH_DELAY_MS = 1000;
   private static final long STOPPED_MS = 10_000;
 
   private final Testbed testbed;
   private final Hiccups hiccups = new Hiccups();
   private final Map<String, Scenario> byName = new LinkedHashMap<>();
 
-  Scenarios(Testbed testbed, long seed, Duration floodDuration) {
+  Scenarios(Testbed testbed, long seed, Duration floodDuration, int crashRounds) {
     this.testbed = testbed;
     byName.put("udp-only-cut", new Scenario(Capability.NAMESPACES, this::udpOnlyCut));
     byName.put("tcp-only-cut", new Scenario(Capability.NAMESPACES, this::tcpOnlyCut));
@@ -57,6 +62,8 @@ final class Scenarios {
     byName.put(
         "rolling-restart",
         new Scenario(Capability.SIGNALS, () -> rollingRestart("scenario rolling-restart: ")));
+    byName.put(
+        "crashes", new Scenario(Capability.SIGNALS, () -> crashes(new Random(seed), crashRounds)));
     byName.put("slow-disks", new Scenario(Capability.STRACE, this::slowDisks));
     byName.put("pauses", new Scenario(Capability.SIGNALS, this::pauses));
     byName.put(
@@ -243,6 +250,41 @@ final class Scenarios {
     TimeUnit.MILLISECONDS.sleep(STOPPED_MS - millisSince(began));
     testbed.healAndRecover();
     Until.holds("node " + old.id + " knows a leader", () -> !old.says("leader_id", "-1"));
+  }
+
+  /** Kills all nodes, the leader or any node in turn, and reads back every acknowledged write. */
+  private void crashes(Random random, int rounds) throws Exception {
+    List<Daemon> nodes = testbed.cluster.nodes;
+    Ledger ledger = new Ledger();
+    List<Writer> writers =
+        nodes.stream().map(node -> new Writer(node.id, nodes, ledger).start()).toList();
+    try {
+      for (int round = 0; round < rounds; round++) {
+        TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_CRASH_DELAY_MS));
+        List<Daemon> victims =
+            switch (round % 3) {
+              case 0 -> nodes;
+              case 1 -> List.of(testbed.cluster.leader());
+              default -> List.of(nodes.get(random.nextInt(nodes.size())));
+            };
+        testbed.fault(
+            "crash",
+            "scenario crashes: kill -9 of " + victims.stream().map(node -> node.id).toList());
+        testbed.kill(victims);
+        if (victims.size() == 1 && random.nextBoolean()) {
+          requireProgressWithout(victims.get(0));
+        }
+        testbed.healAndRecover();
+        try (Client client = testbed.cluster.leader().connect()) {
+          testbed.say(ledger.check(client) + " keys read back; " + ledger.counts());
+        }
+        if (!ledger.faults().isEmpty()) {
+          throw new AssertionError(String.join("\nFAULT: ", ledger.faults()));
+        }
+      }
+    } finally {
+      writers.forEach(Writer::stop);
+    }
   }
 
   /** Restarts each node gracefully, the leader last, as docs/OPERATIONS.md describes. */
