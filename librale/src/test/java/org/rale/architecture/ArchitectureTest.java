@@ -84,6 +84,10 @@ final class ArchitectureTest {
           new Layer("org.rale.owner", Set.of(), ANYTHING),
           new Layer("org.rale.settings", Set.of("owner"), PURE_AND_FILES_AND_PATTERNS),
           new Layer("org.rale.tls", Set.of(), ANYTHING),
+          new Layer(
+              "org.rale.fairness",
+              Set.of(),
+              PURE.or(resideInAnyPackage("java.util.concurrent.atomic"))),
           new Layer("org.rale.typo", Set.of(), PURE),
           new Layer("org.rale.postgres", Set.of("protocol", "bytes"), PURE_AND_JSON),
           new Layer("org.rale.dstore", Set.of("bytes"), PURE),
@@ -96,7 +100,7 @@ final class ArchitectureTest {
               PURE_AND_FILES.or(resideInAnyPackage("java.security"))),
           new Layer(
               "org.rale.replica",
-              Set.of("clusterdb", "wire", "request", "raft", "dstore", "bytes"),
+              Set.of("clusterdb", "fairness", "wire", "request", "raft", "dstore", "bytes"),
               PURE),
           new Layer(
               "org.rale.protocol",
@@ -174,6 +178,7 @@ final class ArchitectureTest {
               resideInAnyPackage(
                   "org.rale.bytes..",
                   "org.rale.dstore..",
+                  "org.rale.fairness..",
                   "org.rale.raft..",
                   "org.rale.request..",
                   "org.rale.wire..",

@@ -3,6 +3,7 @@ package org.rale.replica.requests;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.rale.fairness.FloodLimiter;
 import org.rale.replica.FairnessLimits;
 
 /**

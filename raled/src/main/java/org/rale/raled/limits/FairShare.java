@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
 import org.rale.dstore.TxnOp;
-import org.rale.replica.requests.FloodLimiter;
+import org.rale.fairness.FloodLimiter;
 import org.rale.request.Request;
 
 /**

@@ -1,4 +1,4 @@
-package org.rale.replica.requests;
+package org.rale.fairness;
 
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The fairness rule: <i>heavy</i> connections, which want many requests in flight, must not delay
- * <i>light</i> ones. It applies in both places where requests queue up: in the node ({@link
+ * <i>light</i> ones. It applies in both places where requests queue up: in the node ({@code
  * FairScheduler}) and on raled's event loops.
  *
  * <p>Many requests in flight make large batches, which are cheap but slow. So heavy connections are
@@ -53,9 +53,11 @@ public final class FloodLimiter {
   }
 
   /**
+   * Records a reply to a light connection.
+   *
    * @param id null for a request without a connection
    */
-  void lightAnswered(@Nullable Object id, long now) {
+  public void lightAnswered(@Nullable Object id, long now) {
     if (!Objects.equals(id, lastLight)) {
       otherLightAt = lastLightAt;
       lastLight = id;
@@ -107,7 +109,7 @@ public final class FloodLimiter {
     }
 
     /** Returns when it was last marked heavy, or null if it is light. */
-    @Nullable Long heavyAt() {
+    public @Nullable Long heavyAt() {
       return heavy ? heavyAt : null;
     }
 
