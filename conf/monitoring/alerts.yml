@@ -143,6 +143,17 @@ groups:
           summary: "archive_command of PostgreSQL {{ $labels.pg_cluster }} fails"
           runbook: "The primary's log has the error. Fix it before pg_wal fills the disk."
 
+      - alert: RalePgProblem
+        # All that rale-pg check reports, except maintenance and what the rules above cover.
+        expr: >-
+          max by (job, agent, pg_cluster, server, code, severity) (rale_pg_problems{
+          code!~"maintenance|no_primary|primary_not_writable|waiting_for_sync_standby",
+          code!~"no_failover_candidate|standby_lagging|archive_failing"})
+        for: 15m
+        annotations:
+          summary: "server {{ $labels.server }} of PostgreSQL {{ $labels.pg_cluster }} has the problem {{ $labels.code }}"
+          runbook: "The page of any node has the message and what to do; docs/DIAGNOSIS.md explains the code."
+
       - alert: RalePgFailover
         # The timeline needs no synchronised clocks, and every agent reports it.
         expr: >-

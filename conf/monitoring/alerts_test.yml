@@ -197,3 +197,15 @@ tests:
       - expr: count by (alertname, pg_cluster) (ALERTS{alertname=~"RalePg.*",alertstate="firing"})
         eval_time: 30m
         exp_samples: []
+
+  - name: a lasting problem raises an alert unless it has a rule of its own
+    interval: 1m
+    input_series:
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2",code="slot_retains_wal",severity="warning"}', values: "1x20"}
+      - {series: 'rale_pg_problems{job="rale",instance="b",agent="rale-pg",pg_cluster="main",server="pg2",code="slot_retains_wal",severity="warning"}', values: "1x20"}
+      - {series: 'rale_pg_problems{job="rale",instance="a",agent="rale-pg",pg_cluster="main",server="pg2",code="standby_lagging",severity="warning"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (code, severity) (ALERTS{alertname="RalePgProblem",alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{code="slot_retains_wal",severity="warning"}', value: 1}

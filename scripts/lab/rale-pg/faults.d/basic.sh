@@ -161,7 +161,7 @@ fault_switchover_stuck() {
   lab_sql "$n" 'select pg_sleep(120)' 130 >/dev/null &
   within_s 10 sleeps "$n" || { echo 'no session sleeps'; return 1; }
   signal STOP "$(lab_sql "$n" "$sleeper")"
-  if said=$(lab_pg "$n" switchover 2>&1) || [[ $said != *'given the switchover up'* ]]; then
+  if said=$(lab_pg "$n" switchover 2>&1) || [[ $said != *'canceled the switchover'* ]]; then
     echo "the switchover says: $said"
     return 1
   fi

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The keys of a cluster, as of one moment. Instances are immutable. */
 public final class ClusterState {
+  /** The directory with one directory for each cluster. */
+  public static final String ROOT = "pg/";
+
   /** The directory with a {@link Member} for each running agent. */
   public static final String NODE = "node/";
 
@@ -48,11 +51,12 @@ public final class ClusterState {
       String path = each.getKey();
       String value = each.getValue().value();
 
-      if (path.startsWith(NODE)) {
-        String name = path.substring(NODE.length());
+      // Names appear in hints that are pasted into a shell, so a key with an invalid one is
+      // ignored.
+      String name = path.substring(path.indexOf('/') + 1);
+      if (path.startsWith(NODE) && Text.isName(name)) {
         members.put(name, parseMember(name, path, previous));
-      } else if (path.startsWith(SERVER)) {
-        String name = path.substring(SERVER.length());
+      } else if (path.startsWith(SERVER) && Text.isName(name)) {
         KnownServer known =
             previous != null && previous.get(path).value().equals(value)
                 ? previous.server(name)
@@ -153,6 +157,24 @@ public final class ClusterState {
   /** Returns the report of the server that holds the lock, if there is one. */
   public @Nullable Member leader() {
     return isRestored() ? null : members.get(holder());
+  }
+
+  /** Returns whether the holder of the lock has been promoted, and answers its agent. */
+  public boolean hasPrimary() {
+    Member leader = leader();
+    return leader != null && leader.acceptsWrites();
+  }
+
+  /** Returns whether this is the last report of a primary that a fast failover has replaced. */
+  public boolean isDeposed(Member member) {
+    return member.acceptsWrites() && !holder().isEmpty() && !member.name().equals(holder());
+  }
+
+  /** Returns the names of the servers whose agents are not running. */
+  public List<String> missing() {
+    List<String> missing = new ArrayList<>(servers.keySet());
+    missing.removeAll(members.keySet());
+    return missing;
   }
 
   /**

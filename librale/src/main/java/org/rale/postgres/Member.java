@@ -205,4 +205,14 @@ public record Member(
   public boolean acceptsWrites() {
     return state == State.PRIMARY || state == State.PROMOTED;
   }
+
+  /** Describes {@link #pendingRestart}, which is not a problem; empty if no restart is pending. */
+  public String pendingRestartNote() {
+    return pendingRestart.isEmpty()
+        ? ""
+        : "a restart is pending for "
+            + String.join(",", pendingRestart)
+            + ": rale-pg restart --node "
+            + name;
+  }
 }

@@ -49,7 +49,7 @@ public final class Text {
   }
 
   /** Cuts a value from the store, and replaces each character that no agent writes. */
-  public static String clean(String value) {
+  static String clean(String value) {
     char[] kept = value.substring(0, Math.min(MAX_VALUE_CHARS, value.length())).toCharArray();
     for (int index = 0; index < kept.length; index++) {
       if (!isAllowed(kept[index], "_.,:;/()+~'=# -")) {

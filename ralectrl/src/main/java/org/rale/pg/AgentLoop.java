@@ -54,14 +54,7 @@ final class AgentLoop {
   private boolean restarting;
 
   /** The reloads that have read rale-pg.conf, and wait for PostgreSQL's part. */
-  private final Queue<PendingReload> reloads = new ConcurrentLinkedQueue<>();
-
-  private record PendingReload(ReloadRequests callers, boolean accepted, String message) {
-    /** The final message begins differently if PostgreSQL has found a mistake in its own files. */
-    void end(String finalMessage) {
-      callers.answer(accepted && finalMessage.startsWith(message), List.of(finalMessage));
-    }
-  }
+  private final Queue<ReloadRequests> reloads = new ConcurrentLinkedQueue<>();
 
   /** The inputs that wait for the loop. */
   private static final class Inbox {
@@ -177,7 +170,8 @@ final class AgentLoop {
         server.rememberLease(exchanged.lease());
         server.observe(exchanged.cluster());
       } else if (input instanceof Input.Reloaded reloaded) {
-        reloads.remove().end(reloaded.answer().message());
+        Answer answer = reloaded.answer();
+        reloads.remove().answer(answer.outcome() == Answer.Outcome.DONE, List.of(answer.message()));
       }
       stopping |= input instanceof Input.StopRequested;
       if (inbox.restart.getAndSet(false) && !stopping) {
@@ -259,10 +253,8 @@ final class AgentLoop {
 
   private Reloading reload() {
     Settings old = settings;
-    ReloadRequests callers = ReloadRequests.find(System.getenv(), old.stateDirectory());
-    Reloading result = reload(old);
-    reloads.add(new PendingReload(callers, result.accepted(), result.message()));
-    return result;
+    reloads.add(ReloadRequests.find(System.getenv(), old.stateDirectory()));
+    return reload(old);
   }
 
   /** A file with an error, or with a change that needs a restart, changes nothing. */

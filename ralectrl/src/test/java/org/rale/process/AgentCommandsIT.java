@@ -100,13 +100,13 @@ class AgentCommandsIT {
     await("switchover", "to=any");
     put("switchover-refusal", "the~archive~is~slow");
     delete("switchover");
-    assertThat(first.end().err()).contains("given the switchover up", "the archive is slow");
+    assertThat(first.end().err()).contains("canceled the switchover", "the archive is slow");
 
     RalePg second = start("", "switchover");
     await("switchover", "to=any");
     delete("switchover");
     assertThat(second.end().exitCode()).isEqualTo(1);
-    assertThat(second.end().err()).contains("its log says why").doesNotContain("archive");
+    assertThat(second.end().err()).contains("no reason was given").doesNotContain("archive");
   }
 
   @Test
@@ -166,7 +166,7 @@ class AgentCommandsIT {
 
   @Test
   void failoverChangesNothingWithoutConfirmation() throws Exception {
-    assertThat(run("failover", "--to", "pg2", "--yes").err()).contains("use rale-pg switchover");
+    assertThat(run("failover", "--to", "pg2", "--yes").err()).contains("Use rale-pg switchover");
     delete("primary");
     put("position", "2 9000");
     put("timeline", "3");

@@ -1,140 +1,199 @@
 package org.rale.pg.cli;
 
-import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.Optional;
-import org.rale.owner.Owner;
-import org.rale.owner.Root;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.pg.admin.AgentRequests;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.ForcedFailover;
+import org.rale.pg.admin.PlannedSwitchover;
+import org.rale.pg.admin.SystemAdoption;
 import org.rale.pg.config.ClientSettings;
-import org.rale.pg.config.Settings;
-import org.rale.pg.store.EndpointCheck;
-import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Problem;
-import org.rale.postgres.Update;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.ServerRequest;
+import org.rale.postgres.SwitchoverRequest;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 
-/** Runs every command but {@code run}. The short ones are in this class. */
-public final class Commands {
+/** Calls the operation behind an administrator's command, and prints its result. */
+public final class Commands implements ClusterAdmin.Listener {
   private static final int NO_PRIMARY = 3;
 
-  private Commands() {}
+  private final Arguments arguments;
+  private final Terminal terminal;
+  private final ClientSettings settings;
+
+  private Commands(Arguments arguments, Terminal terminal) throws Failure {
+    this.arguments = arguments;
+    this.terminal = terminal;
+    this.settings = ClientSettings.read(arguments.config());
+  }
 
   /** Runs the command, and returns its exit code. */
   public static int run(Arguments arguments, Terminal terminal)
       throws Failure, InterruptedException {
-    try (Session session = new Session(ClientSettings.read(arguments.config()), terminal)) {
-      switch (arguments.verb()) {
-        case "status" -> {
-          return status(session, arguments.json());
-        }
-        case "check" -> {
-          return check(session, arguments.json());
-        }
-        case "history" -> History.print(session, arguments.json());
-        case "switchover" -> Switchover.run(session, arguments);
-        case "failover" -> Failover.run(session, arguments);
-        case "restart", "reload" -> Requests.run(session, arguments);
-        case "pause", "resume" -> maintenance(session, arguments.verb().equals("pause"));
-        case "reinit" -> reinit(session);
-        case "adopt" -> Adoption.run(session, arguments.yes());
-        case "forget" -> forget(session, arguments.node());
-        default -> throw new IllegalArgumentException(arguments.verb());
+    Commands commands = new Commands(arguments, terminal);
+    try (ClusterAdmin admin = new ClusterAdmin(commands.settings, commands)) {
+      return commands.dispatch(admin);
+    }
+  }
+
+  @Override
+  public void note(String text) {
+    terminal.note(text);
+  }
+
+  @Override
+  public void interrupted() {
+    note("interrupted; what the agent has begun is not undone");
+    terminal.err().close();
+  }
+
+  private int dispatch(ClusterAdmin admin) throws Failure, InterruptedException {
+    switch (arguments.verb()) {
+      case "status" -> {
+        return status(admin);
       }
-      return ExitCode.DONE;
-    }
-  }
-
-  private static int status(Session session, boolean json) throws Failure {
-    ClusterState state = session.store.read();
-    Status status =
-        new Status(session.settings.cluster(), state, session.store.settings(state.members()));
-    session.terminal.out().print(json ? status.json() : status.text());
-    return Health.hasPrimary(state) ? ExitCode.DONE : NO_PRIMARY;
-  }
-
-  private static int check(Session session, boolean json) {
-    ClientSettings settings = session.settings;
-    Health health;
-    try {
-      ClusterState state = session.store.read();
-      Map<String, Problem> unusable = EndpointCheck.unusable(session.channel, settings.cluster());
-      health = Health.of(state).withEndpoints(unusable, state.member(settings.node()));
-    } catch (Failure e) {
-      health = Health.unreachable(StoreChannel.sentence(e));
-    }
-    session
-        .terminal
-        .out()
-        .print(json ? health.json(settings.cluster()) : health.text(settings.cluster()));
-    return health.level().exitCode;
-  }
-
-  private static void maintenance(Session session, boolean begin) throws Failure {
-    // A change is sent only once, so a read first finds an endpoint that works.
-    session.store.read();
-    String by = session.settings.node().isEmpty() ? "-" : session.settings.node();
-    session.write(begin ? Update.NONE.put(Key.PAUSE, by) : Update.NONE.delete(Key.PAUSE));
-  }
-
-  private static void reinit(Session session) throws Failure {
-    Settings settings = Settings.read(session.settings.file());
-    ClusterState state = session.store.read();
-    if (state.holder().equals(settings.node())) {
-      throw Session.failure(settings.node() + " is the primary: rale-pg switchover first");
-    }
-    Path marker = settings.stateDirectory().resolve("reinit");
-    try {
-      Optional<Owner> owner = Owner.along(settings.stateDirectory());
-      if (owner.isPresent()) {
-        Root.become(owner.get());
+      case "check" -> {
+        return check(admin);
       }
-    } catch (IOException e) {
-      throw Session.failure(String.valueOf(e.getMessage()));
+      case "history" -> history(admin.history());
+      case "switchover" -> switchover(admin);
+      case "failover" -> failover(admin);
+      case "restart" -> request(admin, ServerRequest.Verb.RESTART);
+      case "reload" -> request(admin, ServerRequest.Verb.RELOAD);
+      case "pause" -> admin.setMaintenance(true);
+      case "resume" -> admin.setMaintenance(false);
+      case "reinit" -> reinit(admin);
+      case "adopt" -> adopt(admin);
+      case "forget" -> {
+        admin.forget(arguments.node());
+        terminal.out().println(arguments.node() + " is no longer part of the cluster");
+      }
+      default -> throw new IllegalArgumentException(arguments.verb());
     }
-    try {
-      Files.createFile(marker);
-    } catch (FileAlreadyExistsException ignored) {
-      // The clone was requested before.
-    } catch (IOException e) {
-      throw Session.failure(
-          "could not create %s as user %s: start the agent, check that state_directory belongs to its user, and run this as that user or as root"
-              .formatted(marker, System.getProperty("user.name")));
+    return ExitCode.DONE;
+  }
+
+  private int status(ClusterAdmin admin) throws Failure {
+    ClusterState state = admin.state();
+    StatusOutput output = new StatusOutput(settings.cluster(), state, admin.serverSettings(state));
+    terminal.out().print(arguments.json() ? output.json() : output.text());
+    return state.hasPrimary() ? ExitCode.DONE : NO_PRIMARY;
+  }
+
+  private int check(ClusterAdmin admin) {
+    CheckOutput output = new CheckOutput(settings.cluster(), admin.check());
+    terminal.out().print(arguments.json() ? output.json() : output.text());
+    return output.level().exitCode;
+  }
+
+  private void history(List<PrimaryChange> changes) {
+    String output =
+        arguments.json()
+            ? HistoryOutput.json(settings.cluster(), changes)
+            : HistoryOutput.text(changes, ZoneId.systemDefault());
+    terminal.out().print(output);
+  }
+
+  private void switchover(ClusterAdmin admin) throws Failure, InterruptedException {
+    String standby = arguments.to().equals(SwitchoverRequest.ANY) ? "" : arguments.to();
+    PlannedSwitchover.Result result = PlannedSwitchover.run(admin, standby, arguments.force());
+    if (result instanceof PlannedSwitchover.Result.Refused refused) {
+      throw Failure.failed(
+          refused.primary()
+              + " canceled the switchover, and remains the primary: "
+              + refused.reason().text(),
+          null);
     }
+    terminal.out().println("primary is " + result.primary());
+  }
+
+  private void failover(ClusterAdmin admin) throws Failure, InterruptedException {
+    ForcedFailover failover = ForcedFailover.plan(admin.state(), arguments.to());
+    failover.consequences().forEach(terminal.out()::println);
+    confirm("Promote " + arguments.to() + "?");
+    failover.run(admin);
+    terminal.out().println("primary is " + arguments.to());
+  }
+
+  private void request(ClusterAdmin admin, ServerRequest.Verb verb)
+      throws Failure, InterruptedException {
+    List<String> invalid = new ArrayList<>();
+    for (String node : selectedServers(admin)) {
+      Answer answer = AgentRequests.ask(admin, verb, node);
+      terminal.out().println(node + ": " + answer.message());
+      switch (answer.outcome()) {
+        case DONE, AGENT_RESTART_NEEDED -> {}
+        case INVALID_CONFIGURATION -> invalid.add(node);
+        case REFUSED -> throw Failure.failed(node + " refused the " + verb.word(), null);
+        case FAILED -> throw Failure.failed("the " + verb.word() + " failed on " + node, null);
+      }
+    }
+    if (!invalid.isEmpty()) {
+      throw Failure.failed(
+          "the configuration of " + String.join(", ", invalid) + " has errors",
+          "Correct them before any restart, and reload again.");
+    }
+  }
+
+  private List<String> selectedServers(ClusterAdmin admin) throws Failure {
+    if (arguments.all()) {
+      ClusterState state = admin.state();
+      for (String server : state.missing()) {
+        note(server + " is skipped, because its agent is not running");
+      }
+      return AgentRequests.order(state);
+    }
+    String only = arguments.node().isEmpty() ? settings.node() : arguments.node();
+    if (only.isEmpty()) {
+      throw Failure.usage(settings.file() + " names no node", "Use --node NODE or --all.");
+    }
+    return List.of(only);
+  }
+
+  private void reinit(ClusterAdmin admin) throws Failure {
+    ClusterState state = admin.reinit();
     String when =
         state.member(settings.node()) == null
             ? " when its agent runs"
             : state.has(Key.PAUSE) ? " after rale-pg resume" : "";
-    session.terminal.note(
-        settings.node() + " will be cloned" + when + "; rale-pg status shows the progress");
+    note(settings.node() + " will be cloned" + when + "; rale-pg status shows the progress");
   }
 
-  private static void forget(Session session, String node) throws Failure {
-    ClusterState state = session.store.read();
-    if (state.member(node) != null) {
-      throw Session.failure("the agent of " + node + " is running: stop it first");
+  private void adopt(ClusterAdmin admin) throws Failure {
+    SystemAdoption adoption = SystemAdoption.plan(admin);
+    ClusterState state = adoption.state();
+    terminal
+        .out()
+        .printf(
+            """
+            %s has the database system %s, and cluster %s has %s.
+            If it is adopted, no server with the previous database can be promoted, and rows that only
+            those servers have are no longer part of the cluster.
+            """,
+            adoption.dataDirectory(),
+            adoption.system(),
+            settings.cluster(),
+            state.system().isEmpty() ? "none" : state.system());
+    confirm("Adopt the data of " + settings.node() + "?");
+    adoption.run(admin);
+    terminal
+        .out()
+        .printf(
+            """
+            The data of %s is now the cluster's database. Start rale-pg here if it is not running%s.
+            Then, on each standby, set the new bin_directory, start rale-pg, and run rale-pg reinit.
+            """,
+            settings.node(), state.has(Key.PAUSE) ? ", and run rale-pg resume" : "");
+  }
+
+  private void confirm(String question) throws Failure {
+    if (!arguments.yes()) {
+      terminal.confirm(question);
     }
-    if (state.server(node) == null) {
-      throw Session.failure("the cluster has no server " + node + "; see rale-pg status");
-    }
-    KnownServer reporter = state.reporter();
-    if (reporter != null && reporter.name().equals(node)) {
-      throw Session.failure(
-          node
-              + " was the last primary, and its record says which WAL a successor needs: wait for a"
-              + " new primary, or use rale-pg failover");
-    }
-    session.write(
-        Update.NONE
-            .ifUnchanged(state, Key.POSITION)
-            .ifUnchanged(state, ClusterState.NODE + node)
-            .delete(ClusterState.SERVER + node));
-    session.terminal.out().println(node + " is no longer part of the cluster");
   }
 }

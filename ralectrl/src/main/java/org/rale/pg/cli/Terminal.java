@@ -47,10 +47,11 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err) {
     }
     if (answer == null) {
       err.println();
-      throw Session.failure("no answer, so nothing was changed; a script can confirm with --yes");
+      throw Failure.failed("no answer, so nothing was changed", "A script can confirm with --yes.");
     }
     if (!answer.strip().equalsIgnoreCase("yes")) {
-      throw Session.failure("not confirmed, so nothing was changed; to confirm, type yes in full");
+      throw Failure.failed(
+          "not confirmed, so nothing was changed", "To confirm, type yes in full.");
     }
   }
 }

@@ -2,6 +2,7 @@ package org.rale.pg.setup;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.SystemAdoption;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
@@ -52,6 +53,6 @@ record DatabaseReplacement(ClusterState state, String system) {
   }
 
   Update update() {
-    return org.rale.pg.cli.Adoption.update(state, system);
+    return SystemAdoption.update(state, system);
   }
 }

@@ -1,13 +1,10 @@
 package org.rale.pg.setup;
 
-import java.util.List;
-import java.util.Map;
 import org.rale.bytes.Bytes;
 import org.rale.pg.store.ClusterStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.postgres.Text;
-import org.rale.postgres.Update;
+import org.rale.postgres.SetupClaim;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -21,21 +18,19 @@ import org.rale.request.Response;
  * @param revision 0 if no set-up has begun
  */
 record Founder(String node, boolean certificates, long revision) {
-  private static final String PATH = "setup";
 
   static String key(String cluster) {
-    return ClusterStore.prefix(cluster) + PATH;
+    return ClusterStore.prefix(cluster) + SetupClaim.PATH;
   }
 
   static Founder read(LocalRaled raled, String cluster) throws Failure {
     try {
       Response.Value found =
           (Response.Value) raled.ask(new Request.Get(Bytes.utf8(key(cluster)), false));
-      Map<String, String> fields = Text.fields(found.value().toText());
-      String node = fields.getOrDefault("node", "");
+      SetupClaim claim = SetupClaim.parse(found.value().toText());
       return new Founder(
-          Text.isName(node) ? node : "another server",
-          "certificate".equals(fields.get("replication")),
+          claim.node().isEmpty() ? "another server" : claim.node(),
+          claim.certificates(),
           found.revision());
     } catch (Failure e) {
       if (e.code() != ErrorCode.KEY_NOT_FOUND) {
@@ -58,13 +53,6 @@ record Founder(String node, boolean certificates, long revision) {
     if (node.equals(name) && certificates == withCertificates) {
       return true;
     }
-    String value =
-        "node=" + name + " replication=" + (withCertificates ? "certificate" : "password");
-    Update unchanged =
-        new Update(
-            List.of(
-                new Update.Condition(PATH, revision), new Update.Condition(Key.SYSTEM.path(), 0)),
-            List.of());
-    return store.write(unchanged.put(PATH, value, 0));
+    return store.write(new SetupClaim(name, withCertificates).submit(revision));
   }
 }

@@ -61,7 +61,7 @@ public final class ClusterStore {
 
   /** Returns the beginning of all keys of a cluster. */
   public static String prefix(String cluster) {
-    return "pg/" + cluster + "/";
+    return ClusterState.ROOT + cluster + "/";
   }
 
   /** Returns the current state; the read is linearizable. */

@@ -46,6 +46,9 @@ public final class DoctorReport {
       if (!finding.hint().isEmpty()) {
         json.field("hint", finding.hint());
       }
+      if (!finding.code().isEmpty()) {
+        json.field("code", finding.code());
+      }
       json.close('}');
     }
     return json.close(']').end();

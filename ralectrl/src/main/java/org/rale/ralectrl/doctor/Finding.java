@@ -7,8 +7,13 @@ import java.util.Locale;
  *
  * @param message what was found, without a full stop
  * @param hint what to do, in sentences; empty if there is nothing to do
+ * @param code the stable code of a PostgreSQL problem; empty for other findings
  */
-record Finding(Level level, String check, String message, String hint) {
+record Finding(Level level, String check, String message, String hint, String code) {
+  Finding(Level level, String check, String message, String hint) {
+    this(level, check, message, hint, "");
+  }
+
   /** The best comes first. */
   enum Level {
     OK,

@@ -7,10 +7,13 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.bytes.Bytes;
-import org.rale.pg.cli.Health;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Severity;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Limits;
@@ -37,7 +40,7 @@ final class PostgresCheck {
     List<Finding> findings = new ArrayList<>();
     Check search = new Check(NAME);
     try {
-      for (String name : names(store, "pg/", RALE_PG, search)) {
+      for (String name : names(store, ClusterState.ROOT, RALE_PG, search)) {
         findings.addAll(ralePg(name, new ClusterStore(store, name).read()));
       }
       for (String name : names(store, "/service/", PATRONI, search)) {
@@ -82,28 +85,36 @@ final class PostgresCheck {
   }
 
   static List<Finding> ralePg(String name, ClusterState state) {
-    Check check = new Check(NAME);
-    Health health = Health.of(state);
     String cluster = "cluster " + name + ": ";
-    String look = "On one of its servers, see \"rale-pg status\" and \"journalctl -u rale-pg\".";
-    health.critical().forEach(text -> check.problem(cluster + text, look));
-    for (String text : health.warnings()) {
-      if (!text.equals(Health.NO_SUCCESSOR)) {
-        check.warning(cluster + text, look);
-      } else if (state.servers().size() <= 1 && state.members().size() == 1) {
-        check.warning(cluster + text, "Add one: run \"rale-pg setup\" on another machine.");
-      } else {
-        check.problem(
-            cluster + text,
-            "A standby must stream, be allowed to lead, and be synchronous if commits are. "
-                + look);
-      }
+    List<Problem> problems = Diagnosis.of(state).problems();
+    if (!problems.isEmpty()) {
+      return problems.stream().map(problem -> finding(cluster, problem, state)).toList();
     }
     String guarantee =
         state.quorum().isEmpty()
             ? "; commits are asynchronous, so the latest could be lost"
             : " with every commit";
-    return check.orOk(
-        cluster + state.holder() + " is the primary, and a standby could take over" + guarantee);
+    return new Check(NAME)
+        .orOk(
+            cluster
+                + state.holder()
+                + " is the primary, and a standby could take over"
+                + guarantee);
+  }
+
+  /** For DOCTOR it is also a problem if a cluster with standbys would not survive a failure. */
+  private static Finding finding(String cluster, Problem problem, ClusterState state) {
+    boolean serious = problem.severity() == Severity.CRITICAL;
+    String hint = "On one of its servers, see \"rale-pg status\" and \"journalctl -u rale-pg\".";
+    if (problem.code() == ProblemCode.NO_FAILOVER_CANDIDATE) {
+      serious = state.servers().size() > 1 || state.members().size() > 1;
+      hint =
+          serious
+              ? "A standby must stream, be allowed to lead, and be synchronous if commits are. "
+                  + hint
+              : "Add one: run \"rale-pg setup\" on another machine.";
+    }
+    Finding.Level level = serious ? Finding.Level.PROBLEM : Finding.Level.WARNING;
+    return new Finding(level, NAME, cluster + problem.text(), hint, problem.code().word());
   }
 }

@@ -30,7 +30,7 @@ public final class Failure extends Exception {
   }
 
   /** Creates the failure of a local operation, with exit code 1. */
-  public static Failure failed(String message, String hint) {
+  public static Failure failed(String message, @Nullable String hint) {
     return of(ExitCode.FAILED, ErrorCode.INTERNAL, message, List.of(), hint);
   }
 

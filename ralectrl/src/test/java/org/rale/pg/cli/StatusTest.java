@@ -1,9 +1,9 @@
 package org.rale.pg.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.rale.pg.cli.States.PRIMARY;
-import static org.rale.pg.cli.States.STANDBY;
-import static org.rale.pg.cli.States.healthy;
+import static org.rale.postgres.States.PRIMARY;
+import static org.rale.postgres.States.STANDBY;
+import static org.rale.postgres.States.healthy;
 
 import java.time.ZoneOffset;
 import java.util.List;
@@ -11,23 +11,33 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.pg.admin.ForcedFailover;
+import org.rale.postgres.AgentStatus;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Severity;
+import org.rale.postgres.States;
 import org.rale.postgres.Text;
 import org.rale.protocol.MessageWord;
 
 class StatusTest {
-  private static Status status(ClusterState state) {
-    return new Status("main", state, Map.of());
+  private static CheckOutput check(ClusterState state) {
+    return new CheckOutput("main", Diagnosis.of(state));
+  }
+
+  private static StatusOutput status(ClusterState state) {
+    return new StatusOutput("main", state, Map.of());
   }
 
   @Test
   void keepsTheTableAndTheJsonThatScriptsRead() {
-    Status status =
-        new Status(
+    StatusOutput status =
+        new StatusOutput(
             "main",
             healthy(STANDBY + " pending=port,wal_level"),
             Map.of("pg1", Map.of("work_mem", "8MB", "jit", "off"), "pg2", Map.of("jit", "off")));
@@ -51,19 +61,19 @@ class StatusTest {
             "maintenance":false,"switchover":null,"nodes":[\
             {"node":"pg1","address":"db1:5432","state":"primary","timeline":2,"position":50331648,\
             "streaming":false,"lag_bytes":null,"lag_seconds":null,"sync_state":null,\
-            "replay_paused":false,"pending_restart":[],"says":null,"lsn":"0/3000000"},\
+            "replay_paused":false,"pending_restart":[],"says":null,"lsn":"0/3000000","agent_state":null},\
             {"node":"pg2","address":"db2:5432","state":"replica","timeline":2,"position":50331648,\
             "streaming":true,"lag_bytes":648,"lag_seconds":0,"sync_state":"sync",\
             "replay_paused":false,"pending_restart":["port","wal_level"],"says":null,\
-            "lsn":"0/3000000"}],"differs":{"work_mem":{"pg1":"8MB","pg2":"default"}},\
-            "missing":[],"check":"OK","problems":[],"fast_failover":false}
+            "lsn":"0/3000000","agent_state":null}],"differs":{"work_mem":{"pg1":"8MB","pg2":"default"}},\
+            "missing":[],"check":"OK","problems":[],"fast_failover":false,"diagnosis":[]}
             """);
   }
 
   @Test
   void aQuorumIsShownAndAFailoverNeedsEnoughOfIt() {
     String sync = "sync=pg1 any1(pg2,pg3) term=7";
-    Status both = status(healthy(sync, "node/pg3=state=replica streaming=1 lead=off"));
+    StatusOutput both = status(healthy(sync, "node/pg3=state=replica streaming=1 lead=off"));
     ClusterState one = healthy(sync);
 
     assertThat(both.text())
@@ -74,7 +84,7 @@ class StatusTest {
     assertThat(status(healthy("sync=pg1 any1(pg2) term=7")).text())
         .contains(", synchronous pg2\n", "pg2: sync standby");
     assertThat(status(one).text()).contains("no standby could take over");
-    assertThat(Failover.consequences(one, one.member("pg2")))
+    assertThat(new ForcedFailover(one, one.member("pg2")).consequences())
         .last()
         .asString()
         .contains("pg1 may still be running", "Stop it first");
@@ -83,7 +93,7 @@ class StatusTest {
   @Test
   void doesNotClaimThatEachCommitWaitsIfSomeDoNot() {
     String sync = "sync=pg1 any1(pg2) term=7";
-    Status status = status(healthy(sync, PRIMARY + " risks=role:batch"));
+    StatusOutput status = status(healthy(sync, PRIMARY + " risks=role:batch"));
 
     assertThat(status(healthy(sync)).text()).contains("each commit waits for pg2");
     assertThat(status.text())
@@ -97,13 +107,13 @@ class StatusTest {
     String statement = "ALTER SUBSCRIPTION \"Zürich ~#0041\" SET (synchronous_commit = on);";
     ClusterState state = healthy(PRIMARY + " warn0=" + MessageWord.encode(statement + "\n\033"));
 
-    assertThat(Health.of(state).problems()).containsExactly("pg1: " + statement + "__");
+    assertThat(check(state).lines()).containsExactly("pg1: " + statement + "__");
   }
 
   @Test
   void withoutAPrimaryTheLagIsALowerBound() {
-    Status behind = status(healthy("primary", "node/pg1"));
-    Status level = status(healthy("primary", "node/pg1", "position=2 50331000"));
+    StatusOutput behind = status(healthy("primary", "node/pg1"));
+    StatusOutput level = status(healthy("primary", "node/pg1", "position=2 50331000"));
 
     assertThat(behind.text()).contains("at least 648 bytes", "later writes are unknown");
     assertThat(behind.json()).contains("\"healthy\":false", "\"lag_bytes\":648,");
@@ -113,7 +123,7 @@ class StatusTest {
 
   @Test
   void aMissingServerIsShownButIsNoRowOfTheTable() {
-    Status status = status(healthy("node/pg2", "sync=pg1 -", "server/pg2=conn=db2:5432"));
+    StatusOutput status = status(healthy("node/pg2", "sync=pg1 -", "server/pg2=conn=db2:5432"));
 
     assertThat(status.text())
         .contains("no standby", "pg2: missing", "rale-pg forget --node pg2")
@@ -144,22 +154,17 @@ class StatusTest {
           pause=pg1 | WARNING | maintenance
           """)
   void checkPutsTheWorstProblemInItsFirstLine(String change, String level, String problem) {
-    assertThat(Health.of(healthy(change)).text("main"))
-        .startsWith(level + ": cluster main: " + problem);
+    assertThat(check(healthy(change)).text()).startsWith(level + ": cluster main: " + problem);
   }
 
   @Test
   void anEndpointThatTheLocalAgentReportsIsListedOnce() {
-    ClusterState state = healthy(STANDBY + " warn0=unusable:~a:1:~refused");
-    Map<String, Problem> unusable =
-        Map.of(
-            "a:1",
-            Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "unusable: a:1: silent"),
-            "b:1",
-            Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "unusable: b:1"));
+    ClusterState state = healthy(STANDBY + " warn0=an~address~in~rale~is~unusable:~a:1:~refused");
+    Problem local = Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "a:1 is silent");
 
-    assertThat(Health.of(state).withEndpoints(unusable, state.member("pg2")).problems())
-        .containsExactly("pg2: unusable: a:1: refused", "unusable: b:1");
+    assertThat(Diagnosis.of(state).withLocal("pg2", List.of(local)).problems())
+        .containsExactly(local);
+    assertThat(Diagnosis.of(state).withLocal("pg1", List.of(local)).problems()).hasSize(2);
   }
 
   @Test
@@ -181,14 +186,14 @@ class StatusTest {
                 11_250,
                 new ChangeCause(ChangeCause.Code.LOCK_EXPIRED, "the lock expired")));
 
-    assertThat(History.text(changes, ZoneOffset.ofHours(2)))
+    assertThat(HistoryOutput.text(changes, ZoneOffset.ofHours(2)))
         .isEqualTo(
             """
             time                      from             to               timeline without primary  cause
             1970-01-01 02:00:00+02:00 -                pg1                     2               -  first start
             1970-01-01 02:01:00+02:00 pg1              pg2                     3          11.2 s  the lock expired
             """);
-    assertThat(History.json("main", changes))
+    assertThat(HistoryOutput.json("main", changes))
         .contains(
             "{\"time\":\"1970-01-01T00:00:00Z\",\"from\":null,\"to\":\"pg1\",\"timeline\":2,\"outage_ms\":null,");
   }
@@ -202,7 +207,7 @@ class StatusTest {
             "server/pg1=tl=2 acknowledged=67108864",
             "node/pg3=state=replica tl=3 lsn=16");
 
-    assertThat(Failover.consequences(state, state.member("pg2")))
+    assertThat(new ForcedFailover(state, state.member("pg2")).consequences())
         .containsExactly(
             "pg2 has WAL up to 0/3000000 on timeline 2.",
             "The last primary reported 0/5000000 on timeline 2: at least 32 MB of WAL would be"
@@ -213,13 +218,14 @@ class StatusTest {
             "pg3 has more WAL, up to 0/10 on timeline 3.",
             "pg1 is missing, and may have more WAL.");
     ClusterState later = States.of(STANDBY, "position=3 16");
-    assertThat(Failover.consequences(later, later.member("pg2")).get(1))
+    assertThat(new ForcedFailover(later, later.member("pg2")).consequences().get(1))
         .endsWith("all that was written on that timeline would be lost.");
   }
 
   @Test
   void theLastReportOfALostPrimaryIsNotASecondPrimary() {
-    Status status = status(healthy("primary=pg2 i 4", "node/pg2=state=primary tl=3 lsn=50331700"));
+    StatusOutput status =
+        status(healthy("primary=pg2 i 4", "node/pg2=state=primary tl=3 lsn=50331700"));
 
     assertThat(status.text())
         .containsPattern("pg1 +db1:5432 +deposed ")
@@ -238,5 +244,28 @@ class StatusTest {
   void anIpv6AddressIsShownInBrackets() {
     assertThat(status(healthy("node/pg2=conn=fd00::2:5432 state=replica")).text())
         .contains(" [fd00::2]:5432 ");
+  }
+
+  @ParameterizedTest
+  @EnumSource(ProblemCode.class)
+  void exitCodeFollowsTheCodeAndNotTheMessage(ProblemCode code) {
+    for (String message : List.of("reworded", "writes wait")) {
+      AgentStatus agent = new AgentStatus("", Problem.of(code, message), List.of());
+      CheckOutput check = check(States.after(States.report(agent)));
+
+      assertThat(check.level().exitCode).isEqualTo(code.severity() == Severity.CRITICAL ? 2 : 1);
+      assertThat(check.json()).contains("\"code\":\"" + code.word() + "\"", "\"subject\":\"pg1\"");
+    }
+  }
+
+  @Test
+  void showsTheAgentStateBelowTheTable() {
+    StatusOutput status =
+        status(States.after(States.report(new AgentStatus("promoting", null, List.of()))));
+
+    assertThat(status.text())
+        .contains("\nagent of pg1: promoting\n")
+        .doesNotContain("agent of pg2");
+    assertThat(status.json()).contains("\"agent_state\":\"promoting\"");
   }
 }

@@ -199,7 +199,7 @@ class ChecksTest {
         .isEqualTo(
             """
             {"status":"warning","checks":[{"check":"a","status":"ok","message":"fine"},\
-            {"check":"b","status":"warning","message":"\\"\\u001B","hint":"do"}]}\
+            {"check":"b","status":"warning","message":"\\"\\u001b","hint":"do"}]}\
             """);
     assertThat(report.text()).contains("\\x1b");
     assertThat(report.hasProblem()).isFalse();
@@ -228,5 +228,6 @@ class ChecksTest {
         .containsExactly("problem: cluster main: no standby could take over");
     assertThat(complaints(postgres(standby)))
         .containsExactly("problem: cluster main: no primary: no server holds the lock");
+    assertThat(new DoctorReport(postgres(standby)).json()).contains("\"code\":\"no_primary\"");
   }
 }

@@ -6,17 +6,20 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.raled.io.Recent;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Server;
-import org.rale.raled.postgres.PostgresCluster.Trouble;
 import org.rale.raled.postgres.PostgresKeys;
 
 /**
@@ -31,6 +34,7 @@ final class PostgresSnapshots {
 
   private enum Gauge {
     VIEW("1 for what this scrape shows of PostgreSQL: current, partial, stale or forbidden."),
+    PROBLEMS("The problems that rale-pg check reports, by code, severity and server."),
     HAS_PRIMARY("1 if a server holds the lock and runs as the primary."),
     FAILOVER_CANDIDATES("The standbys that could take over."),
     SERVERS_MISSING("The servers of the cluster whose agents are not running."),
@@ -112,6 +116,7 @@ final class PostgresSnapshots {
   /** A server that was left out may be the primary, so the rest would raise false alarms. */
   private static boolean fits(PostgresCluster cluster) {
     return cluster.leftOut() == 0
+        && cluster.chosen().length() <= MAX_NAME_CHARS
         && cluster.name().length() <= MAX_NAME_CHARS
         && cluster.servers().stream().allMatch(server -> server.name().length() <= MAX_NAME_CHARS);
   }
@@ -126,6 +131,7 @@ final class PostgresSnapshots {
     }
 
     void cluster(PostgresCluster cluster, Labels labels) {
+      problems(cluster.diagnosis(), labels);
       flag(Gauge.HAS_PRIMARY, labels, cluster.hasPrimary());
       flag(Gauge.MAINTENANCE, labels, cluster.paused());
       number(Gauge.FAILOVER_CANDIDATES, labels, cluster.candidates());
@@ -145,8 +151,14 @@ final class PostgresSnapshots {
       if (cluster.agent() == Agent.RALE_PG) {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
         if (cluster.primary().isPresent()) {
-          flag(Gauge.ARCHIVE_FAILING, labels, cluster.troubles().contains(Trouble.ARCHIVE_FAILS));
-          flag(Gauge.WRITES_WAITING, labels, cluster.troubles().contains(Trouble.WRITES_WAIT));
+          flag(
+              Gauge.ARCHIVE_FAILING,
+              labels,
+              cluster.diagnosis().has(cluster.chosen(), ProblemCode.ARCHIVE_FAILING));
+          flag(
+              Gauge.WRITES_WAITING,
+              labels,
+              cluster.diagnosis().has(cluster.chosen(), ProblemCode.WAITING_FOR_SYNC_STANDBY));
         }
       }
       // Without a primary, there is nothing to stream from or to lag behind.
@@ -158,6 +170,16 @@ final class PostgresSnapshots {
           number(Gauge.STANDBY_LAG_SECONDS, standby, server.lagSeconds());
         }
       }
+    }
+
+    private void problems(Diagnosis diagnosis, Labels cluster) {
+      Map<Labels, Integer> counts = new HashMap<>();
+      for (Problem problem : diagnosis.problems()) {
+        Labels labels =
+            cluster.add("code", problem.code().word()).add("severity", problem.severity().word());
+        counts.merge(labels.add("server", problem.subject()), 1, Integer::sum);
+      }
+      counts.forEach((labels, count) -> number(Gauge.PROBLEMS, labels, count));
     }
 
     private void flag(Gauge gauge, Labels labels, boolean value) {

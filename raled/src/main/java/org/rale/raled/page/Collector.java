@@ -67,7 +67,7 @@ final class Collector {
             : new PostgresKeys.Found(List.of(), PostgresKeys.Extent.ALL);
     List<Finding> findings =
         new ArrayList<>(
-            Diagnosis.of(
+            RaleDiagnosis.of(
                 cluster, own, !postgres.clusters().isEmpty(), add(), inCluster ? "" : founding()));
     findings.addAll(StoreDiagnosis.of(cluster.bytes(), config.maxSizeBytes(), postgres.extent()));
     if (!old) {

@@ -2,6 +2,7 @@ package org.rale.raled.page;
 
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -296,7 +297,10 @@ final class OverviewHtml {
           state(server, cluster.chosen()));
       number(behind(server));
       html.add("</tr>\n");
-      for (String note : server.notes()) {
+      List<String> notes = new ArrayList<>();
+      cluster.diagnosis().about(server.name()).forEach(each -> notes.add(each.about("").text()));
+      notes.addAll(server.notes());
+      for (String note : notes) {
         html.add("<tr class=\"note\"><td colspan=\"3\">{}</td></tr>\n", Finding.sentence(note));
       }
     }

@@ -9,11 +9,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Entry;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 import org.rale.raled.http.JsonInput;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Promotion;
@@ -39,15 +43,20 @@ final class Patroni {
 
   private static final String STREAMING = "streaming";
 
+  /** One WAL segment. Patroni reports no lag in seconds. */
+  private static final long LAGGING_BYTES = 16 << 20;
+
   private Patroni() {}
 
   /**
    * Returns the cluster, or null if these are not the keys of one.
    *
-   * @param keys the values by key, without the path of the cluster
+   * @param entries by their names without the path of the cluster
    * @param leftOut how many servers are not among them
    */
-  static @Nullable PostgresCluster read(String name, Map<String, String> keys, int leftOut) {
+  static @Nullable PostgresCluster read(String name, Map<String, Entry> entries, int leftOut) {
+    Map<String, String> keys = new HashMap<>();
+    entries.forEach((key, entry) -> keys.put(key, entry.value()));
     Map<String, Map<String, String>> members = new TreeMap<>();
     keys.forEach(
         (key, value) -> {
@@ -76,6 +85,17 @@ final class Patroni {
     List<Promotion> history = history(keys.get("history"));
     long recorded =
         history.stream().mapToLong(Promotion::timeline).max().orElse(PostgresCluster.UNKNOWN);
+    List<Problem> problems = problems(servers, chosen, leftOut);
+    if ("standby_leader".equals(leader.get("role")) && receivesNothing(leader)) {
+      problems.add(
+          Problem.of(
+                  ProblemCode.STANDBY_NOT_STREAMING,
+                  "it leads a standby cluster, but receives no WAL")
+              .about(chosen));
+    }
+    if (paused) {
+      problems.add(Problem.of(ProblemCode.MAINTENANCE, "failover is paused"));
+    }
     return new PostgresCluster(
         Agent.PATRONI,
         name,
@@ -86,7 +106,30 @@ final class Patroni {
         List.of(),
         Math.max(timeline, recorded),
         history,
-        Set.of());
+        new Diagnosis(problems));
+  }
+
+  /** Describes the servers with the codes of rale-pg. */
+  private static List<Problem> problems(List<Server> servers, String chosen, int leftOut) {
+    List<Problem> problems = new ArrayList<>();
+    boolean hasPrimary = servers.stream().anyMatch(Server::primary);
+    if (!hasPrimary) {
+      problems.add(Problem.of(ProblemCode.NO_PRIMARY, "no primary"));
+    } else if (leftOut == 0 && servers.stream().noneMatch(Server::candidate)) {
+      problems.add(Problem.of(ProblemCode.NO_FAILOVER_CANDIDATE, "no standby could take over"));
+    }
+    for (Server server : servers) {
+      if (!server.well() && !server.name().equals(chosen)) {
+        problems.add(
+            Problem.of(ProblemCode.STANDBY_NOT_STREAMING, "does not stream", "see its log")
+                .about(server.name()));
+      } else if (hasPrimary && server.lagBytes() > LAGGING_BYTES) {
+        problems.add(
+            Problem.of(ProblemCode.STANDBY_LAGGING, "lags by " + Text.size(server.lagBytes()))
+                .about(server.name()));
+      }
+    }
+    return problems;
   }
 
   /**
@@ -114,9 +157,7 @@ final class Patroni {
     // xlog_location also counts WAL that was only received. Older versions report nothing else.
     long position = Numbers.parse(fields.getOrDefault("replay_lsn", fields.get("xlog_location")));
     List<String> notes = new ArrayList<>();
-    if (primary && role.equals("standby_leader") && receivesNothing(fields)) {
-      notes.add("it leads a standby cluster, but receives no WAL");
-    }
+
     if ("true".equals(fields.get("pending_restart"))) {
       notes.add("a restart is pending: patronictl -c /etc/patroni/config.yml restart SCOPE");
     }

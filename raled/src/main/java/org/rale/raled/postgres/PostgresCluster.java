@@ -3,7 +3,7 @@ package org.rale.raled.postgres;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
+import org.rale.postgres.Diagnosis;
 
 /**
  * A PostgreSQL cluster, as its agents describe it in the store. The verdicts are those of {@code
@@ -17,7 +17,6 @@ import java.util.Set;
  *     no record of them
  * @param timeline that of the primary, or of the last one; -1 if it is not known
  * @param history the latest promotions, newest first
- * @param troubles what the primary's agent reports. Patroni reports none of these
  */
 public record PostgresCluster(
     Agent agent,
@@ -29,17 +28,10 @@ public record PostgresCluster(
     List<String> missing,
     long timeline,
     List<Promotion> history,
-    Set<Trouble> troubles) {
+    Diagnosis diagnosis) {
   public static final long UNKNOWN = -1;
 
   private static final int MAX_HISTORY = 10;
-
-  /** A condition of a primary that runs. */
-  public enum Trouble {
-    ARCHIVE_FAILS,
-    /** Commits wait for a synchronous standby, and there is none. */
-    WRITES_WAIT
-  }
 
   /**
    * A server became the primary. Figures are -1 and texts empty if they are not known.
@@ -95,7 +87,7 @@ public record PostgresCluster(
    * @param candidate whether it is a standby that could take over
    * @param lagBytes how much WAL it has not replayed
    * @param lagSeconds for how long
-   * @param notes further messages of its agent
+   * @param notes what is worth knowing but not a problem, such as a pending restart
    */
   public record Server(
       String name,
@@ -121,7 +113,6 @@ public record PostgresCluster(
             .sorted(Comparator.comparingLong(Promotion::timeline).reversed())
             .limit(MAX_HISTORY)
             .toList();
-    troubles = Set.copyOf(troubles);
   }
 
   public Optional<Server> primary() {

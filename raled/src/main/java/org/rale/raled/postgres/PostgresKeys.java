@@ -11,6 +11,8 @@ import org.rale.bytes.Bytes;
 import org.rale.dstore.KeyRange;
 import org.rale.dstore.Step;
 import org.rale.dstore.StepResult;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Entry;
 import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
 import org.rale.request.Request;
@@ -61,7 +63,7 @@ public final class PostgresKeys {
 
   /** Makes a cluster of its keys. Returns null if they are not the keys of one. */
   private interface Agent {
-    @Nullable PostgresCluster read(String name, Map<String, String> keys, int leftOut);
+    @Nullable PostgresCluster read(String name, Map<String, Entry> keys, int leftOut);
   }
 
   private final RequestHandler requests;
@@ -91,7 +93,7 @@ public final class PostgresKeys {
    * it has. Knowing a leader is not enough: the node may be catching up, or have just been cut off.
    */
   public static boolean confirmCurrent(RequestHandler requests) {
-    Step any = new Step.Read(KeyRange.of(Bytes.utf8(RalePg.ROOT)), 1, 0);
+    Step any = new Step.Read(KeyRange.of(Bytes.utf8(ClusterState.ROOT)), 1, 0);
     Request read = new Request.Read(new Step.Branch(List.of(any)), /* local= */ false);
     return Blocking.ask(requests, read, CONFIRM_TIMEOUT_MS) instanceof Response.NestedTxn;
   }
@@ -110,7 +112,7 @@ public final class PostgresKeys {
   }
 
   private boolean findRalePg() {
-    Bytes root = Bytes.utf8(RalePg.ROOT);
+    Bytes root = Bytes.utf8(ClusterState.ROOT);
     for (Bytes at = next(root, root); at != null; at = next(root, after(at))) {
       add(RalePg::read, at, root.length(), RalePg.KEYS, RalePg.SERVERS, RalePg.RECORDS);
     }
@@ -125,7 +127,7 @@ public final class PostgresKeys {
   private boolean findPatroni(Bytes directory, int above, int depth) {
     for (Bytes at = next(directory, directory); at != null; at = next(directory, after(at))) {
       if (!at.equals(PATRONI)
-          && !add(Patroni::read, at, above, Patroni.KEYS, Patroni.SERVERS, List.of())
+          && !add(Patroni::read, at, above, Patroni.KEYS, List.of(Patroni.SERVERS), List.of())
           && depth > 1) {
         findPatroni(at, above, depth - 1);
       }
@@ -174,6 +176,7 @@ public final class PostgresKeys {
    * Adds the cluster of a directory.
    *
    * @param above how long the part of the path is that the cluster's name leaves out
+   * @param servers the directories with a key for each server; the first tells their number
    * @param records further directories, which have short values
    * @return whether there is one
    */
@@ -182,32 +185,36 @@ public final class PostgresKeys {
       Bytes directory,
       int above,
       List<String> names,
-      String servers,
+      List<String> servers,
       List<String> records) {
     List<Step> steps = new ArrayList<>();
     for (String name : names) {
       steps.add(new Step.Read(KeyRange.of(below(directory, name)), 1, 0));
     }
-    steps.add(new Step.Read(KeyRange.startingWith(below(directory, servers)), MAX_SERVERS, 0));
+    for (String name : servers) {
+      steps.add(new Step.Read(KeyRange.startingWith(below(directory, name)), MAX_SERVERS, 0));
+    }
     for (String name : records) {
       steps.add(new Step.Read(KeyRange.startingWith(below(directory, name)), MAX_RECORDS, 0));
     }
     List<StepResult.Found> results = read(steps);
-    Map<String, String> keys = new LinkedHashMap<>();
+    Map<String, Entry> keys = new LinkedHashMap<>();
     for (int step = 0; step < results.size(); step++) {
-      int maxBytes = step > names.size() ? MAX_RECORD_BYTES : MAX_VALUE_BYTES;
+      int maxBytes = step >= names.size() + servers.size() ? MAX_RECORD_BYTES : MAX_VALUE_BYTES;
       for (StepResult.KeyItem item : results.get(step).items()) {
         Bytes key = item.key();
         Bytes value = item.item().value();
         if (value.length() <= maxBytes) {
-          keys.put(key.slice(directory.length(), key.length()).toText(), value.toText());
+          keys.put(
+              key.slice(directory.length(), key.length()).toText(),
+              new Entry(item.item().revision(), value.toText()));
           bytesLeft -= key.length() + value.length();
         }
       }
     }
     int leftOut =
         results.get(names.size()).count()
-            - (int) keys.keySet().stream().filter(key -> key.startsWith(servers)).count();
+            - (int) keys.keySet().stream().filter(key -> key.startsWith(servers.get(0))).count();
     String name = directory.slice(above, directory.length() - 1).toText();
     PostgresCluster cluster = agent.read(name, keys, leftOut);
     if (cluster != null) {

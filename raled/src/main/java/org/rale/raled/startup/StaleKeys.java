@@ -9,6 +9,8 @@ import org.rale.dstore.DStore;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 
 /**
  * Tells the agents of rale-pg that their keys may be older than their database, by the key {@code
@@ -16,7 +18,8 @@ import org.rale.dstore.StoreCommand;
  * other keys without it.
  */
 final class StaleKeys {
-  private static final Pattern SYSTEM = Pattern.compile("(pg/[\\w.-]{1,255}/)system");
+  private static final Pattern SYSTEM =
+      Pattern.compile("(" + ClusterState.ROOT + "[\\w.-]{1,255}/)" + Key.SYSTEM.path());
 
   private StaleKeys() {}
 
@@ -28,10 +31,10 @@ final class StaleKeys {
   static NewCluster.Source mark(NewCluster.Source source, String restore) {
     DStore table = source.table();
     long index = source.index();
-    for (Bytes key : table.keys(Bytes.utf8("pg/"), Integer.MAX_VALUE)) {
+    for (Bytes key : table.keys(Bytes.utf8(ClusterState.ROOT), Integer.MAX_VALUE)) {
       Matcher system = SYSTEM.matcher(key.toText());
       if (system.matches()) {
-        Bytes mark = Bytes.utf8(system.group(1) + "restored");
+        Bytes mark = Bytes.utf8(system.group(1) + Key.RESTORED.path());
         try {
           table.apply(
               ++index,

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.raled.postgres.FakeTable;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
@@ -43,7 +46,7 @@ class ExpositionTest {
         .toString(StandardCharsets.UTF_8)
         .lines()
         .filter(line -> line.startsWith("rale_pg_"))
-        .map(line -> line.replaceAll("rale_pg_|agent=\"rale-pg\",pg_cluster=\"main\",?", ""))
+        .map(line -> line.replaceAll("rale_pg_|agent=\"rale-pg\",|pg_cluster=\"main\",?", ""))
         .toList();
   }
 
@@ -52,7 +55,9 @@ class ExpositionTest {
   }
 
   /** The names of all series. */
-  private Set<String> series() {
+  private Set<String> series() throws Exception {
+    // A healthy cluster has no series of problems.
+    table.put("pg/main/pause", "");
     return write(null)
         .lines()
         .filter(line -> !line.startsWith("#"))
@@ -106,12 +111,12 @@ class ExpositionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"alerts.yml", "dashboard.json"})
-  void whatIsShippedForMonitoringAsksOnlyForSeriesThatExist(String file) throws IOException {
+  void whatIsShippedForMonitoringAsksOnlyForSeriesThatExist(String file) throws Exception {
     assertThat(series()).containsAll(named(Path.of("../conf/monitoring", file)));
   }
 
   @Test
-  void theDocumentationHasEveryMetricOfTheNode() throws IOException {
+  void theDocumentationHasEveryMetricOfTheNode() throws Exception {
     Set<String> own =
         series().stream()
             .filter(name -> name.startsWith("rale_"))
@@ -134,6 +139,9 @@ class ExpositionTest {
             "view{state=\"current\"} 1.0",
             "has_primary{} 1.0",
             "failover_candidates{} 1.0",
+            "problems{code=\"unknown\",server=\"pg1\",severity=\"warning\"} 1.0",
+            "problems{code=\"archive_failing\",server=\"pg1\",severity=\"warning\"} 1.0",
+            "problems{code=\"server_missing\",server=\"pg3\",severity=\"warning\"} 1.0",
             "servers_missing{} 1.0",
             "maintenance{} 0.0",
             "archive_failing{} 1.0",
@@ -200,5 +208,20 @@ class ExpositionTest {
             "has_primary{} 1.0",
             "has_primary{agent=\"patroni\",pg_cluster=\"a\"} 0.0",
             "has_primary{agent=\"patroni\",pg_cluster=\"\\\"\\n\\\\\"} 0.0");
+  }
+
+  @ParameterizedTest
+  @EnumSource(ProblemCode.class)
+  void metricsFollowTheCodeAndNotTheMessage(ProblemCode code) throws Exception {
+    boolean waiting = code == ProblemCode.WAITING_FOR_SYNC_STANDBY;
+    boolean archive = code == ProblemCode.ARCHIVE_FAILING;
+    table.reporting(
+        Problem.of(code, waiting || archive ? "reworded" : "archive_command: writes wait"));
+    assertThat(postgres(true))
+        .contains(
+            "writes_waiting{} " + (waiting ? 1.0 : 0.0),
+            "archive_failing{} " + (archive ? 1.0 : 0.0),
+            "problems{code=\"%s\",server=\"pg1\",severity=\"%s\"} 1.0"
+                .formatted(code.word(), code.severity().word()));
   }
 }

@@ -6,8 +6,10 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.raled.page.Finding.Level;
 import org.rale.raled.page.RaleCluster.Member;
 import org.rale.raled.postgres.FakeTable;
@@ -46,7 +48,7 @@ class OverviewHtmlTest {
         2,
         Collections.nCopies(
             servers, new Promotion(2, Long.MAX_VALUE, text + 1, text, 1, text, false)),
-        Set.of());
+        new Diagnosis(List.of(Problem.of(ProblemCode.UNKNOWN, text, text).about(text))));
   }
 
   @Test

@@ -20,13 +20,14 @@ class PostgresDiagnosisTest {
           node/pg1   | state=primary warn0=archive_command~fails | WARNING: pg1 needs attention
           node/pg2   | state=replica streaming=1 lag=10          | WARNING: pg2 is far behind
           node/pg2   | state=replica streaming=1 lead=off        | WARNING has no standby that could take over
-          node/pg2   | state=replica streaming=0                 | WARNING: pg2 does not follow the primary, WARNING has no standby that could take over
+          node/pg2   | state=replica streaming=0                 | WARNING has no standby that could take over, WARNING: pg2 does not follow the primary
           sync       | pg1 -                                     | WARNING has no standby that could take over
           server/pg3 | conn=10.0.0.3:5432                        | WARNING: pg3 is missing
+          node/pg1   | state=primary pending=port                | HINT: pg1 needs attention
+          restored   | 1                                         | BROKEN has no primary, WARNING: pg1 does not follow the primary
           pause      | 1                                         | WARNING is paused for maintenance
           """)
-  void aChangeOfAHealthyClusterHasItsFindings(String key, String value, String findings)
-      throws Exception {
+  void showsEachProblemAsAFinding(String key, String value, String findings) throws Exception {
     FakeTable table = new FakeTable().healthy().put("pg/main/" + key, value);
     assertThat(
             PostgresDiagnosis.of(table.cluster()).stream()

@@ -1,11 +1,15 @@
 package org.rale.raled.postgres;
 
+import java.util.List;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.DStore;
 import org.rale.dstore.Origin;
 import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCodec;
 import org.rale.dstore.StoreCommand;
+import org.rale.dstore.TxnOp;
+import org.rale.postgres.Problem;
+import org.rale.protocol.JsonLine;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -31,6 +35,31 @@ public final class FakeTable {
         .put(
             "pg/main/history/3",
             "at=1700000000500 tl=3 from=pg2 to=pg1 outage=11200 cause=the~lock~ended");
+  }
+
+  /** Writes the report of the primary pg1 as a current agent does. */
+  public FakeTable reporting(Problem problem) throws Exception {
+    String details =
+        JsonLine.object()
+            .field("version", 1)
+            .field("state", "primary")
+            .strings("warnings", List.of())
+            .name("problem")
+            .open('{')
+            .field("code", problem.code().word())
+            .field("severity", problem.severity().word())
+            .field("message", problem.message())
+            .field("hint", "")
+            .close('}')
+            .end();
+    List<TxnOp> puts =
+        List.of(
+            new TxnOp.Put(Bytes.utf8("pg/main/node/pg1"), Bytes.utf8("state=primary"), 0),
+            new TxnOp.Put(Bytes.utf8("pg/main/detail/node/pg1"), Bytes.utf8(details), 0));
+    table.apply(
+        table.appliedIndex() + 1,
+        StoreCodec.encode(new StoreCommand.Txn(Origin.NONE, List.of(), puts, List.of())));
+    return this;
   }
 
   public Response read(Request request) {

@@ -6,6 +6,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.raled.postgres.PostgresCluster.Promotion;
 import org.rale.raled.postgres.PostgresCluster.Server;
 import org.rale.raled.postgres.PostgresKeys.Extent;
@@ -64,7 +66,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void whatRalePgSaysIsUnderstood() throws Exception {
+  void readsRalePgKeys() throws Exception {
     ralePg("main");
     PostgresCluster cluster = find().clusters().get(0);
     assertThat(cluster.name()).isEqualTo("main");
@@ -81,18 +83,22 @@ class PostgresKeysTest {
                 true,
                 176,
                 4,
-                List.of(
-                    "no room left",
-                    "replay is paused on request: select pg_wal_replay_resume()",
-                    "a restart is pending for work_mem: rale-pg restart --node pg2")));
+                List.of("a restart is pending for work_mem: rale-pg restart --node pg2")));
+
+    assertThat(cluster.diagnosis().about("pg2"))
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.UNKNOWN, ProblemCode.REPLAY_PAUSED);
   }
 
   @Test
-  void whatPatroniSaysIsUnderstood() throws Exception {
+  void readsPatroniKeys() throws Exception {
     patroni("/service/lab/");
     PostgresCluster cluster = find().clusters().get(0);
     assertThat(cluster.name()).isEqualTo("lab");
     assertThat(cluster.paused()).isTrue();
+    assertThat(cluster.diagnosis().problems())
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.MAINTENANCE);
     assertThat(cluster.primary()).map(Server::name).hasValue("pg-2");
     assertThat(cluster.servers().get(0))
         .isEqualTo(
@@ -149,7 +155,7 @@ class PostgresKeysTest {
   void thePageTakesOnlySoManyBytes() throws Exception {
     for (int cluster = 0; cluster < 50; cluster++) {
       for (int server = 0; server < 4; server++) {
-        put("pg/" + cluster + "/node/" + server, "state=" + "x".repeat(60_000));
+        put("pg/" + cluster + "/node/" + server, "state=dead x=" + "x".repeat(60_000));
       }
     }
     PostgresKeys.Found found = find();
@@ -158,10 +164,10 @@ class PostgresKeysTest {
   }
 
   @Test
-  void aNameThatAShellWouldReadIsNotPartOfACommand() throws Exception {
-    put("pg/main/node/$(reboot)", "state=replica pending=work_mem");
-    assertThat(find().clusters().get(0).servers().get(0).notes())
-        .containsExactly("a restart is pending for work_mem");
+  void ignoresServersWithInvalidNames() throws Exception {
+    table.healthy().put("pg/main/node/$(id)", "state=replica").put("pg/main/server/a;b", "");
+    assertThat(table.cluster().servers()).hasSize(2);
+    assertThat(table.cluster().diagnosis().problems()).isEmpty();
   }
 
   @Test

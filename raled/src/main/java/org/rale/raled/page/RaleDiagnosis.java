@@ -13,7 +13,7 @@ import org.rale.request.NodeInfo;
 import org.rale.request.Room;
 
 /** Says what is wrong with the nodes of RALE, and what to do about it. */
-final class Diagnosis {
+final class RaleDiagnosis {
   /** An election takes a fraction of this. */
   private static final int ELECTION_MS = 5_000;
 
@@ -25,7 +25,7 @@ final class Diagnosis {
   private final boolean postgres;
   private final List<Finding> findings = new ArrayList<>();
 
-  private Diagnosis(RaleCluster cluster, NodeReport own, boolean postgres) {
+  private RaleDiagnosis(RaleCluster cluster, NodeReport own, boolean postgres) {
     this.cluster = cluster;
     this.own = own;
     this.postgres = postgres;
@@ -39,7 +39,7 @@ final class Diagnosis {
    */
   static List<Finding> of(
       RaleCluster cluster, NodeReport own, boolean postgres, String add, String founding) {
-    Diagnosis diagnosis = new Diagnosis(cluster, own, postgres);
+    RaleDiagnosis diagnosis = new RaleDiagnosis(cluster, own, postgres);
     String state = own.text("state");
     String name = own.text("node_name");
     if (state.equals("no_cluster")) {

@@ -1,4 +1,4 @@
-package org.rale.pg.cli;
+package org.rale.pg.admin;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,8 +15,13 @@ import org.rale.postgres.Position;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
-/** The command adopt: makes the local data the cluster's database, as pg_upgrade requires. */
-public final class Adoption {
+/**
+ * Makes the local data the cluster's database, as pg_upgrade requires.
+ *
+ * @param state the state on which the administrator's decision is based
+ * @param system the system identifier of the data directory
+ */
+public record SystemAdoption(ClusterState state, Path dataDirectory, String system) {
   /** These keys describe the WAL of the previous database. */
   private static final List<Key> OBSOLETE =
       List.of(
@@ -28,47 +33,26 @@ public final class Adoption {
           Key.ABANDONED,
           Key.REASON);
 
-  private Adoption() {}
-
-  static void run(Session session, boolean confirmed) throws Failure {
-    Settings settings = Settings.read(session.settings.file());
+  /** Checks that the local data could be adopted. Nothing is changed yet. */
+  public static SystemAdoption plan(ClusterAdmin admin) throws Failure {
+    Settings settings = Settings.read(admin.settings.file());
     String system = systemIdentifier(settings.dataDirectory());
-    ClusterState state = session.store.read();
+    ClusterState state = admin.store.read();
     if (state.has(Key.PRIMARY)) {
-      throw Session.failure(
-          state.holder() + " holds the lock: stop rale-pg on every server first, the primary last");
+      throw Failure.failed(
+          state.holder() + " holds the lock",
+          "Stop rale-pg on every server first, the primary last.");
     }
-    String previous = state.system();
-    if (previous.equals(system)) {
-      throw Session.failure(
-          settings.dataDirectory() + " already has the cluster's database, so nothing was changed");
+    if (state.system().equals(system)) {
+      throw Failure.failed(
+          settings.dataDirectory() + " already has the cluster's database, so nothing was changed",
+          null);
     }
-    session
-        .terminal
-        .out()
-        .printf(
-            """
-            %s has the database system %s, and cluster %s has %s.
-            If it is adopted, no server with the previous database can be promoted, and rows that only
-            those servers have are no longer part of the cluster.
-            """,
-            settings.dataDirectory(),
-            system,
-            settings.cluster(),
-            previous.isEmpty() ? "none" : previous);
-    if (!confirmed) {
-      session.terminal.confirm("Adopt the data of " + settings.node() + "?");
-    }
-    session.write(update(state, system));
-    session
-        .terminal
-        .out()
-        .printf(
-            """
-            The data of %s are now the cluster's database. Start rale-pg here if it is not running%s.
-            Then, on each standby, set the new bin_directory, start rale-pg, and run rale-pg reinit.
-            """,
-            settings.node(), state.has(Key.PAUSE) ? ", and run rale-pg resume" : "");
+    return new SystemAdoption(state, settings.dataDirectory(), system);
+  }
+
+  public void run(ClusterAdmin admin) throws Failure {
+    admin.write(update(state, system));
   }
 
   /** Returns the change that gives the cluster the database with this system identifier. */
@@ -95,10 +79,10 @@ public final class Adoption {
       if (bytes.remaining() == Long.BYTES && bytes.getLong(0) != 0) {
         return Long.toUnsignedString(bytes.getLong());
       }
-      throw Session.failure(control + " is damaged: check data_directory");
+      throw Failure.failed(control + " is damaged", "Check data_directory.");
     } catch (IOException e) {
-      throw Session.failure(
-          "could not read " + control + ": check data_directory, and run this as its owner");
+      throw Failure.failed(
+          "could not read " + control, "Check data_directory, and run this as its owner.");
     }
   }
 }

@@ -1,4 +1,4 @@
-package org.rale.pg.cli;
+package org.rale.pg.admin;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,55 +7,57 @@ import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
+import org.rale.postgres.Quorum;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
-/** The command failover: lets a standby be promoted although it may lack commits. */
-final class Failover {
+/**
+ * The promotion of a standby that may lack commits.
+ *
+ * @param state the state on which the administrator's decision is based
+ */
+public record ForcedFailover(ClusterState state, Member target) {
   private static final long HANDOVER_MS = 30_000;
 
-  private Failover() {}
-
-  static void run(Session session, Arguments arguments) throws Failure, InterruptedException {
-    ClusterState state = session.store.read();
-    Member target = target(state, arguments.to());
-    for (String line : consequences(state, target)) {
-      session.terminal.out().println(line);
-    }
-    if (!arguments.yes()) {
-      session.terminal.confirm("Promote " + target.name() + "?");
-      // The answer may have taken long. The conditions of the update cover the other keys.
-      target(session.store.read(), target.name());
-    }
-    session.write(update(state, target));
-    session.hide(target);
-    Switchover.announce(session, Switchover.awaitPrimary(session, session.next()), target.name());
+  /** Checks that this standby could be promoted. Nothing is changed yet. */
+  public static ForcedFailover plan(ClusterState state, String standby) throws Failure {
+    return new ForcedFailover(state, requireStandby(state, standby));
   }
 
-  private static Member target(ClusterState state, String name) throws Failure {
+  /** Promotes the target, and waits until it accepts writes. */
+  public void run(ClusterAdmin admin) throws Failure, InterruptedException {
+    // The confirmation may have taken long. The conditions of the update cover the other keys.
+    requireStandby(admin.state(), target.name());
+    admin.write(update());
+    admin.hide(target);
+    PlannedSwitchover.requirePrimary(
+        PlannedSwitchover.awaitPrimary(admin, admin.next()), target.name());
+  }
+
+  private static Member requireStandby(ClusterState state, String name) throws Failure {
     // The lock in a restored store is that of the backup.
     if (state.has(Key.PRIMARY) && !state.isRestored()) {
-      throw Session.failure(
-          state.holder() + " holds the lock: use rale-pg switchover, which loses nothing");
+      throw Failure.failed(
+          state.holder() + " holds the lock", "Use rale-pg switchover, which loses nothing.");
     }
-    Switchover.requireNoMaintenance(state);
+    PlannedSwitchover.requireNoMaintenance(state);
     Member target = state.member(name);
     if (target == null
         || target.state() != Member.State.REPLICA
         || target.timeline() <= 0
         || Math.min(target.lsn(), target.replayed()) <= 0) {
-      throw Session.failure(name + " is not a running standby; see rale-pg status");
+      throw Failure.failed(name + " is not a running standby", "See rale-pg status.");
     }
     if (!target.mayLead()) {
-      throw Session.failure(
-          name + " has may_lead = off: change that, and run rale-pg reload there");
+      throw Failure.failed(
+          name + " has may_lead = off", "Change that, and run rale-pg reload there.");
     }
     return target;
   }
 
   /** Returns, in sentences, what the cluster loses if the target is promoted. */
-  static List<String> consequences(ClusterState state, Member target) {
+  public List<String> consequences() {
     List<String> lines = new ArrayList<>();
     Position has = target.position();
     lines.add(target.name() + " has WAL up to " + has + ".");
@@ -69,8 +71,8 @@ final class Failover {
         lines.add(other.name() + " has more WAL, up to " + other.position() + ".");
       }
     }
-    for (KnownServer missing : Health.missing(state)) {
-      lines.add(missing.name() + " is missing, and may have more WAL.");
+    for (String missing : state.missing()) {
+      lines.add(missing + " is missing, and may have more WAL.");
     }
     if (state.isRestored()) {
       lines.add("Stop each missing server first: it may still be running as the primary.");
@@ -111,7 +113,7 @@ final class Failover {
   }
 
   /** Removes every record that keeps the target from being promoted, and lets it go first. */
-  static Update update(ClusterState state, Member target) {
+  private Update update() {
     long abandoned = Math.max(state.get(Key.TIMELINE).number(), state.position().timeline());
     // A standby that was promoted by hand has replayed WAL beyond the position that it reports.
     long reached = Math.min(target.lsn(), target.replayed());
@@ -121,6 +123,8 @@ final class Failover {
             .put(Key.POSITION, new Position(target.timeline(), reached).encode())
             .put(Key.ABANDONED, abandoned)
             .putFor(Key.HANDOVER, target.name(), HANDOVER_MS);
-    return state.has(Key.SYNC) ? update.put(Key.SYNC, target.name() + " -") : update;
+    return state.has(Key.SYNC)
+        ? update.put(Key.SYNC, Quorum.NONE.encode(target.name(), 0))
+        : update;
   }
 }

@@ -9,19 +9,21 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
+import org.rale.protocol.JsonLine;
 
 /**
  * The output of status. Scripts read the first line, the table and the members of the JSON, so
- * anything new goes below the table or into a new member.
+ * anything new goes below the table or into a new member. They take a line in which a blank follows
+ * the name of a server for a row, so elsewhere a colon follows it.
  *
  * @param settings the PostgreSQL settings that each server reports, by server and setting
  */
-record Status(String cluster, ClusterState state, Map<String, Map<String, String>> settings) {
+record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, String>> settings) {
   /** The width of each column; a negative one is aligned to the left. */
   private static final List<Integer> WIDTHS = List.of(-16, -22, -10, 8, 20, 0);
 
@@ -59,19 +61,17 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
       if (member.state() == Member.State.REPLICA) {
         lines.add(member.name() + ": " + syncState(member) + " standby, " + lag(member));
       }
+      if (!agentState(member).isEmpty()) {
+        lines.add("agent of " + member.name() + ": " + agentState(member));
+      }
       if (!member.durabilityRisks().isEmpty()) {
         lines.add(member.name() + ": exceptions to durability: " + member.durabilityRisks());
       }
       if (!member.pendingRestart().isEmpty()) {
-        lines.add(
-            member.name()
-                + ": a restart is pending for "
-                + String.join(",", member.pendingRestart())
-                + ": rale-pg restart --node "
-                + member.name());
+        lines.add(member.name() + ": " + member.pendingRestartNote());
       }
     }
-    lines.addAll(Health.of(state).problems());
+    lines.addAll(check().lines());
     if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
       lines.add("there is no database yet: run rale-pg setup on each database server");
     }
@@ -123,53 +123,61 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
   }
 
   String json() {
-    List<Json> nodes = new ArrayList<>();
+    JsonLine json =
+        JsonLine.object()
+            .fieldOrNull("cluster", cluster)
+            .field("healthy", state.hasPrimary())
+            .fieldOrNull("primary", state.holder())
+            .fieldOrNull("token", state.get(Key.PRIMARY).revision())
+            .fieldOrNull("synchronous", state.synchronousStandby())
+            .field("maintenance", state.has(Key.PAUSE))
+            .fieldOrNull("switchover", state.switchoverTarget());
+    json.name("nodes").open('[');
     for (Member member : state.members()) {
-      nodes.add(json(member));
+      addNode(json, member);
     }
-    Json differs = new Json();
+    json.close(']').name("differs").open('{');
     for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
-      differs.texts(setting.getKey(), setting.getValue());
+      json.name(setting.getKey()).open('{');
+      setting.getValue().forEach(json::field);
+      json.close('}');
     }
-    List<String> missing = new ArrayList<>();
-    for (KnownServer server : Health.missing(state)) {
-      missing.add(server.name());
-    }
-    Json json =
-        new Json()
-            .text("cluster", cluster)
-            .bool("healthy", Health.hasPrimary(state))
-            .text("primary", state.holder())
-            .number("token", state.get(Key.PRIMARY).revision())
-            .text("synchronous", state.synchronousStandby())
-            .bool("maintenance", state.has(Key.PAUSE))
-            .text("switchover", state.switchoverTarget())
-            .objects("nodes", nodes)
-            .object("differs", differs)
-            .texts("missing", missing);
-    return Health.of(state).addTo(json).bool("fast_failover", state.term() != 0) + "\n";
+    json.close('}').strings("missing", state.missing());
+    CheckOutput check = check();
+    check.addVerdict(json).field("fast_failover", state.term() != 0);
+    return check.addDiagnosis(json).end() + "\n";
   }
 
-  private Json json(Member member) {
+  private CheckOutput check() {
+    return new CheckOutput(cluster, Diagnosis.of(state));
+  }
+
+  /** Returns the agent's state; empty if it reports none, or if its report is known to be stale. */
+  private String agentState(Member member) {
+    return state.isDeposed(member) ? "" : member.agent().state();
+  }
+
+  private void addNode(JsonLine json, Member member) {
     boolean standby = member.state() == Member.State.REPLICA;
     long lagBytes = standby ? lagBytes(member) : Text.UNKNOWN;
-    Json json =
-        new Json()
-            .text("node", member.name())
-            .text("address", address(member))
-            .text("state", member.state() == Member.State.UNKNOWN ? "" : stateOf(member))
-            .number("timeline", member.timeline())
-            .number("position", member.lsn())
-            .bool("streaming", member.streaming())
-            .number("lag_bytes", lagBytes)
-            .number("lag_seconds", lagBytes < 0 ? Text.UNKNOWN : member.lagSeconds())
-            .text("sync_state", standby ? syncState(member) : "")
-            .bool("replay_paused", member.pause() != Member.Pause.NONE)
-            .texts("pending_restart", member.pendingRestart())
-            .text("says", member.agent().problemText())
-            .text("lsn", lsn(member));
-    String risks = member.durabilityRisks();
-    return risks.isEmpty() ? json : json.text("durability_risks", risks);
+    json.open('{')
+        .fieldOrNull("node", member.name())
+        .fieldOrNull("address", address(member))
+        .fieldOrNull("state", member.state() == Member.State.UNKNOWN ? "" : stateOf(member))
+        .fieldOrNull("timeline", member.timeline())
+        .fieldOrNull("position", member.lsn())
+        .field("streaming", member.streaming())
+        .fieldOrNull("lag_bytes", lagBytes)
+        .fieldOrNull("lag_seconds", lagBytes < 0 ? Text.UNKNOWN : member.lagSeconds())
+        .fieldOrNull("sync_state", standby ? syncState(member) : "")
+        .field("replay_paused", member.pause() != Member.Pause.NONE)
+        .strings("pending_restart", member.pendingRestart())
+        .fieldOrNull("says", member.agent().problemText())
+        .fieldOrNull("lsn", lsn(member));
+    if (!member.durabilityRisks().isEmpty()) {
+      json.field("durability_risks", member.durabilityRisks());
+    }
+    json.fieldOrNull("agent_state", agentState(member)).close('}');
   }
 
   private static String address(Member member) {
@@ -178,7 +186,7 @@ record Status(String cluster, ClusterState state, Map<String, Map<String, String
   }
 
   private String stateOf(Member member) {
-    return Health.isDeposed(member, state) ? "deposed" : member.state().word();
+    return state.isDeposed(member) ? "deposed" : member.state().word();
   }
 
   private static String lsn(Member member) {

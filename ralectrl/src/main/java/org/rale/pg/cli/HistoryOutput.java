@@ -3,27 +3,15 @@ package org.rale.pg.cli;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
 import java.util.List;
 import org.rale.postgres.PrimaryChange;
-import org.rale.ralectrl.output.Failure;
+import org.rale.protocol.JsonLine;
 
-/** The command history. */
-final class History {
+/** The output of history. */
+final class HistoryOutput {
   private static final String ROW = "%-25s %-16s %-16s %8s %15s  %s\n";
 
-  private History() {}
-
-  static void print(Session session, boolean json) throws Failure {
-    List<PrimaryChange> changes = session.store.history();
-    session
-        .terminal
-        .out()
-        .print(
-            json
-                ? json(session.settings.cluster(), changes)
-                : text(changes, ZoneId.systemDefault()));
-  }
+  private HistoryOutput() {}
 
   static String text(List<PrimaryChange> changes, ZoneId zone) {
     DateTimeFormatter format = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ssxxx").withZone(zone);
@@ -45,19 +33,19 @@ final class History {
   }
 
   static String json(String cluster, List<PrimaryChange> changes) {
-    List<Json> objects = new ArrayList<>();
+    JsonLine json = JsonLine.object().field("cluster", cluster).name("changes").open('[');
     for (PrimaryChange change : changes) {
-      objects.add(
-          new Json()
-              .text(
-                  "time",
-                  change.epochMs() < 0 ? "" : Instant.ofEpochMilli(change.epochMs()).toString())
-              .text("from", change.from())
-              .text("to", change.to())
-              .number("timeline", change.timeline())
-              .number("outage_ms", change.outageMs())
-              .text("cause", change.cause().message()));
+      json.open('{')
+          .fieldOrNull(
+              "time", change.epochMs() < 0 ? "" : Instant.ofEpochMilli(change.epochMs()).toString())
+          .fieldOrNull("from", change.from())
+          .fieldOrNull("to", change.to())
+          .fieldOrNull("timeline", change.timeline())
+          .fieldOrNull("outage_ms", change.outageMs())
+          .fieldOrNull("cause", change.cause().message())
+          .field("code", change.cause().code().word())
+          .close('}');
     }
-    return new Json().text("cluster", cluster).objects("changes", objects) + "\n";
+    return json.close(']').end() + "\n";
   }
 }

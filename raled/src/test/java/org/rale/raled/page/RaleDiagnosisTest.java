@@ -10,7 +10,7 @@ import org.rale.raled.members.NodeReport;
 import org.rale.raled.page.Finding.Level;
 import org.rale.raled.page.RaleCluster.Member;
 
-class DiagnosisTest {
+class RaleDiagnosisTest {
   private static final String ADD = "ralectrl ADD 1 node1 10.0.0.1 7400 7401";
 
   private static Member member(int id, String state) {
@@ -26,7 +26,7 @@ class DiagnosisTest {
   private static List<Finding> findings(int leader, long leaderKnownMs, String... states) {
     List<Member> members =
         IntStream.range(0, states.length).mapToObj(at -> member(at + 1, states[at])).toList();
-    return Diagnosis.of(
+    return RaleDiagnosis.of(
         new RaleCluster(leader, leaderKnownMs, 0, 0, 0, members),
         new NodeReport(
             Map.of("node_name", "node1", "state", states[0], "problem", "no quorum: a reason"),
@@ -110,7 +110,8 @@ class DiagnosisTest {
             "memory_warning",
             "give node 2 more heap");
     RaleCluster cluster = new RaleCluster(1, 9_000, 0, 0, 0, List.of(member(1, "ok")));
-    return Diagnosis.of(cluster, new NodeReport(status, List.of()), true, ADD, /* founding= */ "")
+    return RaleDiagnosis.of(
+            cluster, new NodeReport(status, List.of()), true, ADD, /* founding= */ "")
         .get(0);
   }
 

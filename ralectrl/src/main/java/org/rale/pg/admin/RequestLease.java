@@ -1,4 +1,4 @@
-package org.rale.pg.cli;
+package org.rale.pg.admin;
 
 import java.time.Duration;
 import org.rale.pg.store.ClusterStore;
@@ -19,18 +19,17 @@ final class RequestLease implements AutoCloseable {
   private final ShutdownAction onSignal;
   private Deadline due = Deadline.in(RENEWAL);
 
-  RequestLease(Session session) throws Failure {
-    store = session.store;
+  RequestLease(ClusterAdmin admin) throws Failure {
+    store = admin.store;
     long lease = store.grant(TTL_MS);
     id = lease;
     onSignal =
         new ShutdownAction(
             () -> {
               // The main thread would take the end of the request for the agent's refusal.
-              session.terminal.note("interrupted; what the agent has begun is not undone");
-              session.terminal.err().close();
-              // It is also still using the session's connection.
-              try (Session own = new Session(session.settings, session.terminal)) {
+              admin.listener.interrupted();
+              // It is also still using the connection.
+              try (ClusterAdmin own = new ClusterAdmin(admin.settings, admin.listener)) {
                 revoke(own.store, lease);
               }
             });

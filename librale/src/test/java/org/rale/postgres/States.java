@@ -1,16 +1,14 @@
-package org.rale.pg.cli;
+package org.rale.postgres;
 
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
 
 /** Makes states from the text of their keys. */
-final class States {
-  static final String PRIMARY =
+public final class States {
+  public static final String PRIMARY =
       "node/pg1=conn=db1:5432 state=primary tl=2 lsn=50331648 streaming=0";
-  static final String STANDBY =
+  public static final String STANDBY =
       "node/pg2=conn=db2:5432 state=replica tl=2 lsn=50331648 streaming=1 replay=50331000 lag=0";
 
   private States() {}
@@ -18,19 +16,33 @@ final class States {
   /**
    * @param keys each {@code PATH=VALUE}, or {@code PATH} to remove that key. All have revision 7
    */
-  static ClusterState of(String... keys) {
+  public static ClusterState of(String... keys) {
     Map<String, Entry> entries = new HashMap<>();
     for (String key : keys) {
       String[] parts = key.split("=", 2);
-      entries.compute(parts[0], (path, old) -> parts.length == 1 ? null : new Entry(7, parts[1]));
+      entries.compute(
+          parts[0], (path, old) -> parts.length == 1 ? null : Entry.read(path, 7, parts[1]));
     }
     return new ClusterState(entries, null);
   }
 
   /** Returns a primary and its synchronous standby, with these changes. */
-  static ClusterState healthy(String... changes) {
+  public static ClusterState healthy(String... changes) {
     Stream<String> keys =
         Stream.of("primary=pg1 i 3", "sync=pg1 pg2", "position=2 50331648", PRIMARY, STANDBY);
     return of(Stream.concat(keys, Stream.of(changes)).toArray(String[]::new));
+  }
+
+  /** Returns a healthy cluster after this update. */
+  public static ClusterState after(Update update) {
+    return healthy(
+        update.changes().stream()
+            .map(each -> each.path() + (each.value() == null ? "" : "=" + each.value()))
+            .toArray(String[]::new));
+  }
+
+  /** Returns the update by which the primary reports this status. */
+  public static Update report(AgentStatus status) {
+    return Update.NONE.put(Member.parse("pg1", PRIMARY.split("=", 2)[1], "", status), 0);
   }
 }

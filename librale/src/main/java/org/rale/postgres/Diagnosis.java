@@ -1,0 +1,141 @@
+package org.rale.postgres;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * What is wrong with a cluster. {@code rale-pg status} and {@code check}, DOCTOR, the status page
+ * and the metrics all show this one verdict.
+ *
+ * @param problems the critical ones first
+ */
+public record Diagnosis(List<Problem> problems) {
+  /** Reports are about a second old, so a lag in bytes proves nothing under load. */
+  private static final long LAGGING_SECONDS = 10;
+
+  public Diagnosis {
+    List<Problem> ordered = new ArrayList<>();
+    int critical = 0;
+    for (Problem problem : problems) {
+      ordered.add(problem.severity() == Severity.CRITICAL ? critical++ : ordered.size(), problem);
+    }
+    problems = List.copyOf(ordered);
+  }
+
+  /** Combines what the agents report with what follows from the keys. */
+  public static Diagnosis of(ClusterState state) {
+    List<Problem> problems = new ArrayList<>();
+    if (!state.has(Key.PRIMARY)) {
+      problems.add(Problem.of(ProblemCode.NO_PRIMARY, "no primary: no server holds the lock"));
+    } else if (!state.hasPrimary()) {
+      problems.add(
+          Problem.of(ProblemCode.PRIMARY_NOT_WRITABLE, "holds the lock, but does not accept writes")
+              .about(state.holder()));
+    } else if (Successors.ready(state).isEmpty()) {
+      problems.add(Problem.of(ProblemCode.NO_FAILOVER_CANDIDATE, "no standby could take over"));
+    }
+    for (Member member : state.members()) {
+      for (Problem problem : problemsOf(member, state)) {
+        // Only the primary's problems can keep applications from writing.
+        Severity severity = isLeader(member, state) ? problem.severity() : Severity.WARNING;
+        problems.add(problem.about(member.name()).withSeverity(severity));
+      }
+    }
+    for (String server : state.missing()) {
+      problems.add(
+          Problem.of(
+                  ProblemCode.SERVER_MISSING,
+                  "missing",
+                  "start its agent or, if the server was removed, run rale-pg forget --node "
+                      + server)
+              .about(server));
+    }
+    if (state.has(Key.PAUSE)) {
+      problems.add(
+          Problem.of(
+              ProblemCode.MAINTENANCE,
+              "maintenance: there is no failover",
+              "run rale-pg resume to end it"));
+    }
+    return new Diagnosis(problems);
+  }
+
+  private static boolean isLeader(Member member, ClusterState state) {
+    return state.leader() != null && member.name().equals(state.holder());
+  }
+
+  private static List<Problem> problemsOf(Member member, ClusterState state) {
+    List<Problem> problems = new ArrayList<>();
+    if (member.agent().problem() != null) {
+      problems.add(member.agent().problem());
+    }
+    if (state.isDeposed(member)) {
+      problems.add(
+          Problem.of(
+              ProblemCode.PRIMARY_DEPOSED,
+              "lost the lock to " + state.holder() + ", and has not reported since"));
+    } else if (!isLeader(member, state)) {
+      problems.addAll(standbyProblems(member, state.hasPrimary()));
+    }
+    problems.addAll(member.agent().warnings());
+    return problems;
+  }
+
+  private static List<Problem> standbyProblems(Member member, boolean hasPrimary) {
+    if (member.state() != Member.State.REPLICA) {
+      return List.of(
+          Problem.of(
+              ProblemCode.STANDBY_NOT_RUNNING,
+              "not a running standby; its state is " + member.state().word()));
+    }
+    List<Problem> problems = new ArrayList<>();
+    if (hasPrimary && !member.streaming()) {
+      problems.add(Problem.of(ProblemCode.STANDBY_NOT_STREAMING, "does not stream", "see its log"));
+    }
+    if (hasPrimary && member.lagSeconds() >= LAGGING_SECONDS) {
+      problems.add(
+          Problem.of(ProblemCode.STANDBY_LAGGING, "lags by " + member.lagSeconds() + " s"));
+    }
+    if (member.pause() == Member.Pause.SETTING) {
+      problems.add(
+          Problem.of(
+              ProblemCode.REPLAY_NEEDS_RESTART,
+              "replay is paused because a setting is lower than on the primary"));
+    } else if (member.pause() == Member.Pause.REQUESTED) {
+      problems.add(
+          Problem.of(
+              ProblemCode.REPLAY_PAUSED,
+              "replay is paused on request",
+              "run select pg_wal_replay_resume()"));
+    }
+    return problems;
+  }
+
+  /**
+   * Adds what a command has just found on a server. It replaces what that server's agent has
+   * reported with the same codes.
+   */
+  public Diagnosis withLocal(String server, Collection<Problem> found) {
+    List<Problem> all = new ArrayList<>(problems);
+    for (Problem local : found) {
+      all.removeIf(each -> each.code() == local.code() && each.subject().equals(server));
+    }
+    all.addAll(found);
+    return new Diagnosis(all);
+  }
+
+  /** Returns whether applications cannot write. */
+  public boolean isCritical() {
+    return !problems.isEmpty() && problems.get(0).severity() == Severity.CRITICAL;
+  }
+
+  /** Returns the problems of one server. */
+  public List<Problem> about(String server) {
+    return problems.stream().filter(problem -> problem.subject().equals(server)).toList();
+  }
+
+  public boolean has(String server, ProblemCode code) {
+    return about(server).stream().anyMatch(problem -> problem.code() == code);
+  }
+}

@@ -1,0 +1,33 @@
+package org.rale.postgres;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The key {@code setup}, which names the server that creates or adopts the database.
+ *
+ * @param node empty if it is malformed
+ * @param certificates whether the standbys log in with certificates instead of a password
+ */
+public record SetupClaim(String node, boolean certificates) {
+  /** The name of the key below {@code pg/CLUSTER/}. */
+  public static final String PATH = "setup";
+
+  public static SetupClaim parse(String value) {
+    Map<String, String> fields = Text.fields(value);
+    String node = fields.getOrDefault("node", "");
+    return new SetupClaim(
+        Text.isName(node) ? node : "", "certificate".equals(fields.get("replication")));
+  }
+
+  /** Returns the update that stores it, if the key is at this revision and there is no database. */
+  public Update submit(long revision) {
+    List<Update.Condition> conditions =
+        List.of(new Update.Condition(PATH, revision), new Update.Condition(Key.SYSTEM.path(), 0));
+    return new Update(conditions, List.of())
+        .put(
+            PATH,
+            "node=" + node + " replication=" + (certificates ? "certificate" : "password"),
+            0);
+  }
+}

@@ -1,0 +1,163 @@
+package org.rale.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.rale.bytes.Bytes;
+
+/** Codes survive the store, and neither this release nor an older one depends on the wording. */
+class MessageCodesTest {
+  private static final List<String> WORDINGS =
+      List.of(
+          "reworded",
+          "cp \"%p\" /Zürich/* ~#0041 <b> 🐘",
+          "archive_command: writes wait, so nothing was done",
+          "PostgreSQL rejected it, but not rale-pg's",
+          "switchover",
+          "x".repeat(800) + " writes wait, nothing was done, PostgreSQL rejected it");
+
+  /** Returns a stored message as releases 0.2 and 0.3 read it. */
+  private static String asOlderRelease(String word) {
+    return word.replace('~', ' ');
+  }
+
+  @ParameterizedTest
+  @EnumSource(ProblemCode.class)
+  void problemsKeepTheirMeaning(ProblemCode code) {
+    for (String wording : WORDINGS) {
+      Problem problem = Problem.of(code, wording, "a hint");
+      AgentStatus status = new AgentStatus("primary", problem, List.of(problem));
+      ClusterState state = States.after(States.report(status));
+      Map<String, String> fields = Text.fields(state.get("node/pg1").value());
+
+      assertThat(state.member("pg1").agent()).isEqualTo(status);
+      assertThat(asOlderRelease(fields.get("says")).contains("writes wait"))
+          .isEqualTo(code == ProblemCode.WAITING_FOR_SYNC_STANDBY);
+      assertThat(fields.get("warn0").startsWith("archive_command"))
+          .isEqualTo(code == ProblemCode.ARCHIVE_FAILING);
+      assertThat(
+              SwitchoverRequest.refusal(
+                  state, States.after(SwitchoverRequest.refuse(state, problem, 3))))
+          .isEqualTo(problem);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Answer.Outcome.class)
+  void answersKeepTheirMeaning(Answer.Outcome outcome) {
+    ServerRequest request = new ServerRequest(ServerRequest.Verb.RELOAD, "pg1", 3);
+    for (String wording : WORDINGS) {
+      Answer answer = new Answer(outcome, wording);
+      ClusterState state = States.after(request.answer(States.healthy(), answer));
+      String old = asOlderRelease(state.get(Key.REQUEST).value());
+
+      assertThat(request.answerIn(state)).isEqualTo(answer);
+      switch (outcome) {
+        case REFUSED, FAILED -> assertThat(old).contains("nothing was done");
+        case INVALID_CONFIGURATION ->
+            assertThat(old).contains("PostgreSQL rejected ").doesNotContain("nothing was done");
+        default ->
+            assertThat(old)
+                .doesNotContain("nothing was done", "PostgreSQL rejected ", "but not rale-pg's");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(ChangeCause.Code.class)
+  void causesKeepTheirMeaning(ChangeCause.Code code) {
+    for (String wording : WORDINGS) {
+      ChangeCause cause = new ChangeCause(code, wording);
+      String value = new PrimaryChange(1, 2, "pg1", "pg2", 3, cause).encode();
+      String old = asOlderRelease(Text.fields(value).get("cause"));
+
+      assertThat(PrimaryChange.parse(value).cause().code()).isEqualTo(code);
+      assertThat(States.of("reason=" + cause.encode(7)).releaseCause(7).code()).isEqualTo(code);
+      assertThat(old.matches("switchover|first start of the database"))
+          .isEqualTo(cause.isPlanned());
+    }
+  }
+
+  @Test
+  void longReportsAreTruncatedAndCountAsStored() {
+    Problem problem = Problem.of(ProblemCode.CLONE_FAILED, "€".repeat(9000), "€".repeat(9000));
+    Member member =
+        Member.parse("pg1", "", "", new AgentStatus("", problem, Collections.nCopies(50, problem)));
+    ClusterState state = States.after(Update.NONE.put(member, 0));
+
+    assertThat(Bytes.utf8(state.details("node/pg1")).length()).isBetween(1, 64 << 10);
+    assertThat(state.member("pg1").agent().problem().message()).endsWith("€…");
+    assertThat(member.isStoredIn(state)).isTrue();
+  }
+
+  private static final String DETAILS =
+      """
+      {"version":1,"state":"new","later":[{}],"warnings":[],"problem":
+      {"code":"of_a_later_release","severity":"critical","message":"a\\u001b\\n\\u202e","hint":""}}
+      """;
+
+  private static ClusterState withDetails(String json, long nodeRevision, ClusterState previous) {
+    return new ClusterState(
+        Map.of(
+            "node/pg1",
+            new Entry(nodeRevision, "says=plain"),
+            "detail/node/pg1",
+            Entry.read("detail/node/pg1", 7, json)),
+        previous);
+  }
+
+  @Test
+  void anUnknownCodeKeepsItsSeverityAndControlCharactersAreReplaced() {
+    assertThat(withDetails(DETAILS, 7, null).member("pg1").agent().problem())
+        .isEqualTo(new Problem(ProblemCode.UNKNOWN, Severity.CRITICAL, "", "a___", ""));
+  }
+
+  @Test
+  void unreadableDetailsAreIgnored() {
+    for (String json :
+        List.of(
+            "[]",
+            "{",
+            "\0\0\0{\0",
+            "{\"a\":" + "[".repeat(9000),
+            DETAILS.replace(":1,", ":2,"),
+            DETAILS.replace("[]", "[7]"),
+            DETAILS + " ".repeat(64 << 10))) {
+      assertThat(withDetails(json, 7, null).member("pg1").agent().problemText()).isEqualTo("plain");
+    }
+  }
+
+  @Test
+  void detailsAreIgnoredOnceAnOlderAgentHasRewrittenTheKey() {
+    ClusterState state = withDetails(DETAILS, 8, withDetails(DETAILS, 7, null));
+
+    assertThat(state.member("pg1").agent().problemText()).isEqualTo("plain");
+  }
+
+  @Test
+  void theManualListsEveryCodeWithItsSeverity() throws IOException {
+    String manual = Files.readString(Path.of("../docs/DIAGNOSIS.md"));
+
+    assertThat(
+            Pattern.compile("(?m)^\\| `(\\w+)` \\| (warning|critical) \\|")
+                .matcher(manual)
+                .results()
+                .map(row -> row.group(1) + " " + row.group(2)))
+        .containsExactlyElementsOf(
+            Stream.of(ProblemCode.values())
+                .map(code -> code.word() + " " + code.severity().word())
+                .toList());
+    assertThat(ChangeCause.Code.values())
+        .allMatch(code -> manual.contains("`" + code.word() + "`"));
+  }
+}

@@ -1,0 +1,64 @@
+package org.rale.pg.admin;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.postgres.Answer;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.ServerRequest;
+import org.rale.ralectrl.output.Failure;
+
+/** Restarts and reloads, which ask one agent at a time through {@link Key#REQUEST}. */
+public final class AgentRequests {
+  private AgentRequests() {}
+
+  /** Returns the running servers in the order in which to ask them: the primary last. */
+  public static List<String> order(ClusterState state) {
+    List<String> servers = new ArrayList<>();
+    for (Member member : state.members()) {
+      if (!member.name().equals(state.holder())) {
+        servers.add(member.name());
+      }
+    }
+    if (!state.holder().isEmpty()) {
+      servers.add(state.holder());
+    }
+    return servers;
+  }
+
+  /** Asks the agent of a server, and waits for its answer. */
+  public static Answer ask(ClusterAdmin admin, ServerRequest.Verb verb, String node)
+      throws Failure, InterruptedException {
+    ClusterState state = admin.store.read();
+    if (state.member(node) == null) {
+      throw Failure.failed("the agent of " + node + " is not running", "See rale-pg status.");
+    }
+    ServerRequest other = state.request();
+    // An answer that its command did not wait for may be replaced.
+    if (other != null) {
+      throw Failure.failed(
+          "another request is under way (%s %s): try again when it has ended"
+              .formatted(other.verb().word(), other.node()),
+          null);
+    }
+    ServerRequest request;
+    try (RequestLease lease = new RequestLease(admin)) {
+      request = new ServerRequest(verb, node, lease.id());
+      admin.write(request.submit(state));
+      do {
+        lease.keepAlive();
+        state = admin.next();
+        admin.progress(state.member(node));
+      } while (request.isPendingIn(state) && state.member(node) != null);
+    }
+    Answer answer = request.answerIn(state);
+    if (answer == null) {
+      throw Failure.failed(
+          "%s has not reported that the %s is done; see rale-pg status and its log"
+              .formatted(node, verb.word()),
+          null);
+    }
+    return answer;
+  }
+}

@@ -1,0 +1,215 @@
+package org.rale.pg.admin;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
+import org.rale.pg.config.ClientSettings;
+import org.rale.pg.config.Settings;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.EndpointCheck;
+import org.rale.pg.store.StoreChannel;
+import org.rale.pg.store.StoreWatch;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.PrimaryChange;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Severity;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+
+/**
+ * An administrator's connection to a cluster, with the operations that take one step. It is not
+ * thread-safe. Each operation throws {@link Failure} if it is refused or raled does not answer.
+ */
+public final class ClusterAdmin implements AutoCloseable {
+  /** How long a waiting command tolerates a store that does not answer. */
+  private static final Duration OUTAGE = Duration.ofMinutes(1);
+
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  /** Is told what happens while an operation runs. */
+  public interface Listener {
+    void note(String text);
+
+    /** The process is ending, and withdraws its request. Any later failure results from that. */
+    void interrupted();
+  }
+
+  final ClientSettings settings;
+  final Listener listener;
+  private final StoreChannel channel;
+  final ClusterStore store;
+  private @Nullable StoreWatch watch;
+  private String progress = "";
+
+  public ClusterAdmin(ClientSettings settings, Listener listener) {
+    this.settings = settings;
+    this.listener = listener;
+    channel = new StoreChannel(settings.store(), listener::note);
+    store = new ClusterStore(channel, settings.cluster());
+  }
+
+  public ClusterState state() throws Failure {
+    return store.read();
+  }
+
+  /** Returns the PostgreSQL settings of the running servers, by server and setting. */
+  public Map<String, Map<String, String>> serverSettings(ClusterState state) throws Failure {
+    return store.settings(state.members());
+  }
+
+  /** Returns the recorded promotions, the oldest first. */
+  public List<PrimaryChange> history() throws Failure {
+    return store.history();
+  }
+
+  /** Diagnoses the cluster, and this machine's connections to raled. */
+  public Diagnosis check() {
+    try {
+      return Diagnosis.of(store.read())
+          .withLocal(settings.node(), EndpointCheck.unusable(channel, settings.cluster()).values());
+    } catch (Failure e) {
+      Problem problem = Problem.of(ProblemCode.STORE_UNREACHABLE, e.sentence());
+      return new Diagnosis(List.of(problem.withSeverity(Severity.CRITICAL)));
+    }
+  }
+
+  /** Begins or ends maintenance. */
+  public void setMaintenance(boolean begin) throws Failure {
+    // A change is sent only once, so a read first finds an endpoint that works.
+    store.read();
+    String by = settings.node().isEmpty() ? "-" : settings.node();
+    write(begin ? Update.NONE.put(Key.PAUSE, by) : Update.NONE.delete(Key.PAUSE));
+  }
+
+  /**
+   * Asks the local agent to clone its server, and returns the state at that time. The process
+   * becomes the owner of the state directory.
+   */
+  public ClusterState reinit() throws Failure {
+    Settings local = Settings.read(settings.file());
+    ClusterState state = store.read();
+    if (state.holder().equals(local.node())) {
+      throw Failure.failed(local.node() + " is the primary", "Run rale-pg switchover first.");
+    }
+    Path marker = local.stateDirectory().resolve("reinit");
+    try {
+      Optional<Owner> owner = Owner.along(local.stateDirectory());
+      if (owner.isPresent()) {
+        Root.become(owner.get());
+      }
+    } catch (IOException e) {
+      throw Failure.failed(String.valueOf(e.getMessage()), null);
+    }
+    try {
+      Files.createFile(marker);
+    } catch (FileAlreadyExistsException ignored) {
+      // The clone was requested before.
+    } catch (IOException e) {
+      throw Failure.failed(
+          "could not create %s as user %s: start the agent, check that state_directory belongs to its user, and run this as that user or as root"
+              .formatted(marker, System.getProperty("user.name")),
+          null);
+    }
+    return state;
+  }
+
+  /** Removes the record of a server whose agent is not running. */
+  public void forget(String node) throws Failure {
+    ClusterState state = store.read();
+    if (state.member(node) != null) {
+      throw Failure.failed("the agent of " + node + " is running", "Stop it first.");
+    }
+    if (state.server(node) == null) {
+      throw Failure.failed("the cluster has no server " + node, "See rale-pg status.");
+    }
+    KnownServer reporter = state.reporter();
+    if (reporter != null && reporter.name().equals(node)) {
+      throw Failure.failed(
+          node + " was the last primary, and its record says which WAL a successor needs",
+          "Wait for a" + " new primary, or use rale-pg failover.");
+    }
+    write(
+        Update.NONE
+            .ifUnchanged(state, Key.POSITION)
+            .ifUnchanged(state, ClusterState.NODE + node)
+            .delete(ClusterState.SERVER + node));
+  }
+
+  /** Applies an update, or explains why it was not applied. */
+  void write(Update update) throws Failure {
+    boolean written;
+    try {
+      written = store.write(update);
+    } catch (Failure e) {
+      throw e.code() == ErrorCode.UNKNOWN_OUTCOME
+          ? Failure.failed(e.text(), "See rale-pg status.")
+          : e;
+    }
+    if (!written) {
+      throw Failure.failed(
+          "the cluster changed in the meantime, so nothing was done",
+          "See rale-pg status and try" + " again.");
+    }
+  }
+
+  /** Returns the state after the next change, or after a second without one. */
+  ClusterState next() throws Failure, InterruptedException {
+    if (watch == null) {
+      watch = new StoreWatch(() -> channel, settings.cluster());
+    }
+    Deadline patience = Deadline.in(OUTAGE);
+    while (true) {
+      watch.await(POLL);
+      try {
+        return store.read();
+      } catch (Failure e) {
+        if (patience.isOver()) {
+          throw e;
+        }
+        progress("waiting for raled to answer");
+      }
+    }
+  }
+
+  /** Shows what a server is waiting for, unless that was the last thing shown. */
+  void progress(@Nullable Member member) {
+    if (member != null && !member.agent().problemText().isEmpty()) {
+      progress(member.name() + ": " + member.agent().problemText());
+    }
+  }
+
+  /** Keeps {@link #progress} from showing a problem that the command has just solved. */
+  void hide(Member member) {
+    progress = member.name() + ": " + member.agent().problemText();
+  }
+
+  private void progress(String text) {
+    if (!text.equals(progress)) {
+      progress = text;
+      listener.note(text);
+    }
+  }
+
+  @Override
+  public void close() {
+    channel.close();
+    if (watch != null) {
+      watch.close();
+    }
+  }
+}

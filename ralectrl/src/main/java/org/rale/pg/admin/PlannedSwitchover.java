@@ -1,0 +1,136 @@
+package org.rale.pg.admin;
+
+import java.time.Duration;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SwitchoverRequest;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/** Moves the primary to a standby without losing a commit. */
+public final class PlannedSwitchover {
+  /** The limit for waits in which no agent judges the progress. */
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** How a switchover ended. */
+  public sealed interface Result {
+    /** Returns the server that is the primary afterwards. */
+    String primary();
+
+    record Promoted(String primary) implements Result {}
+
+    record Refused(String primary, Problem reason) implements Result {}
+  }
+
+  private PlannedSwitchover() {}
+
+  /**
+   * Requests a switchover, and waits for its end.
+   *
+   * @param standby the target; empty to let the primary choose
+   * @param force whether it need not wait for the WAL archive
+   */
+  public static Result run(ClusterAdmin admin, String standby, boolean force)
+      throws Failure, InterruptedException {
+    ClusterState before = admin.store.read();
+    if (!before.has(Key.PRIMARY)) {
+      throw Failure.failed("there is no primary", "See rale-pg status.");
+    }
+    requireNoMaintenance(before);
+    String to = standby.isEmpty() ? SwitchoverRequest.ANY : standby;
+    if (!standby.isEmpty()) {
+      Member target = before.member(to);
+      // The primary waits for a standby that is starting.
+      if (target == null
+          || (target.state() != Member.State.REPLICA && target.state() != Member.State.STARTING)) {
+        throw Failure.failed(
+            to
+                + " is not a running standby; "
+                + (to.equals(before.holder()) ? "it is already the primary" : "see rale-pg status"),
+            null);
+      }
+    }
+    ClusterState after = request(admin, before, to, force);
+    if (isSameLock(before, after)) {
+      return new Result.Refused(before.holder(), refusal(before, after));
+    }
+    String primary = awaitPrimary(admin, after);
+    if (standby.isEmpty() && primary.equals(before.holder())) {
+      throw Failure.failed(
+          "no switchover: " + primary + " is primary again", "See the agents' logs.");
+    }
+    requirePrimary(primary, standby.isEmpty() ? primary : standby);
+    return new Result.Promoted(primary);
+  }
+
+  static void requireNoMaintenance(ClusterState state) throws Failure {
+    if (state.has(Key.PAUSE)) {
+      throw Failure.failed("the cluster is in maintenance", "Run rale-pg resume first.");
+    }
+  }
+
+  /** Keeps the request alive, and returns the first state in which it or the lock is gone. */
+  private static ClusterState request(
+      ClusterAdmin admin, ClusterState before, String to, boolean force)
+      throws Failure, InterruptedException {
+    try (RequestLease lease = new RequestLease(admin)) {
+      admin.write(SwitchoverRequest.submit(before, to, force, lease.id()));
+      Deadline patience = Deadline.in(PATIENCE);
+      while (true) {
+        ClusterState state = admin.next();
+        if (!isSameLock(before, state) || !state.has(Key.SWITCHOVER)) {
+          return state;
+        }
+        requireNoMaintenance(state);
+        // A shell agent, which leaves no reporter, never refuses a request.
+        KnownServer reporter = state.reporter();
+        if (patience.isOver() && (reporter == null || !reporter.name().equals(state.holder()))) {
+          throw Failure.failed("no switchover within a minute", "See the primary's log.");
+        }
+        admin.progress(state.leader());
+        lease.keepAlive();
+      }
+    }
+  }
+
+  private static boolean isSameLock(ClusterState before, ClusterState after) {
+    return after.get(Key.PRIMARY).revision() == before.get(Key.PRIMARY).revision();
+  }
+
+  private static Problem refusal(ClusterState before, ClusterState after) {
+    Problem reason = SwitchoverRequest.refusal(before, after);
+    return reason != null
+        ? reason
+        : Problem.of(ProblemCode.UNKNOWN, "no reason was given", "see its log");
+  }
+
+  /**
+   * Waits until a server accepts writes, and returns its name. A promotion may take any time, since
+   * its agent gives up if it stalls. Only the time in which no server holds the lock is limited.
+   */
+  static String awaitPrimary(ClusterAdmin admin, ClusterState first)
+      throws Failure, InterruptedException {
+    ClusterState state = first;
+    long leftNanos = PATIENCE.toNanos();
+    while (!state.hasPrimary()) {
+      if (leftNanos <= 0) {
+        throw Failure.failed("no server was promoted within a minute", "See rale-pg status.");
+      }
+      admin.progress(state.leader());
+      long began = System.nanoTime();
+      state = admin.next();
+      leftNanos -= state.leader() == null ? System.nanoTime() - began : 0;
+    }
+    return state.holder();
+  }
+
+  static void requirePrimary(String primary, String wanted) throws Failure {
+    if (!primary.equals(wanted)) {
+      throw Failure.failed("primary is " + primary + " now, not " + wanted, null);
+    }
+  }
+}

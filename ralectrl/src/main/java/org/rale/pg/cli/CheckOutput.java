@@ -1,0 +1,74 @@
+package org.rale.pg.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Problem;
+import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Output;
+
+/** The output and the exit code of check. */
+record CheckOutput(String cluster, Diagnosis diagnosis) {
+  /** The verdict, with the exit codes that monitoring systems expect. */
+  enum Level {
+    OK(0),
+    WARNING(1),
+    CRITICAL(2);
+
+    final int exitCode;
+
+    Level(int exitCode) {
+      this.exitCode = exitCode;
+    }
+  }
+
+  Level level() {
+    if (diagnosis.problems().isEmpty()) {
+      return Level.OK;
+    }
+    return diagnosis.isCritical() ? Level.CRITICAL : Level.WARNING;
+  }
+
+  /** Returns a line for each problem. */
+  List<String> lines() {
+    List<String> lines = new ArrayList<>();
+    for (Problem problem : diagnosis.problems()) {
+      lines.add(problem.text());
+    }
+    return lines;
+  }
+
+  /** Monitors show the first line, so it has the worst problem. */
+  String text() {
+    StringBuilder text = new StringBuilder(level() + ": cluster " + cluster + ": ");
+    if (level() == Level.OK) {
+      text.append("a primary accepts writes, and a standby could take over\n");
+    }
+    for (String line : lines()) {
+      text.append(Output.printable(line)).append('\n');
+    }
+    return text.toString();
+  }
+
+  String json() {
+    return addDiagnosis(addVerdict(JsonLine.object().field("cluster", cluster))).end() + "\n";
+  }
+
+  JsonLine addVerdict(JsonLine json) {
+    return json.field("check", level().name()).strings("problems", lines());
+  }
+
+  JsonLine addDiagnosis(JsonLine json) {
+    json.name("diagnosis").open('[');
+    for (Problem problem : diagnosis.problems()) {
+      json.open('{')
+          .field("code", problem.code().word())
+          .field("severity", problem.severity().word())
+          .fieldOrNull("subject", problem.subject())
+          .field("message", problem.message())
+          .fieldOrNull("hint", problem.hint())
+          .close('}');
+    }
+    return json.close(']');
+  }
+}
