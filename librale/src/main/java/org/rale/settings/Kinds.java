@@ -2,6 +2,7 @@ package org.rale.settings;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -97,8 +98,10 @@ public final class Kinds {
   }
 
   private static <T> Kind<T> oneOf(List<T> values) {
-    List<String> words =
-        values.stream().map(each -> each.toString().toLowerCase(Locale.ROOT)).toList();
+    List<String> words = new ArrayList<>();
+    for (T value : values) {
+      words.add(value.toString().toLowerCase(Locale.ROOT));
+    }
     String range = String.join(", ", words);
     return new Kind<>(
         "one of " + range,

@@ -1,0 +1,101 @@
+package org.rale.ralectrl;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Which package of ralectrl and rale-pg may use which. docs/ARCHITECTURE.md says what each does.
+ */
+@AnalyzeClasses(
+    packages = {"org.rale.ralectrl", "org.rale.pg"},
+    importOptions = ImportOption.DoNotIncludeTests.class)
+final class ArchitectureTest {
+  /** From the bottom up. A package may use only those of earlier lines, so there is no cycle. */
+  private static final List<List<String>> LAYERS =
+      List.of(
+          List.of("ralectrl.output", "ralectrl.os", "pg.rules"),
+          List.of("ralectrl.tls", "ralectrl.syntax"),
+          List.of("ralectrl.client"),
+          List.of("ralectrl.config"),
+          List.of("pg.config"),
+          List.of("pg.server.host", "pg.store"),
+          List.of("pg.server.session", "pg.others"),
+          List.of("pg.server.jobs"),
+          List.of("pg.server"),
+          List.of("pg.admin"),
+          List.of("pg.setup", "ralectrl.setup"),
+          List.of(
+              "ralectrl.doctor",
+              "ralectrl.lock",
+              "ralectrl.backup",
+              "ralectrl.bench",
+              "ralectrl.db"),
+          List.of("ralectrl.commands", "pg.cli", "pg.health"),
+          List.of("ralectrl", "pg", "ralectrl.manual"));
+
+  @ArchTest
+  static void packagesUseOnlyLowerLayers(JavaClasses classes) {
+    List<String> lower = new ArrayList<>();
+    for (List<String> layer : LAYERS) {
+      List<String> names = layer.stream().map(name -> "org.rale." + name).toList();
+      for (String name : names) {
+        classes()
+            .that()
+            .resideInAPackage(name)
+            .should()
+            .onlyDependOnClassesThat(
+                resideOutsideOfPackages("org.rale.ralectrl..", "org.rale.pg..")
+                    .or(resideInAnyPackage(name))
+                    .or(resideInAnyPackage(lower.toArray(String[]::new))))
+            .check(classes);
+      }
+      lower.addAll(names);
+    }
+    classes()
+        .should()
+        .resideInAnyPackage(lower.toArray(String[]::new))
+        .because("a new package needs a layer")
+        .check(classes);
+  }
+
+  @ArchTest
+  static final ArchRule rulesUseNoInputOutputClockOrThread =
+      noClasses()
+          .that()
+          .resideInAPackage("org.rale.pg.rules..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "java.io..",
+              "java.nio..",
+              "java.net..",
+              "java.sql..",
+              "java.time..",
+              "java.security..",
+              "java.util.concurrent..")
+          .orShould()
+          .dependOnClassesThat()
+          .haveNameMatching(
+              "java\\.(lang\\.(System|Runtime|Thread.*|Process.*)|util\\.(.*Random.*|Timer.*|Date))")
+          .because("the simulator can only test decisions that depend on their inputs alone");
+
+  @ArchTest
+  static final ArchRule operationsDoNotPrint =
+      noClasses()
+          .that()
+          .resideInAnyPackage("org.rale.pg.admin", "org.rale.pg.setup", "org.rale.ralectrl.doctor")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(PrintStream.class);
+}
