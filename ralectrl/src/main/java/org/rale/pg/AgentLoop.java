@@ -121,7 +121,7 @@ final class AgentLoop {
     try {
       loop = new AgentLoop(settings, inbox, log);
     } catch (Failure e) {
-      log.accept(StoreChannel.sentence(e));
+      log.accept(e.sentence());
       return e.exitCode();
     }
     int code = loop.loop();
@@ -176,7 +176,7 @@ final class AgentLoop {
       stopping |= input instanceof Input.StopRequested;
       if (inbox.restart.getAndSet(false) && !stopping) {
         if (canRestart()) {
-          log.accept("the agent ends for a restart, and leaves PostgreSQL running");
+          log.accept("exiting for a restart of the agent; PostgreSQL keeps running");
           restarting = true;
           return ExitCode.DONE;
         }
@@ -302,7 +302,8 @@ final class AgentLoop {
       }
       log.accept(settings.file() + " has a change that needs a restart of PostgreSQL too");
     } catch (Failure e) {
-      log.accept("the next agent would not start, so PostgreSQL is stopped too: " + e.sentence());
+      log.accept(
+          "stopping PostgreSQL too, because the next agent would not start: " + e.sentence());
     }
     return false;
   }

@@ -127,7 +127,7 @@ final class StoreThreads {
     try {
       written = update != null && store.write(update);
     } catch (Failure e) {
-      writeError = StoreChannel.sentence(e);
+      writeError = e.sentence();
     }
     try {
       boolean isNew = exchange.lease() == 0;
@@ -137,7 +137,7 @@ final class StoreThreads {
           ? new Input.LeaseEnded()
           : new Input.Exchanged(lease, ttlMs, store.read(), written, writeError);
     } catch (Failure e) {
-      return new Input.StoreFailed(StoreChannel.sentence(e));
+      return new Input.StoreFailed(e.sentence());
     }
   }
 
@@ -170,7 +170,7 @@ final class StoreThreads {
     try {
       task.get(REVOKE_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      log.accept("could not revoke the lease; the others take over when it has expired");
+      log.accept("could not revoke the lease; another server can take over when it expires");
     }
   }
 

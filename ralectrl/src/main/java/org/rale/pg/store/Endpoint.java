@@ -105,8 +105,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     } catch (IOException e) {
       throw unusable(e, /* uncertain= */ false);
     } catch (Failure e) {
-      throw misconfigured(
-          StoreChannel.sentence(e) + " (see rale_ca_file, rale_cert_file and rale_key_file)");
+      throw misconfigured(e.sentence() + " (see rale_ca_file, rale_cert_file and rale_key_file)");
     }
   }
 

@@ -102,11 +102,6 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
     }
   }
 
-  /** Returns {@link Failure#sentence}. */
-  public static String sentence(Failure failure) {
-    return failure.sentence();
-  }
-
   private static Failure failure(ErrorCode code, String message) {
     return Failure.of(ExitCode.FAILED, code, message, List.of(), null);
   }

@@ -22,9 +22,9 @@ final class Check {
   }
 
   /** Adds one warning for all these nodes, if there are any. Their names replace {@code %s}. */
-  void warning(List<Node> nodes, String message, String hint) {
+  void warning(List<ExaminedNode> nodes, String message, String hint) {
     if (!nodes.isEmpty()) {
-      warning(message.replace("%s", Node.names(nodes)), hint);
+      warning(message.replace("%s", ExaminedNode.names(nodes)), hint);
     }
   }
 

@@ -10,38 +10,38 @@ import java.util.function.Predicate;
  *
  * @param nodes ordered by id
  */
-record Cluster(List<Node> nodes) {
+record Cluster(List<ExaminedNode> nodes) {
   Cluster {
-    nodes = nodes.stream().sorted(Comparator.comparingInt(Node::id)).toList();
+    nodes = nodes.stream().sorted(Comparator.comparingInt(ExaminedNode::id)).toList();
   }
 
   /** Returns the nodes whose figures count. */
-  List<Node> serving() {
+  List<ExaminedNode> serving() {
     return serving(node -> true);
   }
 
-  List<Node> serving(Predicate<Node> condition) {
-    return nodes.stream().filter(Node::serves).filter(condition).toList();
+  List<ExaminedNode> serving(Predicate<ExaminedNode> condition) {
+    return nodes.stream().filter(ExaminedNode::serves).filter(condition).toList();
   }
 
   /** Returns the leader according to the newest term that any node knows; -1 if there is none. */
   long leaderId() {
     return serving().stream()
         .max(
-            Comparator.<Node>comparingLong(node -> node.number("term"))
+            Comparator.<ExaminedNode>comparingLong(node -> node.number("term"))
                 .thenComparingLong(node -> node.number("leader_id")))
         .map(node -> node.number("leader_id"))
         .orElse(-1L);
   }
 
   /** Returns the leader, if it has answered. */
-  Optional<Node> leader() {
+  Optional<ExaminedNode> leader() {
     long id = leaderId();
     return serving(node -> node.id() == id).stream().findFirst();
   }
 
   /** Returns the node whose view of the others is best: the leader, or else any. */
-  Optional<Node> observer() {
+  Optional<ExaminedNode> observer() {
     return leader().or(() -> serving().stream().findFirst());
   }
 }

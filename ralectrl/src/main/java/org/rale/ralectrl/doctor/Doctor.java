@@ -38,7 +38,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
    * @throws Failure if none does, or the login is refused
    */
   public DoctorReport examine(List<ServerAddress> servers) throws Failure, InterruptedException {
-    Node first = first(servers);
+    ExaminedNode first = first(servers);
     if (!first.serves()) {
       return new DoctorReport(NodeChecks.nodes(new Cluster(List.of(first))));
     }
@@ -89,12 +89,12 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
   }
 
   /** Returns the first server that is in a cluster, or else the first that answers. */
-  private Node first(List<ServerAddress> servers) throws Failure {
-    Node outsider = null;
+  private ExaminedNode first(List<ServerAddress> servers) throws Failure {
+    ExaminedNode outsider = null;
     Failure failure = null;
     for (ServerAddress server : servers) {
       try {
-        Node node = ask(server);
+        ExaminedNode node = ask(server);
         if (node.serves()) {
           return node;
         }
@@ -110,7 +110,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
   }
 
   /** The first node may be behind, so the leader's list of members takes precedence. */
-  private Cluster survey(Node first) {
+  private Cluster survey(ExaminedNode first) {
     Cluster known = survey(first, List.of(first));
     return known
         .leader()
@@ -119,7 +119,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
         .orElse(known);
   }
 
-  private Cluster survey(Node source, List<Node> asked) {
+  private Cluster survey(ExaminedNode source, List<ExaminedNode> asked) {
     // A node that has just been added may not know the members yet.
     List<NodeInfo> members =
         source.members().isEmpty() ? List.of(source.member()) : source.members();
@@ -138,21 +138,21 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
                                 source.text("cluster_id")))));
   }
 
-  private static <T> List<Node> inParallel(List<T> all, Function<T, Node> ask) {
-    List<CompletableFuture<Node>> answers =
+  private static <T> List<ExaminedNode> inParallel(List<T> all, Function<T, ExaminedNode> ask) {
+    List<CompletableFuture<ExaminedNode>> answers =
         all.stream()
             .map(each -> CompletableFuture.supplyAsync(() -> ask.apply(each), THREAD_EACH))
             .toList();
     return answers.stream().map(CompletableFuture::join).toList();
   }
 
-  private Node ask(NodeInfo member, ServerAddress server, String clusterId) {
+  private ExaminedNode ask(NodeInfo member, ServerAddress server, String clusterId) {
     String failure;
     try {
-      Node node = ask(server);
+      ExaminedNode node = ask(server);
       if (node.id() == member.id()
           && (!node.serves() || node.text("cluster_id").equals(clusterId))) {
-        return new Node(member, server, node.status(), node.members(), "");
+        return new ExaminedNode(member, server, node.status(), node.members(), "");
       }
       failure = "%s is node %d of cluster %s".formatted(server, node.id(), node.text("cluster_id"));
     } catch (Failure e) {
@@ -161,10 +161,10 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
               ? e.text()
               : String.join("; ", e.details().stream().distinct().toList());
     }
-    return new Node(member, server, Map.of(), List.of(), failure);
+    return new ExaminedNode(member, server, Map.of(), List.of(), failure);
   }
 
-  private Node ask(ServerAddress server) throws Failure {
+  private ExaminedNode ask(ServerAddress server) throws Failure {
     try (SingleServerClient client = new SingleServerClient(server, access, timeout)) {
       Map<String, String> status = new HashMap<>();
       client
@@ -192,7 +192,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
               .filter(member -> member.id() == outsider.id())
               .findFirst()
               .orElse(outsider);
-      return new Node(self, server, status, members, "");
+      return new ExaminedNode(self, server, status, members, "");
     }
   }
 }

@@ -24,24 +24,24 @@ final class NetworkCheck {
   }
 
   static List<Finding> of(Cluster cluster) {
-    List<Node> nodes = cluster.serving();
+    List<ExaminedNode> nodes = cluster.serving();
     if (nodes.size() < 2) {
       return List.of();
     }
     NetworkCheck network = new NetworkCheck(cluster.leaderId());
-    for (Node one : nodes) {
+    for (ExaminedNode one : nodes) {
       nodes.stream()
           .filter(other -> one.id() < other.id())
           .forEach(other -> network.pair(one, other));
     }
-    String among = " in both directions among " + Node.names(nodes);
+    String among = " in both directions among " + ExaminedNode.names(nodes);
     return network.check.orOk(
         network.allDatagramsSeen
             ? "TCP and datagrams pass" + among
             : "TCP passes" + among + "; not every pair sends datagrams");
   }
 
-  private void pair(Node one, Node other) {
+  private void pair(ExaminedNode one, ExaminedNode other) {
     boolean there = connects(one, other);
     boolean back = connects(other, one);
     if (!there && !back) {
@@ -52,8 +52,8 @@ final class NetworkCheck {
       return;
     }
     if (!there || !back) {
-      Node from = there ? other : one;
-      Node to = there ? one : other;
+      ExaminedNode from = there ? other : one;
+      ExaminedNode to = there ? one : other;
       check.warning(
           "%s can't connect to %s, and depends on the connection in the other direction"
               .formatted(from.name(), to.name()),
@@ -64,7 +64,7 @@ final class NetworkCheck {
   }
 
   /** An earlier release says only whether it has any path to the other node. */
-  private static boolean connects(Node from, Node to) {
+  private static boolean connects(ExaminedNode from, ExaminedNode to) {
     if (from.isRecent()) {
       return Set.of("both", "out").contains(from.text("peer_" + to.id() + "_links"));
     }
@@ -73,7 +73,7 @@ final class NetworkCheck {
         : path(from, to).use() != PathInfo.Use.NONE;
   }
 
-  private void datagrams(Node from, Node to) {
+  private void datagrams(ExaminedNode from, ExaminedNode to) {
     boolean withLeader = from.id() == leaderId || to.id() == leaderId;
     boolean bothRecent = from.isRecent() && to.isRecent();
     if (leaderId < 0
@@ -107,15 +107,15 @@ final class NetworkCheck {
    * With TLS, only the secret can protect datagrams. An earlier release does not say whether it has
    * one.
    */
-  private static boolean sendsDatagrams(Node node) {
+  private static boolean sendsDatagrams(ExaminedNode node) {
     return node.is("has_secret") || node.text("certificate_expires").isEmpty();
   }
 
-  private static PathInfo path(Node from, Node to) {
+  private static PathInfo path(ExaminedNode from, ExaminedNode to) {
     return from.sees(to.id()).map(NodeInfo::path).orElse(PathInfo.NOTHING);
   }
 
-  private static String tcp(Node node) {
+  private static String tcp(ExaminedNode node) {
     return "TCP port %d of %s".formatted(node.member().dstorePort(), node.member().host());
   }
 }

@@ -18,7 +18,7 @@ final class NodeChecks {
           "there is no leader, so nothing can be written",
           "Bring the missing nodes back. Do not stop or restart one that runs.");
     }
-    for (Node node : cluster.nodes()) {
+    for (ExaminedNode node : cluster.nodes()) {
       Optional<NodeInfo> seen = cluster.observer().flatMap(observer -> observer.sees(node.id()));
       if (seen.filter(NodeInfo::lost).isPresent()) {
         check.problem(
@@ -38,12 +38,12 @@ final class NodeChecks {
             "It becomes a voter when it has caught up. If that takes long, see its log.");
       }
     }
-    String leader = cluster.leader().map(Node::name).orElse("");
+    String leader = cluster.leader().map(ExaminedNode::name).orElse("");
     return check.orOk(
-        "%s: running, and %s is the leader".formatted(Node.names(cluster.nodes()), leader));
+        "%s: running, and %s is the leader".formatted(ExaminedNode.names(cluster.nodes()), leader));
   }
 
-  private static void silent(Check check, Node node, boolean heardByOthers) {
+  private static void silent(Check check, ExaminedNode node, boolean heardByOthers) {
     if (heardByOthers) {
       check.warning(
           "%s is in contact with the cluster, but was not checked: %s"
@@ -61,7 +61,7 @@ final class NodeChecks {
   }
 
   /** The node itself says what is wrong and what to do. */
-  private static void unwell(Check check, Node node) {
+  private static void unwell(Check check, ExaminedNode node) {
     String message = "%s is in state %s".formatted(node.name(), node.text("state"));
     switch (node.text("state")) {
       case "starting" -> check.problem(message, "Wait until it has read its data.");
@@ -95,13 +95,13 @@ final class NodeChecks {
         "an earlier release runs on %s, which reports no version, disk, sync times or security"
             + " settings",
         upgrade);
-    Map<String, List<Node>> byVersion =
-        cluster.serving(Node::isRecent).stream()
-            .collect(Collectors.groupingBy(Node::build, TreeMap::new, Collectors.toList()));
+    Map<String, List<ExaminedNode>> byVersion =
+        cluster.serving(ExaminedNode::isRecent).stream()
+            .collect(Collectors.groupingBy(ExaminedNode::build, TreeMap::new, Collectors.toList()));
     if (byVersion.size() > 1) {
       check.warning(
           byVersion.entrySet().stream()
-              .map(each -> each.getKey() + " (" + Node.names(each.getValue()) + ")")
+              .map(each -> each.getKey() + " (" + ExaminedNode.names(each.getValue()) + ")")
               .collect(Collectors.joining("; ", "the versions differ: ", "")),
           upgrade);
     }

@@ -8,7 +8,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.bytes.Bytes;
 import org.rale.pg.store.ClusterStore;
-import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Problem;
@@ -54,8 +53,7 @@ final class PostgresCheck {
             "clusters may be missing here: " + e.text(),
             "Log in as a user who may read all keys, or run DOCTOR as root on a node.");
       } else {
-        search.problem(
-            "the keys could not be read: " + StoreChannel.sentence(e), "Repair the nodes first.");
+        search.problem("the keys could not be read: " + e.sentence(), "Repair the nodes first.");
       }
     }
     findings.addAll(

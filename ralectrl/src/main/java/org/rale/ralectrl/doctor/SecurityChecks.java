@@ -39,17 +39,19 @@ final class SecurityChecks {
         cluster.serving(node -> node.number("links_unprotected") > 0),
         "there are unprotected links between nodes on %s",
         "Give all nodes the same TLS settings and secret, and reload raled.");
-    List<Node> recent = cluster.serving(Node::isRecent);
+    List<ExaminedNode> recent = cluster.serving(ExaminedNode::isRecent);
     return recent.isEmpty()
         ? check.findings()
-        : check.orOk("TLS, the shared secret and logins are required on " + Node.names(recent));
+        : check.orOk(
+            "TLS, the shared secret and logins are required on " + ExaminedNode.names(recent));
   }
 
   static List<Finding> certificates(Cluster cluster, Instant now) {
     Check check = new Check("certificates");
     Instant first = Instant.MAX;
-    List<Node> withTls = cluster.serving(node -> !node.text("certificate_expires").isEmpty());
-    for (Node node : withTls) {
+    List<ExaminedNode> withTls =
+        cluster.serving(node -> !node.text("certificate_expires").isEmpty());
+    for (ExaminedNode node : withTls) {
       try {
         Instant end = Instant.parse(node.text("certificate_expires"));
         first = end.isBefore(first) ? end : first;
@@ -58,7 +60,8 @@ final class SecurityChecks {
         check.warning(node.name() + " reports no valid date for its certificate", "See its log.");
       }
     }
-    for (Node node : cluster.serving(each -> each.text("certificate_renewal").equals("failing"))) {
+    for (ExaminedNode node :
+        cluster.serving(each -> each.text("certificate_renewal").equals("failing"))) {
       check.warning(
           "%s can't renew its certificates: %s"
               .formatted(node.name(), node.text("certificate_renewal_problem")),
@@ -67,16 +70,17 @@ final class SecurityChecks {
     if (first.equals(Instant.MAX)) {
       return check.findings();
     }
-    List<Node> manual = withTls.stream().filter(node -> !renews(node)).toList();
+    List<ExaminedNode> manual = withTls.stream().filter(node -> !renews(node)).toList();
     return check.orOk(
         "the first expires on "
             + day(first)
             + (manual.isEmpty()
                 ? "; the nodes renew them"
-                : "; raled lacks the authority's key to renew them on " + Node.names(manual)));
+                : "; raled lacks the authority's key to renew them on "
+                    + ExaminedNode.names(manual)));
   }
 
-  private static void expiry(Check check, Node node, Instant end, Instant now) {
+  private static void expiry(Check check, ExaminedNode node, Instant end, Instant now) {
     String message =
         "the certificate of %s %s on %s"
             .formatted(node.name(), now.isBefore(end) ? "expires" : "expired", day(end));
@@ -94,7 +98,7 @@ final class SecurityChecks {
     }
   }
 
-  private static boolean renews(Node node) {
+  private static boolean renews(ExaminedNode node) {
     return Set.of("automatic", "failing").contains(node.text("certificate_renewal"));
   }
 
@@ -104,7 +108,7 @@ final class SecurityChecks {
 
   static List<Finding> clients(Cluster cluster) {
     Check check = new Check("clients");
-    for (Node node : cluster.serving()) {
+    for (ExaminedNode node : cluster.serving()) {
       // Once a node refuses them, only connections from before that time remain.
       boolean servesPlain = node.is("allow_plain") || node.number("clients_plain") > 0;
       if (servesPlain && !node.text("hosts_plain").isEmpty()) {
@@ -121,9 +125,9 @@ final class SecurityChecks {
             "Give each a user (ralectrl USER add) before you set require_auth.");
       }
     }
-    List<Node> seen = cluster.serving(node -> node.is("enable_tls"));
+    List<ExaminedNode> seen = cluster.serving(node -> node.is("enable_tls"));
     return seen.isEmpty()
         ? check.findings()
-        : check.orOk("no client is served without TLS or a login on " + Node.names(seen));
+        : check.orOk("no client is served without TLS or a login on " + ExaminedNode.names(seen));
   }
 }

@@ -21,7 +21,7 @@ final class StorageChecks {
   static List<Finding> syncs(Cluster cluster) {
     Check check = new Check("sync");
     List<String> times = new ArrayList<>();
-    for (Node node : cluster.serving(each -> each.decimal("sync_ms") >= 0)) {
+    for (ExaminedNode node : cluster.serving(each -> each.decimal("sync_ms") >= 0)) {
       String time =
           String.format(Locale.ROOT, "%.1f ms on %s", node.decimal("sync_ms"), node.name());
       times.add(time);
@@ -37,7 +37,7 @@ final class StorageChecks {
 
   static List<Finding> room(Cluster cluster) {
     Check check = new Check("room");
-    Node observer = cluster.observer().orElseThrow();
+    ExaminedNode observer = cluster.observer().orElseThrow();
     long data = observer.number("live_bytes");
     String summary = "the data takes " + Text.size(data);
 
@@ -59,7 +59,7 @@ final class StorageChecks {
                     "max_size on " + node.name(),
                     "Delete keys, or raise max_size on all nodes and run rale-restart on each."));
 
-    List<Node> measured = cluster.serving(node -> node.number("disk_free_bytes") >= 0);
+    List<ExaminedNode> measured = cluster.serving(node -> node.number("disk_free_bytes") >= 0);
     measured.forEach(node -> disk(check, node));
     OptionalLong least = measured.stream().mapToLong(node -> node.number("disk_free_bytes")).min();
     return check.orOk(
@@ -78,7 +78,7 @@ final class StorageChecks {
     }
   }
 
-  private static void disk(Check check, Node node) {
+  private static void disk(Check check, ExaminedNode node) {
     long free = node.number("disk_free_bytes");
     long needed = node.number("live_bytes") + node.number("disk_reserve_bytes");
     String message =

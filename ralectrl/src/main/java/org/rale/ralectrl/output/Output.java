@@ -1,6 +1,5 @@
 package org.rale.ralectrl.output;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -114,11 +113,6 @@ public final class Output {
       json.field("hint", hint);
     }
     return json.end() + "\n";
-  }
-
-  /** Returns the text as a JSON string. */
-  public static String quoted(String text) {
-    return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
   }
 
   /**

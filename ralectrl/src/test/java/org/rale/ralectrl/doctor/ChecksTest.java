@@ -54,7 +54,7 @@ class ChecksTest {
   }
 
   /** The last field of a name counts. A node without fields has not answered. */
-  private Node node(int id, String fields) {
+  private ExaminedNode node(int id, String fields) {
     Map<String, String> status = new HashMap<>();
     Stream.of(fields.split(" "))
         .map(field -> field.split("="))
@@ -65,7 +65,7 @@ class ChecksTest {
             .mapToObj(
                 other -> member(other, id == 1 || other == 1 ? PathInfo.Use.UDP : PathInfo.Use.TCP))
             .toList();
-    return new Node(
+    return new ExaminedNode(
         members.get(id - 1),
         new ServerAddress.Tcp("n" + id, 7401),
         status,

@@ -17,7 +17,7 @@ import org.rale.request.NodeInfo;
  * @param members its LIST; empty if it gave none
  * @param failure why it gave no STATUS; empty if it did
  */
-record Node(
+record ExaminedNode(
     NodeInfo member,
     ServerAddress server,
     Map<String, String> status,
@@ -25,13 +25,13 @@ record Node(
     String failure) {
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,9})?");
 
-  Node {
+  ExaminedNode {
     status = Map.copyOf(status);
     members = List.copyOf(members);
   }
 
-  static String names(List<Node> nodes) {
-    return nodes.stream().map(Node::name).collect(Collectors.joining(", "));
+  static String names(List<ExaminedNode> nodes) {
+    return nodes.stream().map(ExaminedNode::name).collect(Collectors.joining(", "));
   }
 
   int id() {
