@@ -174,7 +174,7 @@ said_more() { (($(grep -c "$2" "$lab_work/n$1/agent.log") > $3)); }
 
 # A standby whose data_directory is one level too high; and then one that has a data.new of its own.
 fault_foreign() {
-  local s=$(($1 % servers + 1)) data before said='is not empty, and no database' way='data.new is in the way'
+  local s=$(($1 % servers + 1)) data before said='is not empty, but contains no database' way='data.new is in the way'
   data=$lab_work/n$s/pg/data
   agent_down "$s" || return 1
   mv "$data" "$data.mine" && mkdir "$data" && mv "$data.mine" "$data/main" || return 1

@@ -129,7 +129,7 @@ fault_clone_command() {
   echo 'clone_command = exit 7' >>"$conf"
   before=$(grep -c 'cloned from' "$lab_work/n$s/agent.log")
   lab_pg "$s" reload && lab_pg "$s" reinit || return 1
-  within_s 30 grep -q 'clone_command ended with 7' "$lab_work/n$s/agent.log" || { echo "n$s does not say that it failed"; return 1; }
+  within_s 30 grep -q 'clone_command exited with status 7' "$lab_work/n$s/agent.log" || { echo "n$s does not say that it failed"; return 1; }
   sed -i '/^clone_command/d' "$conf"
   # shellcheck disable=SC2016 # the command's own variable
   printf 'clone_command = echo by command; cp -a %s/. "$RALE_PG_TARGET"\n' "$copy" >>"$conf"

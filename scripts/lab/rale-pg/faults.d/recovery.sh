@@ -141,7 +141,7 @@ fault_stranger() {
   agent_down "$s" || return 1
   no_target "$data"
   (lab_as "$s" "$lab_bin/pg_ctl" -D "$data" -w -l "$lab_work/n$s/run/other.log" -o "-c unix_socket_directories=$lab_work/n$s/run -c listen_addresses= -c max_connections=200 -p 5432" start) || return 1
-  refuses "$s" 'rale-pg did not start it. End it' || failed=1
+  refuses "$s" 'rale-pg did not start it. Stop it' || failed=1
   (lab_as "$s" "$lab_bin/pg_ctl" -D "$data" -w -m fast stop) || { echo 'it was ended all the same'; return 1; }
   if ((EUID == 0)) && [[ -d /etc/postgresql ]]; then
     mkdir -p "$lab_work/debian/15/main"

@@ -21,7 +21,7 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.pg.rules.Report;
 import org.rale.pg.server.LocalServer;
-import org.rale.pg.server.Reloading;
+import org.rale.pg.server.SettingsReload;
 import org.rale.pg.server.Uptime;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
@@ -251,26 +251,26 @@ final class AgentLoop {
     }
   }
 
-  private Reloading reload() {
+  private SettingsReload reload() {
     Settings old = settings;
     reloads.add(ReloadRequests.find(System.getenv(), old.stateDirectory()));
     return reload(old);
   }
 
   /** A file with an error, or with a change that needs a restart, changes nothing. */
-  private Reloading reload(Settings old) {
+  private SettingsReload reload(Settings old) {
     String postgres = "PostgreSQL's configuration was reloaded, but ";
     Settings read;
     try {
       read = Settings.read(old.file());
     } catch (Failure e) {
-      return new Reloading(
+      return new SettingsReload(
           old,
           Answer.Outcome.INVALID_CONFIGURATION,
           postgres + "not rale-pg's, which has a mistake: " + e.sentence());
     }
     if (!read.fixed().equals(old.fixed())) {
-      return new Reloading(
+      return new SettingsReload(
           old,
           Answer.Outcome.AGENT_RESTART_NEEDED,
           postgres
@@ -281,12 +281,12 @@ final class AgentLoop {
     try {
       health.configure(read);
     } catch (Failure e) {
-      return new Reloading(
+      return new SettingsReload(
           old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.sentence());
     }
     settings = read;
     store.configure(read);
-    return new Reloading(
+    return new SettingsReload(
         read,
         Answer.Outcome.DONE,
         old.file()

@@ -97,7 +97,7 @@ public final class HealthPort implements AutoCloseable {
     if (next != null) {
       listener = next;
       port = wanted;
-      log.accept("answers health checks on port " + port);
+      log.accept("listening for health checks on port " + port);
     }
   }
 

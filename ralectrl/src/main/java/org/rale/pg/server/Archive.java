@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.host.TimelineHistory;
 import org.rale.postgres.ClusterState;
 
 /**
@@ -106,7 +106,7 @@ final class Archive {
             scan(Math.max(2, from));
           } catch (IOException e) {
             host.log(
-                "the archive can't be searched for timelines: " + OperationException.of(e).text());
+                "could not search the archive for timelines: " + OperationException.of(e).text());
           }
           scans.decrementAndGet();
           whenDone.run();
@@ -127,10 +127,11 @@ final class Archive {
     for (long timeline = from; timeline < from + MAX_SCANNED; timeline++) {
       List<String> command = new ArrayList<>(List.of("bash", script.toString(), "--any"));
       command.add(host.settings().stateDirectory().toString());
-      command.addAll(List.of(History.fileName(timeline), target.toString(), "0".repeat(24)));
+      command.addAll(
+          List.of(TimelineHistory.fileName(timeline), target.toString(), "0".repeat(24)));
       ProcessBuilder fetch = host.process(command).directory(host.data().path().toFile());
       boolean fetched = new Runner(host).run(FETCH_SECONDS, fetch, line -> true).succeeded();
-      boolean real = !History.parse(Disk.read(target)).isEmpty();
+      boolean real = !TimelineHistory.parse(Disk.read(target)).isEmpty();
       if (!Files.deleteIfExists(target) || !fetched) {
         return;
       }

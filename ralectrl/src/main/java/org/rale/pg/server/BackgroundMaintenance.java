@@ -39,7 +39,7 @@ final class BackgroundMaintenance {
   private boolean confirmed;
   private volatile boolean reloadWanted;
 
-  private interface Chore {
+  private interface Task {
     void run() throws IOException;
   }
 
@@ -57,7 +57,9 @@ final class BackgroundMaintenance {
     return all;
   }
 
-  /** Sets whether the data have proved good, so that the directory they replaced may be removed. */
+  /**
+   * Sets whether the data directory is known to work, so that the one it replaced may be removed.
+   */
   void setConfirmed(boolean good) {
     confirmed = good;
     filesInterval.reset();
@@ -109,13 +111,13 @@ final class BackgroundMaintenance {
     }
   }
 
-  /** The first look reloads too, since a renewal may have happened while no agent ran. */
+  /** The first poll reloads too, since a renewal may have happened while no agent ran. */
   private void watchCertificates() {
     TlsFiles tls = host.settings().serverTls();
     List<FileStamp> now = tls == null ? List.of() : FileStamp.of(tls.paths());
     if (!now.equals(certificates)) {
       if (!certificates.isEmpty()) {
-        host.log("the files for TLS have changed: PostgreSQL's configuration is reloaded");
+        host.log("the TLS files have changed: reloaded PostgreSQL's configuration");
       }
       certificates = now;
       reloadWanted = true;
@@ -155,7 +157,7 @@ final class BackgroundMaintenance {
           """
               .formatted(slot, host.settings().node());
       if (new Source(host, new Runner(host), source).value(usable).equals("0")) {
-        host.log("primary_slot_name is cleared: %s has no free slot %s".formatted(source, slot));
+        host.log("clearing primary_slot_name: %s has no free slot %s".formatted(source, slot));
         host.data().autoConf().set("primary_slot_name", "");
         reloadWanted = true;
       }
@@ -164,14 +166,14 @@ final class BackgroundMaintenance {
     }
   }
 
-  private void start(String purpose, Chore chore) {
+  private void start(String purpose, Task task) {
     if (running.add(purpose)) {
       background.execute(
           () -> {
             try {
-              chore.run();
+              task.run();
             } catch (IOException e) {
-              host.log("rale-pg can't " + purpose + ": " + OperationException.of(e).text());
+              host.log("could not " + purpose + ": " + OperationException.of(e).text());
             }
             running.remove(purpose);
           });

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 
 /**
  * What the agent needs to know of the configuration that PostgreSQL has loaded.
@@ -71,10 +71,10 @@ record Configuration(
           %s) s
       """;
 
-  static Configuration read(Session session) throws SQLException {
-    Session.Row facts = session.row(FACTS);
+  static Configuration read(SqlSession session) throws SQLException {
+    SqlSession.Row facts = session.row(FACTS);
     Map<String, String> hidden = new TreeMap<>();
-    for (Session.Row row : session.query(FROM_FILES)) {
+    for (SqlSession.Row row : session.query(FROM_FILES)) {
       if (!row.text(1).equals(row.text(2))) {
         hidden.put(row.text(0), row.text(1));
       }
@@ -93,11 +93,11 @@ record Configuration(
    * Returns the settings that should be equal on all servers and are not the defaults, and the
    * rules of pg_hba.conf. A value that is long or may be secret is replaced by a hash.
    */
-  String report(Session session) throws SQLException {
+  String report(SqlSession session) throws SQLException {
     StringBuilder more = new StringBuilder();
     hidden.forEach(
         (name, value) ->
-            more.append(" union all select '" + name + "', " + Session.literal(value)));
+            more.append(" union all select '" + name + "', " + SqlSession.literal(value)));
     return session.rowWithServerSettings(REPORT.formatted(more)).text(0);
   }
 }

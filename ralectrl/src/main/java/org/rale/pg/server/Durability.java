@@ -8,7 +8,7 @@ import java.util.Set;
 import org.rale.pg.config.DurabilityExceptions;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Policy;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
@@ -58,9 +58,10 @@ record Durability(List<Risk> risks) {
   /**
    * @param primary whether to include the settings in the catalogs, which all servers share
    */
-  static Durability read(Session session, Policy.Mode mode, boolean primary) throws SQLException {
+  static Durability read(SqlSession session, Policy.Mode mode, boolean primary)
+      throws SQLException {
     List<Risk> risks = new ArrayList<>();
-    Session.Row server = session.rowWithServerSettings(OF_SERVER);
+    SqlSession.Row server = session.rowWithServerSettings(OF_SERVER);
     if (server.text(0).equals("off")) {
       risks.add(
           new Risk(
@@ -81,7 +82,7 @@ record Durability(List<Risk> risks) {
     return new Durability(List.copyOf(risks));
   }
 
-  private static Risk riskOf(Session.Row row) {
+  private static Risk riskOf(SqlSession.Row row) {
     String value = row.text(0);
     String database = row.text(2);
     String role = row.text(4);

@@ -32,7 +32,7 @@ final class Guard {
 
   private final Host host;
   private final Path script;
-  private final Hooks hooks;
+  private final RoleHooks hooks;
   private final Runnable onExit;
   private final AtomicLong fences = new AtomicLong();
   private final RandomAccessFile wake;
@@ -45,7 +45,7 @@ final class Guard {
   private long lastCheck;
   private boolean failed;
 
-  Guard(Host host, Path script, Hooks hooks, Runnable onExit)
+  Guard(Host host, Path script, RoleHooks hooks, Runnable onExit)
       throws IOException, OperationException {
     this.host = host;
     this.script = script;
@@ -154,7 +154,7 @@ final class Guard {
         wake.write('\n');
       }
     } catch (IOException e) {
-      host.log("the guard's deadline can't be renewed: " + OperationException.of(e).text());
+      host.log("could not renew the guard's deadline: " + OperationException.of(e).text());
     }
   }
 
@@ -166,7 +166,7 @@ final class Guard {
       }
       return true;
     } catch (IOException e) {
-      host.log("the guard's short lease can't be written: " + OperationException.of(e).text());
+      host.log("could not write the guard's short lease: " + OperationException.of(e).text());
       return leaseFiles.isCurrent() || lease.equals(Action.ShortLease.NONE);
     }
   }
@@ -188,7 +188,7 @@ final class Guard {
     Processes.await(CONFIRM_MS, 1, () -> confirmed.getAsBoolean() || report()[0].equals("ended"));
     if (report()[1].equals("watchdog")) {
       throw new OperationException(
-          ("the watchdog %s can't be armed: check that %s may open it, that no other program uses"
+          ("could not arm the watchdog %s: check that %s may open it, that no other program uses"
                   + " it, and that it accepts a timeout of half of ttl")
               .formatted(host.settings().watchdog(), Host.user()));
     }
@@ -256,7 +256,7 @@ final class Guard {
     }
     Processes.killPostgres(host.data().path());
     if (!Processes.await(EXIT_MS, 5, () -> !isAlive())) {
-      host.log("the guard does not respond, and is killed");
+      host.log("the guard does not respond: killing it");
       Processes.kill(pid);
       Processes.await(EXIT_MS, 5, () -> !isAlive());
     }
@@ -272,7 +272,7 @@ final class Guard {
       try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
         file.write('V');
       } catch (IOException e) {
-        host.log("the watchdog can't be disarmed, and may reset this machine: " + e.getMessage());
+        host.log("could not disarm the watchdog, which may reset this machine: " + e.getMessage());
       }
     }
   }
@@ -315,7 +315,7 @@ final class Guard {
 
   private OperationException unwritable() {
     return new OperationException(
-        "the guard's deadline can't be written to %s: check free space and permissions"
+        "could not write the guard's deadline to %s: check free space and permissions"
             .formatted(host.settings().stateDirectory()));
   }
 

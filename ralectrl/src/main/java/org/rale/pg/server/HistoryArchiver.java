@@ -8,10 +8,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.rale.pg.rules.Report;
 import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.TimelineHistory;
 import org.rale.pg.server.host.WalDirectory;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 
@@ -48,29 +48,29 @@ final class HistoryArchiver {
    *
    * @param recorded the value of {@link Key#ARCHIVED}
    */
-  void step(Session session, long timeline, Entry recorded) throws IOException, SQLException {
+  void step(SqlSession session, long timeline, Entry recorded) throws IOException, SQLException {
     if (done) {
       return;
     }
-    Session.Row archiver =
+    SqlSession.Row archiver =
         session.row(
             "select current_setting('archive_mode') <> 'off', archived_count, failed_count,"
                 + " last_failed_wal from pg_stat_archiver");
     boolean archiving = archiver.isTrue(0);
     if (handleRefusal(archiver.number(1), archiver.number(2), archiver.text(3))
-        || deferred.contains(History.fileName(timeline))) {
+        || deferred.contains(TimelineHistory.fileName(timeline))) {
       return;
     }
     // The newest comes first, so that a number that was kept free is never the highest one.
     for (long number = timeline; number > Math.max(1, recorded.number()); number--) {
-      String name = History.fileName(number);
+      String name = TimelineHistory.fileName(number);
       if (wal.file(name).toFile().length() == 0) {
         // A clone does not get these files, but standbys ask for each.
-        String own = Disk.read(wal.file(History.fileName(timeline)));
+        String own = Disk.read(wal.file(TimelineHistory.fileName(timeline)));
         if (own.isEmpty()) {
           return;
         }
-        Disk.replace(wal.file(name), History.derive(own, number));
+        Disk.replace(wal.file(name), TimelineHistory.derive(own, number));
       }
       if (!archiving) {
         continue;
@@ -79,7 +79,8 @@ final class HistoryArchiver {
         return;
       }
       // Without a record, the earlier primaries are assumed to have archived their own files.
-      boolean needed = recorded.exists() || History.parse(Disk.read(wal.file(name))).isEmpty();
+      boolean needed =
+          recorded.exists() || TimelineHistory.parse(Disk.read(wal.file(name))).isEmpty();
       if (number != timeline && needed && !submitted.contains(name)) {
         submit(name);
         submitted.add(name);

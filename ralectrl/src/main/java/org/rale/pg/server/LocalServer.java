@@ -41,12 +41,12 @@ public final class LocalServer implements AutoCloseable {
   private final Consumer<Input> inputs;
   private final Locks locks;
   private final String instance;
-  private final Hooks hooks;
+  private final RoleHooks hooks;
   private final Guard guard;
   private final Agent.@Nullable Inheritance inheritance;
   private final Archive archive;
   private final Replacement replacement;
-  private final ServerPoller visitor;
+  private final ServerPoller poller;
   private final Executor visits = Executors.newSingleThreadExecutor(threads("visit"));
   private final Executor fences = Executors.newSingleThreadExecutor(threads("fence"));
   private final Executor jobs = Executors.newSingleThreadExecutor(threads("job"));
@@ -61,14 +61,14 @@ public final class LocalServer implements AutoCloseable {
     this.inputs = inputs;
     this.locks = locks;
     this.instance = locks.acquire();
-    this.hooks = new Hooks(host);
+    this.hooks = new RoleHooks(host);
     hooks.publish();
     this.guard = new Guard(host, scripts.resolve("guard"), hooks, this::serverChanged);
     this.inheritance = guard.adopt();
     this.archive = new Archive(host, scripts.resolve("restore"));
     this.replacement = new Replacement(host);
     replacement.recover();
-    this.visitor = new ServerPoller(host, guard, archive, replacement, background, inputs);
+    this.poller = new ServerPoller(host, guard, archive, replacement, background, inputs);
   }
 
   /**
@@ -103,7 +103,7 @@ public final class LocalServer implements AutoCloseable {
       Path parent = Disk.parent(settings.dataDirectory());
       if (!parent.toFile().mkdirs() && !Files.isWritable(parent)) {
         throw new OperationException(
-            ("%s, above data_directory, is missing, or %s can't write there: "
+            ("%s, the parent of data_directory, is missing or not writable by %s: "
                     + "install -d -o %s -m 700 %s")
                 .formatted(parent, Host.user(), Host.user(), parent));
       }
@@ -178,16 +178,16 @@ public final class LocalServer implements AutoCloseable {
    * @param reloader is called on the visit thread for {@link Command.Reload}. The settings that it
    *     returns take effect at once
    */
-  public void visit(List<Command> commands, Supplier<Reloading> reloader) {
+  public void visit(List<Command> commands, Supplier<SettingsReload> reloader) {
     long fencesSeen = guard.fences();
     ClusterState state = cluster;
-    Supplier<Reloading> applying =
+    Supplier<SettingsReload> applying =
         () -> {
-          Reloading reloading = reloader.get();
-          configure(reloading.settings());
-          return reloading;
+          SettingsReload reloaded = reloader.get();
+          configure(reloaded.settings());
+          return reloaded;
         };
-    visits.execute(() -> visitor.visit(commands, applying, fencesSeen, state));
+    visits.execute(() -> poller.visit(commands, applying, fencesSeen, state));
   }
 
   /** See {@link Action.Deadline}. The guard can read it when this method returns. */
@@ -227,9 +227,9 @@ public final class LocalServer implements AutoCloseable {
     visits.execute(
         () -> {
           guard.fence(fencesSeen);
-          Data data = visitor.data();
+          Data data = poller.data();
           if (changesData) {
-            visitor.freeze();
+            poller.freeze();
           }
           jobs.execute(
               () -> {
@@ -273,14 +273,14 @@ public final class LocalServer implements AutoCloseable {
     cancel();
     CompletableFuture<?> idle =
         CompletableFuture.allOf(
-            CompletableFuture.runAsync(visitor::disconnect, visits),
+            CompletableFuture.runAsync(poller::disconnect, visits),
             CompletableFuture.runAsync(() -> {}, fences));
     Processes.await(CLOSE_MS, 5, () -> job == null && idle.isDone());
   }
 
   private void finishJob(Job.Result result, boolean changedData) {
     if (changedData) {
-      visitor.thaw();
+      poller.thaw();
     }
     job = null;
     inputs.accept(new Input.JobEnded(result));

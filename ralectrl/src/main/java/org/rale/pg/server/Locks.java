@@ -69,7 +69,7 @@ final class Locks {
                     host.settings().file()));
       }
     } catch (UncheckedIOException e) {
-      throw new IOException(file + " can't be locked: " + e.getMessage(), e);
+      throw new IOException("could not lock " + file + ": " + e.getMessage(), e);
     }
     Disk.overwrite(channel, ProcessHandle.current().pid() + "\n");
   }

@@ -20,13 +20,13 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 
-/** Watches one run of PostgreSQL through a lasting session. Only the visit thread uses it. */
+/** Watches one run of PostgreSQL through a persistent session. Only the visit thread uses it. */
 final class Monitor {
-  private static final long HURRY_MS = 500;
+  private static final long DEFERRAL_MS = 500;
   private static final String CANNOT_CONNECT_NOW = "57P03";
   private static final String SHUTDOWN_CLASS = "57";
 
@@ -73,7 +73,7 @@ final class Monitor {
         from pg_current_wal_flush_lsn() lsn;
       select current_setting('cluster_name')
       """
-          .formatted(Configuration.LOADED_AT, Commands.GRANT, IS_CALLER, CALLER_GONE);
+          .formatted(Configuration.LOADED_AT, ServerCommands.GRANT, IS_CALLER, CALLER_GONE);
 
   private final Host host;
   private final Guard guard;
@@ -82,19 +82,19 @@ final class Monitor {
   private final Postmaster postmaster;
   private final Interval regularRetry = new Interval(30_000);
   private Map<Long, String> senderNames = Map.of();
-  private @Nullable Session session;
+  private @Nullable SqlSession session;
   private @Nullable Configuration configuration;
   private boolean promoted;
-  private long hurriedUntil;
+  private long deferredUntil;
   private String conninfo = "";
   private @Nullable Address source;
 
   /**
-   * What one look has found.
+   * What one poll has found.
    *
    * @param end where the WAL ends; null if no session answered. The timeline is 0 for a standby
    */
-  record Sight(Server.Running server, @Nullable Position end) {}
+  record Sample(Server.Running server, @Nullable Position end) {}
 
   Monitor(Host host, Guard guard, WalDirectory wal, Archive archive) {
     this.host = host;
@@ -108,33 +108,33 @@ final class Monitor {
     return postmaster;
   }
 
-  /** Returns the configuration as of the last successful look; null if there was none. */
+  /** Returns the configuration as of the last successful poll; null if there was none. */
   @Nullable Configuration configuration() {
     return configuration;
   }
 
-  /** Sets whether a fast failover may be under way. Routine queries then wait for a moment. */
-  void setHurried(boolean hurried) {
-    hurriedUntil = hurried && host.settings().policy().fast() ? Uptime.now() + HURRY_MS : 0;
+  /** Sets whether routine queries wait briefly, because a fast failover may be under way. */
+  void setMaintenanceDeferred(boolean deferred) {
+    deferredUntil = deferred && host.settings().policy().fast() ? Uptime.now() + DEFERRAL_MS : 0;
   }
 
-  boolean isHurried() {
-    return hurriedUntil != 0 && Uptime.now() < hurriedUntil;
+  boolean isMaintenanceDeferred() {
+    return deferredUntil != 0 && Uptime.now() < deferredUntil;
   }
 
   boolean hasSession() {
     return session != null;
   }
 
-  /** Returns the lasting session, and opens it if necessary. */
-  Session session() throws SQLException {
+  /** Returns the persistent session, and opens it if necessary. */
+  SqlSession session() throws SQLException {
     if (session == null) {
-      return adopt(Session.open(host));
+      return adopt(SqlSession.open(host));
     }
     // A standby may need the slot of the WAL sender.
     if (session.isWalSender() && regularRetry.due()) {
       try {
-        return adopt(Session.openRegular(host));
+        return adopt(SqlSession.openRegular(host));
       } catch (SQLException e) {
         // The connection slots are still taken.
       }
@@ -142,14 +142,14 @@ final class Monitor {
     return Objects.requireNonNull(session);
   }
 
-  /** Runs statements. They are repeated once in a new session if the lasting one has ended. */
-  List<Session.Row> query(String sql) throws SQLException {
+  /** Runs statements. They are repeated once in a new session if the persistent one has ended. */
+  List<SqlSession.Row> query(String sql) throws SQLException {
     for (boolean mayRetry = session != null; ; mayRetry = false) {
       try {
         return session().query(sql);
       } catch (SQLException e) {
         disconnect();
-        if (!mayRetry || Session.isTimeout(e)) {
+        if (!mayRetry || SqlSession.isTimeout(e)) {
           throw e;
         }
       }
@@ -163,7 +163,7 @@ final class Monitor {
     }
   }
 
-  Sight look() {
+  Sample poll() {
     postmaster.refresh();
     archive.enforce(postmaster.startup());
     char state = postmaster.state();
@@ -176,12 +176,12 @@ final class Monitor {
       return unavailable(state == 'T' ? Server.Cause.SILENT : Server.Cause.STARTING, "");
     }
     // The session outlives a postmaster that no longer accepts connections.
-    if (session != null && state != 'S' && !Session.postmasterAnswers(host.settings())) {
+    if (session != null && state != 'S' && !SqlSession.postmasterAnswers(host.settings())) {
       return unavailable(Server.Cause.SILENT, "the postmaster does not accept connections");
     }
     try {
       if (!promoted) {
-        Session.Row row = query("execute standby").get(0);
+        SqlSession.Row row = query("execute standby").get(0);
         if (row.isTrue(0)) {
           return standby(row);
         }
@@ -192,7 +192,7 @@ final class Monitor {
     } catch (SQLException e) {
       disconnect();
       postmaster.refresh();
-      return unavailable(cause(e), Session.describe(e));
+      return unavailable(cause(e), SqlSession.describe(e));
     }
   }
 
@@ -203,7 +203,7 @@ final class Monitor {
     }
     try {
       Map<Long, String> names = new HashMap<>();
-      for (Session.Row row : query("select pid, application_name from pg_stat_replication")) {
+      for (SqlSession.Row row : query("select pid, application_name from pg_stat_replication")) {
         names.put(row.number(0), row.text(1));
       }
       senderNames = names;
@@ -221,7 +221,7 @@ final class Monitor {
     Processes.signal("TERM", senders);
   }
 
-  private Session adopt(Session opened) throws SQLException {
+  private SqlSession adopt(SqlSession opened) throws SQLException {
     try {
       String name = opened.row(PREPARE).text(0);
       if (!name.equals(host.settings().node())) {
@@ -242,7 +242,7 @@ final class Monitor {
     return opened;
   }
 
-  private Sight standby(Session.Row row) throws SQLException {
+  private Sample standby(SqlSession.Row row) throws SQLException {
     readConfiguration(row.text(1));
     long replayed = row.number(4);
     boolean streaming = row.isTrue(6);
@@ -278,7 +278,7 @@ final class Monitor {
             row.text(2).isEmpty()
                 && row.number(11) == 0
                 && event.equals("recoveryretrieveretryinterval"));
-    return new Sight(
+    return new Sample(
         new Server.Standby(
             vitals(row.text(2), row.number(14)),
             replayed,
@@ -289,11 +289,11 @@ final class Monitor {
         new Position(0, Math.max(row.number(3), replayed)));
   }
 
-  private Sight primary(Session.Row row) throws SQLException {
+  private Sample primary(SqlSession.Row row) throws SQLException {
     boolean archives = readConfiguration(row.text(1)).archives();
     List<Server.Sender> senders = new ArrayList<>();
     for (String sender : row.text(6).split(",")) {
-      Session.Row fields = new Session.Row(List.of(sender.split(" ")));
+      SqlSession.Row fields = new SqlSession.Row(List.of(sender.split(" ")));
       if (fields.columns().size() == 8) {
         senders.add(
             new Server.Sender(
@@ -312,13 +312,13 @@ final class Monitor {
       names = names.substring(1, names.length() - 1);
     }
     int unarchived = archives ? wal.readySegments() : 0;
-    return new Sight(
+    return new Sample(
         new Server.Primary(
             vitals(row.text(2), 0), row.number(4), names, List.copyOf(senders), unarchived),
         new Position(WalDirectory.timelineOf(row.text(0)), row.number(3)));
   }
 
-  private Sight unavailable(Server.Cause cause, String detail) {
+  private Sample unavailable(Server.Cause cause, String detail) {
     boolean writable = promoted || !isMarkedStandby();
     postmaster.findChildren(cause == Server.Cause.STARTING);
     postmaster.measureRecovery();
@@ -334,7 +334,7 @@ final class Monitor {
     Server.Vitals vitals =
         vitals(
             Objects.requireNonNullElse(configured, ""), receivers.isEmpty() ? 0 : receivers.get(0));
-    return new Sight(new Server.Unavailable(vitals, cause, writable, detail), null);
+    return new Sample(new Server.Unavailable(vitals, cause, writable, detail), null);
   }
 
   private boolean isOnlyArchiving() {
@@ -349,7 +349,7 @@ final class Monitor {
 
   private Server.Cause cause(SQLException e) {
     String state = String.valueOf(e.getSQLState());
-    if (Session.isTimeout(e)) {
+    if (SqlSession.isTimeout(e)) {
       return Server.Cause.SILENT;
     } else if (postmaster.isStopping() || postmaster.state() == 'X' || postmaster.state() == 'Z') {
       return Server.Cause.STOPPING;
@@ -370,12 +370,13 @@ final class Monitor {
   }
 
   private Configuration readConfiguration(String loadedAt) throws SQLException {
-    if (configuration == null || !(configuration.loadedAt().equals(loadedAt) || isHurried())) {
+    if (configuration == null
+        || !(configuration.loadedAt().equals(loadedAt) || isMaintenanceDeferred())) {
       configuration = Configuration.read(session());
       try {
         archive.setCommand(configuration.restoreCommand());
       } catch (IOException e) {
-        host.log("the new restore_command can't be used: " + OperationException.of(e).text());
+        host.log("could not use the new restore_command: " + OperationException.of(e).text());
       }
     }
     return configuration;

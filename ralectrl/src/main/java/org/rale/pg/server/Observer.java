@@ -15,7 +15,7 @@ import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.postgres.Position;
 
-/** Finds out what the server and its data are. Only the visit thread uses it. */
+/** Determines the state of the server and its data directory. Only the visit thread uses it. */
 final class Observer {
   private final Host host;
   private final DataDirectory directory;
@@ -25,7 +25,7 @@ final class Observer {
   private final ServerLog log;
   private @Nullable Monitor monitor;
   private @Nullable ControlFile control;
-  private ServerLog.@Nullable Diagnosis diagnosis;
+  private ServerLog.@Nullable ExitReason diagnosis;
   private boolean recoveryFailed;
   private @Nullable Boolean archives;
   private boolean unlogged;
@@ -33,8 +33,8 @@ final class Observer {
   /** The database system that was searched for unlogged relations. */
   private String searched = "";
 
-  /** The parts of a {@link Report} that a look yields. */
-  record Finding(Server server, Data data) {}
+  /** The parts of a {@link Report} that a poll yields. */
+  record Observation(Server server, Data data) {}
 
   Observer(Host host, Guard guard, WalDirectory wal, Archive archive, ServerLog log) {
     this.host = host;
@@ -86,32 +86,33 @@ final class Observer {
   /**
    * @param paused whether an administrator may run PostgreSQL by hand
    */
-  Finding look(boolean paused) {
+  Observation poll(boolean paused) {
     watch();
     Monitor running = monitor();
-    Finding finding;
+    Observation observation;
     if (running != null) {
-      Monitor.Sight sight = running.look();
-      finding = new Finding(sight.server(), dataOf(sight));
+      Monitor.Sample sample = running.poll();
+      observation = new Observation(sample.server(), dataOf(sample));
     } else {
       try {
-        finding = stopped(paused);
+        observation = stopped(paused);
       } catch (OperationException e) {
-        finding = new Finding(new Server.Foreign(e.text()), Data.NONE);
+        observation = new Observation(new Server.Foreign(e.text()), Data.NONE);
       } catch (IOException e) {
-        finding = new Finding(new Server.Foreign(OperationException.of(e).text()), Data.NONE);
+        observation =
+            new Observation(new Server.Foreign(OperationException.of(e).text()), Data.NONE);
       }
     }
-    return finding;
+    return observation;
   }
 
-  private Data dataOf(Monitor.Sight sight) {
-    Position end = sight.end();
+  private Data dataOf(Monitor.Sample sample) {
+    Position end = sample.end();
     if (end == null || control == null) {
       try {
         control = directory.control();
       } catch (IOException | OperationException e) {
-        // The read may have been torn. The previous contents serve until the next look.
+        // The read may have been torn. The previous contents serve until the next poll.
       }
     }
     ControlFile known = control;
@@ -124,19 +125,19 @@ final class Observer {
     }
     diagnosis = null;
     searched = known.system();
-    boolean primary = sight.server() instanceof Server.Primary;
+    boolean primary = sample.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timeline(known);
     return data(known, wal.endingAt(timeline, end.lsn()), directory.role(primary));
   }
 
-  private Finding stopped(boolean paused) throws IOException, OperationException {
+  private Observation stopped(boolean paused) throws IOException, OperationException {
     directory.requireDatabaseOrEmpty();
     if (!directory.hasDatabase()) {
-      return new Finding(new Server.Empty(), Data.NONE);
+      return new Observation(new Server.Empty(), Data.NONE);
     }
     long pid = Disk.readNumber(directory.file("postmaster.pid"));
     if (!paused && Processes.isPostgres(pid, directory.path())) {
-      host.log("a PostgreSQL that rale-pg did not start, process " + pid + ", is stopped");
+      host.log("stopping a PostgreSQL server that rale-pg did not start, process " + pid);
       Processes.killPostgres(directory.path());
       directory.leaveStandbySignal();
     }
@@ -147,8 +148,8 @@ final class Observer {
       if (directory.role(false) != Data.Role.HALF_REWOUND) {
         throw e;
       }
-      // A clone needs nothing of these data.
-      return new Finding(
+      // A clone needs nothing from this directory.
+      return new Observation(
           new Server.Stopped(Server.Ending.IN_RECOVERY, false, false, 0),
           new Data(DataDirectory.system(directory.path()), Wal.NONE, 0, Data.Role.HALF_REWOUND));
     }
@@ -168,7 +169,7 @@ final class Observer {
         clean ? Server.Ending.CLEAN : written ? Server.Ending.CRASHED : Server.Ending.IN_RECOVERY;
     int ready = wal.readySegments();
     int unarchived = ready > 0 && archives() ? ready : 0;
-    return new Finding(new Server.Stopped(ending, recoveryFailed, unlogged, unarchived), data);
+    return new Observation(new Server.Stopped(ending, recoveryFailed, unlogged, unarchived), data);
   }
 
   private Wal scanWal(ControlFile known) {

@@ -56,7 +56,7 @@ final class OtherStarters {
               ? "systemctl stop " + unit.group(1)
               : host.program("pg_ctl") + " -D " + data + " -m fast stop";
       throw new OperationException(
-          ("PostgreSQL runs in %s already, process %s, and rale-pg did not start it."
+          ("PostgreSQL is already running in %s, process %s, and rale-pg did not start it."
                   + " End it, and rale-pg starts it: %s")
               .formatted(data, pid, stop));
     }
@@ -178,7 +178,7 @@ final class OtherStarters {
         && state.get(Key.SYSTEM).value().equals(DataDirectory.system(data))) {
       host.log(
           ("a PostgreSQL that rale-pg did not start, process %s, accepts writes in %s beside the"
-                  + " primary, %s: it is stopped")
+                  + " primary, %s: stopping it")
               .formatted(pid, data, state.holder()));
       Processes.killPostgres(data);
     }

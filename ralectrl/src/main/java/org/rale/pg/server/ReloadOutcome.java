@@ -9,7 +9,7 @@ import java.util.Locale;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Runner;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Answer;
 
 /**
@@ -50,12 +50,12 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
           and (name in ('all', %s) or name ~ '^[+/]'))
       """;
 
-  static ReloadOutcome read(Host host, Session session) throws SQLException {
-    List<Session.Row> rows = session.query(ERRORS + (host.version() >= 15 ? IDENT_ERRORS : ""));
+  static ReloadOutcome read(Host host, SqlSession session) throws SQLException {
+    List<SqlSession.Row> rows = session.query(ERRORS + (host.version() >= 15 ? IDENT_ERRORS : ""));
     List<String> errors = errors(rows, rows.isEmpty() ? List.of() : startupErrors(host));
     List<String> notes = new ArrayList<>();
     String user = host.settings().replicationUser();
-    if (!session.row(ADMITS_STANDBYS.formatted(Session.literal(user))).isTrue(0)) {
+    if (!session.row(ADMITS_STANDBYS.formatted(SqlSession.literal(user))).isTrue(0)) {
       notes.add(
           "warning: pg_hba.conf has no replication rule for "
               + user
@@ -91,9 +91,9 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
   }
 
   /** Describes the rows of {@link #ERRORS}, except for valid changes that need a restart. */
-  static List<String> errors(List<Session.Row> rows, List<String> startupErrors) {
+  static List<String> errors(List<SqlSession.Row> rows, List<String> startupErrors) {
     List<String> errors = new ArrayList<>();
-    for (Session.Row row : rows) {
+    for (SqlSession.Row row : rows) {
       String name = row.text(2);
       String reason = name.isEmpty() ? row.text(3) : name + ": " + row.text(3);
       if (row.text(3).equals(NOT_APPLIED)) {
@@ -130,7 +130,7 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
   /**
    * Returns the answer to a reload. It begins with the agent's own result unless there are errors.
    */
-  Answer answer(Reloading agent) {
+  Answer answer(SettingsReload agent) {
     if (errors.isEmpty()) {
       return new Answer(
           agent.outcome(),

@@ -37,7 +37,7 @@ final class ServerLog {
    *
    * @param recoveryFailed as in {@link Server.Stopped}
    */
-  record Diagnosis(boolean recoveryFailed, String message) {}
+  record ExitReason(boolean recoveryFailed, String message) {}
 
   /** The state directory may be lost at a reboot, so it gets only a link if it is elsewhere. */
   ServerLog(Host host) throws IOException {
@@ -87,13 +87,13 @@ final class ServerLog {
   }
 
   /** Explains why the postmaster has exited with an error. */
-  Diagnosis diagnose() {
+  ExitReason diagnose() {
     String tail = tail(file, start);
     if (tail.contains("redirecting log output")) {
       tail += collected();
     }
     if (tail.contains("Address already in use") && tail.contains("could not create any")) {
-      return new Diagnosis(
+      return new ExitReason(
           false,
           "another program listens on port %s: stop it, or set another port in %s"
               .formatted(host.settings().address().port(), host.settings().file()));
@@ -105,7 +105,7 @@ final class ServerLog {
         error = line.substring(label + "FATAL: ".length()).strip();
       }
     }
-    return new Diagnosis(
+    return new ExitReason(
         STARTUP_FAILED.matcher(tail).find()
             && !NOT_THE_DATA.matcher(error.isEmpty() ? tail : error).find(),
         error.isEmpty()

@@ -18,13 +18,16 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.jobs.Replacement;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
-/** Carries out visits: the commands, a look, and then the upkeep. Only the visit thread uses it. */
+/**
+ * Carries out visits: runs the commands, polls the server, and starts maintenance. Only the visit
+ * thread uses it.
+ */
 final class ServerPoller {
   private final Host host;
   private final Guard guard;
@@ -34,10 +37,10 @@ final class ServerPoller {
   private final WalDirectory wal;
   private final Starter starter;
   private final Observer observer;
-  private final BackgroundMaintenance chores;
+  private final BackgroundMaintenance backgroundMaintenance;
   private final Slots slots;
-  private @Nullable SqlMaintenance upkeep;
-  private Observer.@Nullable Finding last;
+  private @Nullable SqlMaintenance sqlMaintenance;
+  private Observer.@Nullable Observation last;
   private boolean frozen;
 
   ServerPoller(
@@ -58,14 +61,17 @@ final class ServerPoller {
     this.starter = new Starter(host, wal, guard, archive, log);
     this.observer = new Observer(host, guard, wal, archive, log);
     this.slots = new Slots(host);
-    this.chores = new BackgroundMaintenance(host, log, replacement, background);
+    this.backgroundMaintenance = new BackgroundMaintenance(host, log, replacement, background);
   }
 
   /**
    * @param fencesSeen {@link Guard#fences} when the visit was requested
    */
   void visit(
-      List<Command> commands, Supplier<Reloading> reloader, long fencesSeen, ClusterState cluster) {
+      List<Command> commands,
+      Supplier<SettingsReload> reloader,
+      long fencesSeen,
+      ClusterState cluster) {
     // A fence that was requested earlier comes first, even if its thread is late.
     guard.fence(fencesSeen);
     String failure = "";
@@ -80,30 +86,31 @@ final class ServerPoller {
     // Read first, so that the data include all that a finished scan has found.
     boolean scanning = archive.isScanning();
     if (last == null || !frozen) {
-      last = observer.look(cluster.has(Key.PAUSE));
+      last = observer.poll(cluster.has(Key.PAUSE));
     }
     Monitor monitor = last.server() instanceof Server.Running ? observer.monitor() : null;
     if (monitor == null) {
-      upkeep = null;
-    } else if (upkeep == null || !upkeep.belongsTo(monitor)) {
-      upkeep = new SqlMaintenance(host, monitor, wal, slots);
+      sqlMaintenance = null;
+    } else if (sqlMaintenance == null || !sqlMaintenance.belongsTo(monitor)) {
+      sqlMaintenance = new SqlMaintenance(host, monitor, wal, slots);
     }
-    List<Problem> warnings = new ArrayList<>(chores.warnings());
+    List<Problem> warnings = new ArrayList<>(backgroundMaintenance.warnings());
     warnings.addAll(guard.warnings());
     if (!observer.failure().isEmpty()) {
       warnings.add(0, Problem.of(ProblemCode.TASK_FAILED, observer.failure()));
     }
     Report.Notes notes =
-        upkeep == null
+        sqlMaintenance == null
             ? new Report.Notes(List.of(), "", 0, warnings, "", slots.kept())
-            : upkeep.notes(warnings);
+            : sqlMaintenance.notes(warnings);
     boolean reinit = host.state("reinit").toFile().exists();
     Report report = new Report(last.server(), last.data(), reinit, scanning, failure, notes);
     inputs.accept(new Input.Visited(report));
-    if (upkeep != null) {
-      upkeep.run(report, cluster);
+    if (sqlMaintenance != null) {
+      sqlMaintenance.run(report, cluster);
     }
-    chores.run(report.server(), monitor, upkeep != null && upkeep.hasAllTablespaces());
+    backgroundMaintenance.run(
+        report.server(), monitor, sqlMaintenance != null && sqlMaintenance.hasAllTablespaces());
   }
 
   /** Returns the data as last reported. */
@@ -111,17 +118,17 @@ final class ServerPoller {
     return last == null ? Data.NONE : last.data();
   }
 
-  /** Makes visits repeat the last finding while a job changes the data directory. */
+  /** Makes visits repeat the last observation while a job changes the data directory. */
   void freeze() {
     frozen = true;
-    chores.setConfirmed(false);
+    backgroundMaintenance.setConfirmed(false);
   }
 
   void thaw() {
     frozen = false;
     slots.forget();
     observer.forget();
-    chores.setConfirmed(false);
+    backgroundMaintenance.setConfirmed(false);
   }
 
   void disconnect() {
@@ -147,7 +154,7 @@ final class ServerPoller {
     } catch (IOException e) {
       return OperationException.of(e).text();
     } catch (SQLException e) {
-      return "PostgreSQL did not carry out a command (" + Session.describe(e) + "): see its log";
+      return "a command to PostgreSQL failed (" + SqlSession.describe(e) + "): see its log";
     }
   }
 
@@ -170,18 +177,18 @@ final class ServerPoller {
       } else {
         Files.deleteIfExists(host.state("reinit"));
       }
-      chores.setConfirmed(true);
+      backgroundMaintenance.setConfirmed(true);
     } else if (monitor != null) {
       executeOnRunning(command, monitor, fencesSeen);
     } else if (!(command instanceof Command.Stop || command instanceof Command.EndSenders)) {
-      throw new OperationException("PostgreSQL has ended in the meantime: see its log");
+      throw new OperationException("PostgreSQL has exited in the meantime: see its log");
     }
   }
 
   private void executeOnRunning(Command command, Monitor monitor, long fencesSeen)
       throws IOException, SQLException, OperationException {
-    Commands commands = new Commands(host, monitor);
-    monitor.setHurried(true);
+    ServerCommands commands = new ServerCommands(host, monitor);
+    monitor.setMaintenanceDeferred(true);
     if (command instanceof Command.Stop) {
       commands.stop();
     } else if (command instanceof Command.EndSenders end) {
@@ -206,11 +213,11 @@ final class ServerPoller {
     }
   }
 
-  private void reload(Reloading reloading) {
+  private void reload(SettingsReload reloaded) {
     observer.watch();
     Monitor monitor = observer.monitor();
     ReloadOutcome outcome =
-        monitor == null ? ReloadOutcome.UNKNOWN : new Commands(host, monitor).reload();
-    inputs.accept(new Input.Reloaded(reloading.settings().policy(), outcome.answer(reloading)));
+        monitor == null ? ReloadOutcome.UNKNOWN : new ServerCommands(host, monitor).reload();
+    inputs.accept(new Input.Reloaded(reloaded.settings().policy(), outcome.answer(reloaded)));
   }
 }

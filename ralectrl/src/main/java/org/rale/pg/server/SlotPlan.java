@@ -98,7 +98,7 @@ final class SlotPlan {
       long needed = peer == null || slot.active() ? 0 : needed(local, peer.member());
       String reason = reasonToDrop(local, slot, Math.max(slot.restart(), needed), peer, limits);
       if (reason.isEmpty() && !slot.active() && kept.size() >= room) {
-        reason = "max_replication_slots is used up";
+        reason = "max_replication_slots is reached";
       }
       if (!reason.isEmpty()) {
         steps.add(new Drop(slot.name(), reason));
@@ -110,7 +110,7 @@ final class SlotPlan {
       }
     }
     for (Peer peer : peers) {
-      if (limits.enabled() && !kept.contains(peer.slot()) && deserves(local, peer, limits)) {
+      if (limits.enabled() && !kept.contains(peer.slot()) && needsSlot(local, peer, limits)) {
         boolean fits = kept.size() < room && kept.add(peer.slot());
         steps.add(fits ? new Create(peer.slot()) : new NoRoom(peer.slot()));
       }
@@ -140,17 +140,18 @@ final class SlotPlan {
       Local local, Slot slot, long from, @Nullable Peer peer, SlotLimits limits) {
     long retained = local.end().lsn() - from;
     // Ending a stream is pointless while wal_keep_size retains the same WAL.
-    boolean costs = from < local.redo() && !(slot.active() && retained <= local.keepBytes());
+    boolean retainsExtraWal =
+        from < local.redo() && !(slot.active() && retained <= local.keepBytes());
     if (!limits.enabled()) {
       return "slot_size is 0";
     } else if (peer == null) {
       return "its server was forgotten";
     } else if (slot.restart() == 0) {
       return "PostgreSQL has invalidated it";
-    } else if (costs && retained > limits.bytes()) {
+    } else if (retainsExtraWal && retained > limits.bytes()) {
       return "it retains %s of WAL, and the limit is %s"
           .formatted(Text.size(retained), Text.size(limits.bytes()));
-    } else if (costs && local.redo() - from > local.freeBytes()) {
+    } else if (retainsExtraWal && local.redo() - from > local.freeBytes()) {
       return "it retains more WAL than the disk has free space";
     } else if (peer.absentMs() >= limits.timeoutMs()) {
       return "its server has been absent for longer than slot_timeout";
@@ -164,7 +165,7 @@ final class SlotPlan {
   }
 
   /** A standby that is far behind would move its new slot back, and lose it again at once. */
-  private static boolean deserves(Local local, Peer peer, SlotLimits limits) {
+  private static boolean needsSlot(Local local, Peer peer, SlotLimits limits) {
     Member member = peer.member();
     if (member == null || member.state() != Member.State.REPLICA) {
       return isPresent(member);

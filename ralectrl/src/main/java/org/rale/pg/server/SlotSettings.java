@@ -13,7 +13,7 @@ import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
@@ -59,7 +59,7 @@ final class SlotSettings {
   }
 
   /** Finds out what the user has set, if the configuration was loaded since the last call. */
-  void read(Session session, String loaded) throws SQLException {
+  void read(SqlSession session, String loaded) throws SQLException {
     if (inFiles == null || !loaded.equals(loadedAt)) {
       inFiles =
           session.query(IN_FILES).stream().map(row -> row.text(0)).collect(Collectors.toSet());

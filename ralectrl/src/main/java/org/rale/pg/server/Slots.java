@@ -18,7 +18,7 @@ import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.jobs.Source;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.KeptSlots;
 import org.rale.postgres.KnownServer;
@@ -93,7 +93,7 @@ final class Slots {
     return own.contains(slot);
   }
 
-  /** Returns what needs attention; empty if nothing does. */
+  /** Returns what needs attention; null if nothing does. */
   @Nullable Problem warning() {
     return warning == null && Uptime.now() < evictionShownUntil ? eviction : warning;
   }
@@ -110,7 +110,7 @@ final class Slots {
   }
 
   /** A promotion waits for the slot sync worker, which may be waiting for the lost primary. */
-  void endSynchronization(Session session) throws SQLException {
+  void endSynchronization(SqlSession session) throws SQLException {
     if (hasSynchronized) {
       session.query(
           "select pg_terminate_backend(pid) from pg_stat_activity"
@@ -132,17 +132,17 @@ final class Slots {
 
   void maintain(Monitor monitor, Report report, ClusterState cluster, Configuration configuration)
       throws IOException, SQLException {
-    Session session = monitor.session();
+    SqlSession session = monitor.session();
     boolean primary = report.server() instanceof Server.Primary;
     settings.read(session, configuration.loadedAt());
-    Session.Row facts = session.row(FACTS);
+    SqlSession.Row facts = session.row(FACTS);
     synchronizing = facts.isTrue(6);
     hasSynchronized |= synchronizing;
-    List<Session.Row> rows = list(session);
+    List<SqlSession.Row> rows = list(session);
     Map<String, String> nodes = otherServers(cluster);
     register(nodes.keySet(), rows);
     List<SlotPlan.Slot> slots = new ArrayList<>();
-    for (Session.Row row : rows) {
+    for (SqlSession.Row row : rows) {
       if (row.isTrue(1) && isOwn(row.text(0))) {
         slots.add(new SlotPlan.Slot(row.text(0), row.number(2), row.isTrue(3), row.isTrue(4)));
       }
@@ -167,7 +167,7 @@ final class Slots {
     }
 
     List<String> usable = new ArrayList<>();
-    for (Session.Row row : rows) {
+    for (SqlSession.Row row : rows) {
       String node = nodes.get(row.text(0));
       boolean occupied = row.isTrue(3) && !row.text(5).equalsIgnoreCase(node);
       if (node != null && row.isTrue(1) && row.number(2) > 0 && !occupied) {
@@ -209,7 +209,7 @@ final class Slots {
    * A copy of a standby inherits its primary_slot_name. It would release WAL that the standby still
    * needs, and let logical subscribers get ahead of the standby.
    */
-  private void evict(Session session, Session.Row slot, String node) throws SQLException {
+  private void evict(SqlSession session, SqlSession.Row slot, String node) throws SQLException {
     session.query("select pg_terminate_backend(" + slot.number(8) + ")");
     eviction =
         Problem.of(
@@ -222,7 +222,7 @@ final class Slots {
     evictionShownUntil = Uptime.now() + EVICTION_WARNING_MS;
   }
 
-  private List<Session.Row> list(Session session) throws SQLException {
+  private List<SqlSession.Row> list(SqlSession session) throws SQLException {
     return session.query(
         LIST.formatted(host.version() >= 17 ? "failover, synced" : "false, false"));
   }
@@ -240,9 +240,9 @@ final class Slots {
   }
 
   /** Records a slot before it is created, and until it has been dropped. */
-  private void register(Set<String> wanted, List<Session.Row> rows) {
+  private void register(Set<String> wanted, List<SqlSession.Row> rows) {
     Set<String> names = new TreeSet<>(host.settings().slots().enabled() ? wanted : Set.of());
-    for (Session.Row row : rows) {
+    for (SqlSession.Row row : rows) {
       if (isOwn(row.text(0)) || wanted.contains(row.text(0))) {
         names.add(row.text(0));
       }
@@ -276,7 +276,7 @@ final class Slots {
   }
 
   /** Returns the configured limits, lowered to the user's max_slot_wal_keep_size. */
-  private SlotLimits limits(Session.Row facts) {
+  private SlotLimits limits(SqlSession.Row facts) {
     SlotLimits limits = host.settings().slots();
     if (facts.text(4).startsWith("-") || !settings.isUsers(SlotSettings.KEEP_SIZE)) {
       return limits;
@@ -286,7 +286,7 @@ final class Slots {
   }
 
   /** A step that fails becomes a warning, and does not hold up those for other slots. */
-  private void take(Session session, SlotPlan.Step step) throws SQLException {
+  private void take(SqlSession session, SlotPlan.Step step) throws SQLException {
     try {
       if (step instanceof SlotPlan.Create create) {
         session.query("select pg_create_physical_replication_slot('" + create.slot() + "', true)");
@@ -302,7 +302,7 @@ final class Slots {
             select pg_drop_replication_slot('%1$s')
             """
                 .formatted(drop.slot()));
-        host.log("the slot %s is dropped: %s".formatted(drop.slot(), drop.reason()));
+        host.log("dropped the slot %s: %s".formatted(drop.slot(), drop.reason()));
       } else if (step instanceof SlotPlan.NoRoom missing) {
         warning =
             Problem.of(
@@ -318,15 +318,15 @@ final class Slots {
       }
       // A standby may have connected since the slots were listed.
       if (!(step instanceof SlotPlan.Advance && "55006".equals(e.getSQLState()))) {
-        warning = SqlMaintenance.taskFailed("maintain a replication slot", Session.describe(e));
+        warning = SqlMaintenance.taskFailed("maintain a replication slot", SqlSession.describe(e));
       }
     }
   }
 
   /** Looks after the failover slots of a standby that streams from the primary. */
-  private void checkCopies(Session session, List<Session.Row> rows, boolean logical)
+  private void checkCopies(SqlSession session, List<SqlSession.Row> rows, boolean logical)
       throws SQLException {
-    for (Session.Row row : rows) {
+    for (SqlSession.Row row : rows) {
       String name = row.text(0);
       if (row.isTrue(7) && !synchronizing && !logical) {
         warning =
@@ -335,8 +335,10 @@ final class Slots {
                 "the slot " + name + " is no longer synchronized, and retains WAL",
                 "set slot_size above 0, or run rale-pg reinit here");
       } else if (synchronizing && row.isTrue(6) && !row.isTrue(7) && !row.isTrue(3)) {
-        session.query("select pg_drop_replication_slot(" + Session.literal(name) + ")");
-        host.log("the logical slot %s is dropped, to be copied from the primary".formatted(name));
+        session.query("select pg_drop_replication_slot(" + SqlSession.literal(name) + ")");
+        host.log(
+            "dropped the logical slot %s, so that it can be synchronized from the primary"
+                .formatted(name));
       }
     }
   }

@@ -17,7 +17,7 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.WalDirectory;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
@@ -80,7 +80,7 @@ final class SqlMaintenance {
   private String durabilityRisks = "";
 
   private interface Task {
-    void run(Session session) throws IOException, SQLException;
+    void run(SqlSession session) throws IOException, SQLException;
   }
 
   SqlMaintenance(Host host, Monitor monitor, WalDirectory wal, Slots slots) {
@@ -131,7 +131,7 @@ final class SqlMaintenance {
       attempt("create the replication role", this::createRole);
     }
 
-    if (monitor.isHurried() || (!primary && cluster.has(Key.SUSPECT))) {
+    if (monitor.isMaintenanceDeferred() || (!primary && cluster.has(Key.SUSPECT))) {
       return;
     }
     if (primary && historyInterval.due()) {
@@ -189,7 +189,7 @@ final class SqlMaintenance {
     }
   }
 
-  private void createRole(Session session) throws SQLException {
+  private void createRole(SqlSession session) throws SQLException {
     session.query(ROLE.formatted(host.settings().replicationUser()));
     hasRole = true;
   }
@@ -199,14 +199,14 @@ final class SqlMaintenance {
    * is useful again after a failover. A logical slot can't, and is dropped before it fills the
    * disk.
    */
-  private void checkSlots(Session session, boolean primary) throws SQLException {
+  private void checkSlots(SqlSession session, boolean primary) throws SQLException {
     Set<String> idle = new HashSet<>();
-    for (Session.Row slot : session.query(IDLE_SLOTS)) {
+    for (SqlSession.Row slot : session.query(IDLE_SLOTS)) {
       String name = slot.text(0);
       if (slot.isTrue(1) && slots.isOwn(name)) {
         continue;
       }
-      String literal = Session.literal(name);
+      String literal = SqlSession.literal(name);
       String size = Text.size(slot.number(2));
       if (primary) {
         idle.add("slot " + name);
@@ -222,7 +222,7 @@ final class SqlMaintenance {
       } else {
         session.query("select pg_drop_replication_slot(" + literal + ")");
         host.log(
-            ("the logical slot %s retained %s of WAL on this standby, and is dropped: create it on"
+            ("dropped the logical slot %s, which retained %s of WAL on this standby: create it on"
                     + " the primary, and resynchronize its subscriber")
                 .formatted(name, size));
       }
@@ -231,9 +231,10 @@ final class SqlMaintenance {
   }
 
   /** A standby streams without a tablespace for as long as nothing is written to it. */
-  private void checkTablespaces(Session session, boolean primary) throws IOException, SQLException {
+  private void checkTablespaces(SqlSession session, boolean primary)
+      throws IOException, SQLException {
     List<String> missing = new ArrayList<>();
-    for (Session.Row row :
+    for (SqlSession.Row row :
         session.queryCatalogs("select oid, spcname from pg_tablespace where oid >= 16384")) {
       if (!host.data().layout().hasTablespace(row.text(0))) {
         missing.add(row.text(1));
@@ -251,7 +252,7 @@ final class SqlMaintenance {
                     + (primary ? "switchover" : "reinit here")));
   }
 
-  private void checkDurability(Session session, boolean primary) throws SQLException {
+  private void checkDurability(SqlSession session, boolean primary) throws SQLException {
     Durability durability = Durability.read(session, host.settings().policy().mode(), primary);
     durabilityRisks = durability.summary();
     List<Problem> found = durability.warnings(host.settings());
@@ -261,7 +262,7 @@ final class SqlMaintenance {
     found.forEach(warning -> warn("durability " + warning.text(), warning));
   }
 
-  private void checkArchive(Session session, Configuration configuration, boolean primary)
+  private void checkArchive(SqlSession session, Configuration configuration, boolean primary)
       throws SQLException {
     Problem warning = null;
     if (!primary && configuration.cleansArchive()) {
@@ -271,7 +272,7 @@ final class SqlMaintenance {
               "archive_cleanup_command deletes WAL that a backup or another standby may need",
               "remove it, unless only this server uses the archive");
     } else if (primary && configuration.archives()) {
-      for (Session.Row failed : session.query(ARCHIVE_FAILURE)) {
+      for (SqlSession.Row failed : session.query(ARCHIVE_FAILURE)) {
         if (Files.exists(wal.status(failed.text(0) + ".ready"))) {
           warning =
               Problem.of(
@@ -285,7 +286,7 @@ final class SqlMaintenance {
   }
 
   /**
-   * A task that fails becomes a warning, unless the session has ended; the next look shows that. A
+   * A task that fails becomes a warning, unless the session has ended; the next poll shows that. A
    * task that meets a lock keeps its earlier result.
    */
   private void attempt(String purpose, Task task) {
@@ -300,8 +301,8 @@ final class SqlMaintenance {
     } catch (SQLException e) {
       if (endsSession(e)) {
         monitor.disconnect();
-      } else if (!Session.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
-        warn(purpose, taskFailed(purpose, Session.describe(e)));
+      } else if (!SqlSession.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+        warn(purpose, taskFailed(purpose, SqlSession.describe(e)));
       }
     }
   }

@@ -78,7 +78,7 @@ final class Starter {
     ControlFile control = prepare(null, resume.syncNames());
     if (control.state() != ControlFile.State.SHUT_DOWN || Files.exists(data.file("backup_label"))) {
       throw new OperationException(
-          "the data were not shut down cleanly, so they must start with recovery");
+          "the database was not shut down cleanly, so it must start in recovery");
     }
     data.markPrimary();
     try {
@@ -98,7 +98,7 @@ final class Starter {
       throws IOException, OperationException {
     if (guard.isRunning() || !Processes.killPostgres(data.path())) {
       throw new OperationException(
-          "PostgreSQL can't be started while its previous processes are running");
+          "cannot start PostgreSQL while its previous processes are running");
     }
     new UserFiles(data.path()).putBack();
     ControlFile control = requireStartable();
@@ -118,8 +118,8 @@ final class Starter {
     conf.set("full_page_writes", "on");
     conf.set("primary_conninfo", host.primaryConninfo(source));
     conf.set("synchronous_standby_names", syncNames(syncNames));
-    if (conf.get(Commands.GRANT) != null) {
-      conf.set(Commands.GRANT, "0");
+    if (conf.get(ServerCommands.GRANT) != null) {
+      conf.set(ServerCommands.GRANT, "0");
     }
     archive.setCommand(host.configured("restore_command", ""));
     archive.use(true);
@@ -130,8 +130,9 @@ final class Starter {
     Settings settings = host.settings();
     if (data.hasOtherVersion()) {
       throw new OperationException(
-          ("the data are of PostgreSQL %s, and bin_directory has %s: correct bin_directory in %s;"
-                  + " after pg_upgrade of the primary, run rale-pg reinit on each standby")
+          ("the data directory is for PostgreSQL %s, but bin_directory has %s: correct"
+               + " bin_directory in %s; after pg_upgrade of the primary, run rale-pg reinit on each"
+               + " standby")
               .formatted(data.version(), host.version(), settings.file()));
     }
     if (Files.exists(data.beside(".rewinding"))) {
@@ -154,8 +155,8 @@ final class Starter {
     }
     if (!Files.isWritable(settings.socketDirectory())) {
       throw new OperationException(
-          ("PostgreSQL can't create its socket in socket_directory, %s: create it, "
-                  + "and let %s write there")
+          ("PostgreSQL cannot create its socket in socket_directory, %s: create it, "
+                  + "and give %s write permission")
               .formatted(settings.socketDirectory(), Host.user()));
     }
     return control;

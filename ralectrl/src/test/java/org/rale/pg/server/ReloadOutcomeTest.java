@@ -7,17 +7,17 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 
 class ReloadOutcomeTest {
-  private static Session.Row notApplied(String name, boolean needsRestart) {
-    return new Session.Row(
+  private static SqlSession.Row notApplied(String name, boolean needsRestart) {
+    return new SqlSession.Row(
         List.of("a.conf", "7", name, "setting could not be applied", needsRestart ? "t" : "f"));
   }
 
   @Test
   void onlyAnInvalidValueIsAnErrorInASettingThatNeedsARestart() {
-    List<Session.Row> rows =
+    List<SqlSession.Row> rows =
         List.of(notApplied("Shared_Buffers", true), notApplied("huge_pages", true));
     List<String> log =
         List.of(
@@ -41,8 +41,8 @@ class ReloadOutcomeTest {
   @Test
   void aByteOrderMarkIsNamed(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("a.conf"), "\uFEFF# comment\n");
-    List<Session.Row> rows =
-        List.of(new Session.Row(List.of(file.toString(), "1", "", "syntax error", "")));
+    List<SqlSession.Row> rows =
+        List.of(new SqlSession.Row(List.of(file.toString(), "1", "", "syntax error", "")));
 
     assertThat(ReloadOutcome.errors(rows, List.of()))
         .containsExactly(file + ":1: save the file without a byte order mark");

@@ -100,7 +100,7 @@ public record ControlFile(
           field.apply("Database system identifier"),
           State.valueOf(
               field.apply("Database cluster state").toUpperCase(Locale.ROOT).replace(' ', '_')),
-          History.parseLsn(field.apply("Latest checkpoint location")),
+          TimelineHistory.parseLsn(field.apply("Latest checkpoint location")),
           Math.max(
               Long.parseLong(field.apply("Latest checkpoint's TimeLineID")),
               Long.parseLong(field.apply("Min recovery ending loc's timeline"))),

@@ -45,8 +45,8 @@ public final class DataDirectory {
     return Disk.withSuffix(path, suffix);
   }
 
-  public Layout layout() {
-    return new Layout(path);
+  public DataLayout layout() {
+    return new DataLayout(path);
   }
 
   public AutoConf autoConf() {
@@ -75,7 +75,7 @@ public final class DataDirectory {
     String[] names = path.toFile().list();
     if (names == null || !Set.of(REPLACED_MARK).containsAll(List.of(names))) {
       throw new OperationException(
-          "%s is not empty, and no database: correct data_directory in %s, or empty the directory"
+          "%s is not empty, but contains no database: correct data_directory in %s, or empty the directory"
               .formatted(path, host.settings().file()));
     }
   }
@@ -91,7 +91,7 @@ public final class DataDirectory {
             new Runner(host).run(30, host.program("pg_controldata"), "-D", path.toString());
         if (!output.succeeded()) {
           throw new OperationException(
-              "pg_controldata can't read %s (%s): check the disk and bin_directory"
+              "pg_controldata could not read %s (%s): check the disk and bin_directory"
                   .formatted(path, output.error()));
         }
         control = ControlFile.parse(output.lines());
@@ -115,7 +115,9 @@ public final class DataDirectory {
     return header == null ? "" : header.system();
   }
 
-  /** Returns whether the data are a copy of a primary's that recovery has not yet taken over. */
+  /**
+   * Returns whether the directory is a copy of a primary's that recovery has not yet taken over.
+   */
   public boolean isFreshCopy(ControlFile control) {
     return Files.exists(file("backup_label"))
         || Disk.read(beside(".copied")).equals(identify(control));
@@ -173,7 +175,7 @@ public final class DataDirectory {
     return !control.state().isStandby() && !isFreshCopy(control);
   }
 
-  /** Records that the data are about to accept writes. */
+  /** Records that the server is about to accept writes. */
   public void markPrimary() throws IOException {
     Disk.overwrite(beside(".promoted"), "");
     Disk.sync(beside(".promoted"));
@@ -182,15 +184,15 @@ public final class DataDirectory {
     Disk.unmark(beside(".copied"));
   }
 
-  /** Records that the data have nothing that the primary lacks. */
+  /** Records that the directory has nothing that the primary lacks. */
   public void markStandby() throws IOException {
     Disk.unmark(beside(".unmanaged"));
     Disk.unmark(beside(".promoted"));
   }
 
   /**
-   * Records that the data were cloned or rewound. The control file may still be a primary's: after
-   * a snapshot was restored, or if pg_rewind had nothing to do. The mark lapses with the next
+   * Records that the directory was cloned or rewound. The control file may still be a primary's:
+   * after a snapshot was restored, or if pg_rewind had nothing to do. The mark lapses with the next
    * checkpoint.
    */
   public void markCopied() throws IOException, OperationException {

@@ -141,7 +141,7 @@ public final class Host {
         new Runner(this).run(30, program("postgres"), "-D", data.path().toString(), "-C", name);
     if (!output.succeeded()) {
       throw new OperationException(
-          "PostgreSQL can't read its configuration in %s; correct it: %s"
+          "PostgreSQL could not read its configuration in %s; correct it: %s"
               .formatted(data.path(), String.join(" ", output.lines())));
     }
     return output.last();

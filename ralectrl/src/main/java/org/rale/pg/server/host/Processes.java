@@ -215,7 +215,7 @@ public final class Processes {
     String[] names = new File("/proc").list();
     if (names == null) {
       // An empty result would be taken as proof that nothing runs.
-      throw new IllegalStateException("/proc can't be listed");
+      throw new IllegalStateException("could not list /proc");
     }
     List<Long> pids = new ArrayList<>();
     for (String name : names) {

@@ -114,9 +114,9 @@ public final class WalDirectory {
   public void reserve(long current, long reserved) throws IOException {
     removeHistoriesAbove(reserved - 1);
     for (long timeline = current + 1; timeline < reserved; timeline++) {
-      Path file = file(History.fileName(timeline));
+      Path file = file(TimelineHistory.fileName(timeline));
       if (!Files.exists(file)) {
-        Disk.replace(file, History.KEPT_FREE);
+        Disk.replace(file, TimelineHistory.KEPT_FREE);
       }
     }
   }
@@ -150,7 +150,7 @@ public final class WalDirectory {
       if (isSegment(name)) {
         timelinesWithSegments.add(timelineOf(name));
       } else if (isHistory(name)) {
-        List<Position> forks = History.parse(Disk.read(file(name)));
+        List<Position> forks = TimelineHistory.parse(Disk.read(file(name)));
         if (!forks.isEmpty()) {
           histories.put(timelineOf(name), forks);
         }

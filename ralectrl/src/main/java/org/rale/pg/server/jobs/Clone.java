@@ -9,9 +9,9 @@ import java.util.Map;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.postgres.Position;
@@ -53,7 +53,7 @@ final class Clone {
     String failure =
         host.settings().cloneCommand().isEmpty() ? baseBackup(target) : byCommand(target, system);
     if (failure.isEmpty()) {
-      failure = verify(new Layout(target));
+      failure = verify(new DataLayout(target));
     }
     if (!failure.isEmpty()) {
       return new Job.Result.Failed(failure);
@@ -83,19 +83,19 @@ final class Clone {
   }
 
   /** Makes the copy independent of its path, and returns why it can't be used; empty if it can. */
-  private String verify(Layout copy) throws IOException, OperationException {
+  private String verify(DataLayout copy) throws IOException, OperationException {
     String missing = copy.missingPart();
     if (!missing.isEmpty()) {
       return incomplete(missing);
     }
     for (Path doomed : List.of(host.data().path(), host.data().beside(".replaced"))) {
-      List<Layout.Link> links = copy.linksInto(new Layout(doomed));
+      List<DataLayout.Link> links = copy.linksInto(new DataLayout(doomed));
       if (!links.isEmpty()) {
         return "the copy has a tablespace or WAL in %s, which would be removed: let clone_command put it outside %s"
             .formatted(links.get(0).target(), doomed);
       }
     }
-    Map<Layout.Link, Path> outside = locations.outsideOf(copy);
+    Map<DataLayout.Link, Path> outside = locations.outsideOf(copy);
     for (Path location : outside.values()) {
       replacement.claim(location);
     }
@@ -156,7 +156,7 @@ final class Clone {
     long room = directory.toFile().getUsableSpace();
     if (room < size) {
       throw new OperationException(
-          "the database of %s has %s, and %s has room for %s: make room"
+          "the database on %s needs %s, but %s has only %s free: free up disk space"
               .formatted(job.source(), Text.size(size), directory, Text.size(room)));
     }
   }
@@ -170,7 +170,7 @@ final class Clone {
     logBegin();
     int code = runner.run(LIMIT_SECONDS, shell, line -> true).code();
     if (code != 0) {
-      return "clone_command ended with " + code + ": see its output in the log of rale-pg";
+      return "clone_command exited with status " + code + ": see its output in the log of rale-pg";
     }
     String found = DataDirectory.system(target);
     if (!found.equals(system)) {

@@ -15,10 +15,10 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.host.TimelineHistory;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
@@ -100,12 +100,12 @@ final class Divergence {
     Disk.createPrivate(parent);
     if (parent.toFile().getUsableSpace() < (names.size() + 1) * size) {
       throw new OperationException(
-          "%s of WAL with commits that the primary lacks must be copied to %s first: make room"
+          "%s of WAL with commits that the primary lacks must be copied to %s first: free up disk space"
               .formatted(Text.size(names.size() * size), parent));
     }
     Disk.createPrivate(partial);
-    if (Files.exists(wal.file(History.fileName(timeline)))) {
-      names.add(History.fileName(timeline));
+    if (Files.exists(wal.file(TimelineHistory.fileName(timeline)))) {
+      names.add(TimelineHistory.fileName(timeline));
     }
     for (String name : names) {
       if (runner.cancelled()) {

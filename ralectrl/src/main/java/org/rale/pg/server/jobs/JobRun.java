@@ -12,7 +12,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 
 /**
  * One run of a job. A {@link OperationException} refuses the job; only the failure of the work
@@ -45,7 +45,7 @@ public final class JobRun {
     Job.Result result;
     try {
       if (changesData(job) && !Processes.killPostgres(host.data().path())) {
-        throw new OperationException("processes of PostgreSQL can't be killed: check the disk");
+        throw new OperationException("could not kill PostgreSQL's processes: check the disk");
       }
       result = dispatch(job, local);
     } catch (OperationException e) {
@@ -78,7 +78,7 @@ public final class JobRun {
   }
 
   private Job.Result checkpoint(int count) {
-    try (Session session = Session.open(host)) {
+    try (SqlSession session = SqlSession.open(host)) {
       runner.onCancel(session::abort);
       session.setTimeout(CHECKPOINT_TIMEOUT_MS);
       for (int done = 0; done < count; done++) {
@@ -88,7 +88,7 @@ public final class JobRun {
           session.row("select pg_current_wal_flush_lsn() - '0/0'").number(0));
     } catch (SQLException e) {
       return new Job.Result.Failed(
-          "a checkpoint failed (" + Session.describe(e) + "): see PostgreSQL's log");
+          "a checkpoint failed (" + SqlSession.describe(e) + "): see PostgreSQL's log");
     }
   }
 

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 
@@ -54,7 +54,7 @@ final class Locations {
           && chosen.add(candidate)) {
         if (!candidate.toFile().mkdirs() && !Files.isWritable(candidate)) {
           throw new OperationException(
-              "the clone needs the directory %s: create it, and let %s write there"
+              "the clone needs the directory %s: create it, and give %s write permission"
                   .formatted(candidate, Host.user()));
         }
         Disk.sync(Disk.parent(candidate));
@@ -69,9 +69,9 @@ final class Locations {
   /**
    * Chooses a new target for each link of a database that leads into or through its own directory.
    */
-  Map<Layout.Link, Path> outsideOf(Layout layout) throws IOException, OperationException {
-    Map<Layout.Link, Path> targets = new LinkedHashMap<>();
-    for (Layout.Link link : layout.linksInto(layout)) {
+  Map<DataLayout.Link, Path> outsideOf(DataLayout layout) throws IOException, OperationException {
+    Map<DataLayout.Link, Path> targets = new LinkedHashMap<>();
+    for (DataLayout.Link link : layout.linksInto(layout)) {
       Path target = link.target();
       targets.put(link, layout.contains(target) ? choose(Disk.name(link.path()), target) : target);
     }
@@ -79,9 +79,9 @@ final class Locations {
   }
 
   /** Moves the files behind links of a stopped database. A crash meanwhile leaves it unusable. */
-  void move(Map<Layout.Link, Path> targets) throws IOException {
-    for (Map.Entry<Layout.Link, Path> each : targets.entrySet()) {
-      Layout.Link link = each.getKey();
+  void move(Map<DataLayout.Link, Path> targets) throws IOException {
+    for (Map.Entry<DataLayout.Link, Path> each : targets.entrySet()) {
+      DataLayout.Link link = each.getKey();
       Path location = each.getValue();
       if (!location.equals(link.target())) {
         Disk.createPrivate(location);

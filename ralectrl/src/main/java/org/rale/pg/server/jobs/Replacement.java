@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.OperationException;
 import org.rale.postgres.Text;
 
@@ -21,8 +21,8 @@ import org.rale.postgres.Text;
  *
  * <p>The new database is built in DATA.new. The file DATA.making shows that rale-pg created it, and
  * lists the directories outside it that were claimed for pg_wal and tablespaces. The old directory
- * becomes DATA.replaced, which is removed once the new data have proved good, or DATA.kept-TIME,
- * which rale-pg never removes.
+ * becomes DATA.replaced, which is removed once the new directory is known to work, or
+ * DATA.kept-TIME, which rale-pg never removes.
  */
 public final class Replacement {
   /** Marks a kept directory until the new one has taken its name. */
@@ -75,7 +75,7 @@ public final class Replacement {
     if (!isRemovable()) {
       return;
     }
-    if (!data.layout().linksInto(new Layout(replaced)).isEmpty()) {
+    if (!data.layout().linksInto(new DataLayout(replaced)).isEmpty()) {
       throw new IOException("the database still links to a directory in " + replaced);
     }
     Path mark = replaced.resolve(DataDirectory.REPLACED_MARK);
@@ -84,7 +84,7 @@ public final class Replacement {
     // Without this file, recover() does not take the remainder for a database.
     Disk.unmark(replaced.resolve("PG_VERSION"));
     Set<Path> inUse = targetsInUse();
-    for (Layout.Link link : new Layout(replaced).links()) {
+    for (DataLayout.Link link : new DataLayout(replaced).links()) {
       // A link to a place inside the old directory now leads into the new one.
       if (!isAmong(link.target(), inUse) && !data.layout().contains(link.target())) {
         clear(link.target(), entry -> link.owns(entry, version));
@@ -109,7 +109,9 @@ public final class Replacement {
     Set<Path> inUse = targetsInUse();
     for (String claimed : Disk.read(making).lines().filter(l -> l.startsWith("/")).toList()) {
       if (!isAmong(Path.of(claimed), inUse)) {
-        clear(Path.of(claimed), entry -> Layout.isWalEntry(entry) || Layout.isTablespace(entry));
+        clear(
+            Path.of(claimed),
+            entry -> DataLayout.isWalEntry(entry) || DataLayout.isTablespace(entry));
       }
     }
     Disk.replace(making, "");
@@ -127,7 +129,7 @@ public final class Replacement {
     requireSwappable(keep);
     Path kept = keep && data.hasDatabase() ? data.beside(".kept-" + Divergence.timestamp()) : null;
     data.leaveStandbySignal();
-    List<Layout.Link> inner = data.layout().linksInto(data.layout());
+    List<DataLayout.Link> inner = data.layout().linksInto(data.layout());
     Path real = Disk.real(data.path());
     if (kept != null) {
       Disk.mark(data.file(SWAPPING_MARK));
@@ -148,13 +150,13 @@ public final class Replacement {
       recover();
     }
     if (kept != null) {
-      for (Layout.Link link : inner) {
+      for (DataLayout.Link link : inner) {
         Path target = link.target();
         Disk.relink(
             kept.resolve(data.path().relativize(link.path())),
             target.startsWith(real) ? kept.resolve(real.relativize(target)) : target);
       }
-      host.log("the previous data are kept in " + kept);
+      host.log("the previous data directory was kept in " + kept);
     }
   }
 
@@ -169,7 +171,7 @@ public final class Replacement {
     }
     if (Locations.isMountPoint(host, path)) {
       throw new OperationException(
-          "%s is a mount point, which can't be renamed: set data_directory to %s/data in %s"
+          "%s is a mount point, which cannot be renamed: set data_directory to %s/data in %s"
               .formatted(path, path, file));
     }
     List<Path> mounts = host.data().layout().mounts();
@@ -187,7 +189,7 @@ public final class Replacement {
     }
     if (!Files.isWritable(Disk.parent(path))) {
       throw new OperationException(
-          "nothing can be renamed in %s: let %s write there"
+          "could not rename files in %s: give %s write permission"
               .formatted(Disk.parent(path), Host.user()));
     }
   }
@@ -210,7 +212,7 @@ public final class Replacement {
     directories.addAll(List.of(data.path(), fresh));
     Set<Path> targets = new HashSet<>();
     for (Path directory : directories) {
-      new Layout(directory).links().forEach(link -> targets.add(link.target()));
+      new DataLayout(directory).links().forEach(link -> targets.add(link.target()));
     }
     return targets;
   }

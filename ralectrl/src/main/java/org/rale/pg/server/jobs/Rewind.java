@@ -12,9 +12,9 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
@@ -42,7 +42,8 @@ final class Rewind {
   Job.Result run(Divergence divergence) throws IOException, OperationException {
     DataDirectory data = host.data();
     if (Files.exists(data.beside(".rewinding"))) {
-      return new Job.Result.Failed("an earlier pg_rewind was interrupted: the data need a clone");
+      return new Job.Result.Failed(
+          "an earlier pg_rewind was interrupted: this server must be cloned");
     }
     source.inspectForCopy();
     UserFiles userFiles = new UserFiles(data.path());
@@ -69,7 +70,7 @@ final class Rewind {
 
     if (!output.succeeded()) {
       if (!changing) {
-        // If the primary has gone away, the data are not to blame.
+        // If the primary has gone away, the data directory is not at fault.
         source.inspect();
       }
       return new Job.Result.Failed("pg_rewind failed: " + output.error());
@@ -77,7 +78,7 @@ final class Rewind {
     String missing = data.layout().missingPart();
     if (!missing.isEmpty()) {
       return new Job.Result.Failed(
-          "after pg_rewind, " + missing + " is missing: the data need a clone");
+          "after pg_rewind, " + missing + " is missing: this server must be cloned");
     }
     own.restore(data.path());
     data.markCopied();
@@ -90,7 +91,7 @@ final class Rewind {
   private void moveInnerTablespaces() throws IOException, OperationException {
     DataDirectory data = host.data();
     Locations locations = new Locations(host);
-    Map<Layout.Link, Path> outside = locations.outsideOf(data.layout());
+    Map<DataLayout.Link, Path> outside = locations.outsideOf(data.layout());
     if (!outside.isEmpty()) {
       Replacement.requireRenamable(host);
       data.markIncomplete();

@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Wal;
 import org.rale.pg.server.host.Disk;
-import org.rale.pg.server.host.History;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.host.TimelineHistory;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
@@ -78,7 +78,9 @@ public final class Source {
     long timeline = Long.parseLong(identity.group(2));
     List<Position> forks = List.of();
     if (timeline > 1) {
-      forks = History.parse(replicationCommand("TIMELINE_HISTORY " + timeline).replace('|', '\n'));
+      forks =
+          TimelineHistory.parse(
+              replicationCommand("TIMELINE_HISTORY " + timeline).replace('|', '\n'));
     }
     String oldest = "";
     if (server[3].equals("1")) {
@@ -90,7 +92,7 @@ public final class Source {
     return new Facts(
         identity.group(1),
         Text.number(server[1]),
-        new Wal(new Position(timeline, History.parseLsn(identity.group(3))), forks),
+        new Wal(new Position(timeline, TimelineHistory.parseLsn(identity.group(3))), forks),
         oldest.matches("\\p{XDigit}{16}")
             ? WalDirectory.startOf("00000000" + oldest, Text.number(server[2]))
             : 0);
@@ -183,7 +185,7 @@ public final class Source {
       advice = "check that server and the network";
     }
     throw new OperationException(
-        "%s can't connect to %s: %s (%s)".formatted(user, address, advice, error));
+        "%s could not connect to %s: %s (%s)".formatted(user, address, advice, error));
   }
 
   OperationException unexpected() {

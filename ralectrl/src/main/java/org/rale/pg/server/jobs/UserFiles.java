@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Layout;
 import org.rale.pg.server.host.OperationException;
 
 /**
@@ -31,7 +31,7 @@ public final class UserFiles {
   private static final Pattern DISPOSABLE = Pattern.compile("lost\\+found|\\.wal-g|walg_data");
 
   private final Path data;
-  private final Layout layout;
+  private final DataLayout layout;
   private final Path aside;
   private final Path saved;
 
@@ -40,7 +40,7 @@ public final class UserFiles {
 
   public UserFiles(Path dataDirectory) {
     this.data = Disk.real(dataDirectory);
-    this.layout = new Layout(data);
+    this.layout = new DataLayout(data);
     this.aside = Disk.withSuffix(data, ".aside");
     this.saved = aside.resolve("saved");
     this.partial = aside.resolve("partial");
@@ -57,7 +57,7 @@ public final class UserFiles {
       }
       if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) && !Files.isWritable(entry)) {
         throw new OperationException(
-            "%s can't be preserved through a rewind or clone: move it away, or let %s write there"
+            "could not preserve %s during a rewind or clone: move it away, or give %s write permission"
                 .formatted(entry, Host.user()));
       }
     }
@@ -67,7 +67,7 @@ public final class UserFiles {
   List<Path> besideLinkedFiles() throws IOException {
     String version = Disk.read(data.resolve("PG_VERSION")).strip();
     List<Path> found = new ArrayList<>();
-    for (Layout.Link link : layout.links()) {
+    for (DataLayout.Link link : layout.links()) {
       for (Path entry : Disk.list(link.target())) {
         if (!entry.startsWith(data)
             && !link.owns(entry, version)
@@ -91,7 +91,7 @@ public final class UserFiles {
       create(aside);
       create(saved);
       create(partial);
-      List<Layout.Link> links = layout.links();
+      List<DataLayout.Link> links = layout.links();
       for (Path entry : entries) {
         save(entry, saved, links, maxCopiedBytes);
       }
@@ -105,7 +105,7 @@ public final class UserFiles {
         .toList();
   }
 
-  private void save(Path entry, Path into, List<Layout.Link> links, long maxCopiedBytes)
+  private void save(Path entry, Path into, List<DataLayout.Link> links, long maxCopiedBytes)
       throws IOException {
     if (links.stream().anyMatch(link -> link.owns(entry))) {
       return;
@@ -176,7 +176,7 @@ public final class UserFiles {
     }
   }
 
-  private void restore(Path from, Path into, List<Layout.Link> links) throws IOException {
+  private void restore(Path from, Path into, List<DataLayout.Link> links) throws IOException {
     for (Path entry : Disk.list(from)) {
       Path place = into.resolve(entry.getFileName());
       if (links.stream().anyMatch(link -> link.owns(place))) {
@@ -199,7 +199,7 @@ public final class UserFiles {
     }
   }
 
-  private static boolean holdsDatabase(Path path, List<Layout.Link> links) {
+  private static boolean holdsDatabase(Path path, List<DataLayout.Link> links) {
     return links.stream().anyMatch(link -> link.target().startsWith(path));
   }
 }

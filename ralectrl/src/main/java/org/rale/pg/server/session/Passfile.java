@@ -28,7 +28,7 @@ public final class Passfile {
         List.of(
             List.of("localhost", settings.socketDirectory().toString()),
             List.of(Integer.toString(settings.address().port())),
-            List.of(Session.DATABASE),
+            List.of(SqlSession.DATABASE),
             List.of(settings.superuser())));
   }
 

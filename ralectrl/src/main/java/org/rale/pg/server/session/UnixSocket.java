@@ -23,7 +23,7 @@ final class UnixSocket extends Socket {
 
   private final SocketChannel channel;
   private final Selector selector;
-  private int timeoutMs = Session.TIMEOUT_MS;
+  private int timeoutMs = SqlSession.TIMEOUT_MS;
 
   private UnixSocket(SocketChannel channel, Selector selector) throws IOException {
     super((SocketImpl) null);

@@ -50,9 +50,9 @@ class WalDirectoryTest {
   @Test
   void theTimelineNeedsBothASegmentAndARealHistory() throws IOException {
     history(2, SECOND);
-    history(3, History.KEPT_FREE);
+    history(3, TimelineHistory.KEPT_FREE);
     history(4, FOURTH);
-    history(5, History.KEPT_FREE);
+    history(5, TimelineHistory.KEPT_FREE);
     assertThat(wal.timeline(CONTROL)).isEqualTo(1);
 
     for (long timeline : List.of(2, 3, 6)) {
@@ -68,13 +68,13 @@ class WalDirectoryTest {
   @Test
   void aReservationFillsTheGapsAndFreesItsOwnNumber() throws IOException {
     history(2, SECOND);
-    history(4, History.KEPT_FREE);
+    history(4, TimelineHistory.KEPT_FREE);
     Files.createFile(wal.status("00000004.history.ready"));
 
     wal.reserve(1, 4);
 
     assertThat(wal.file("00000002.history")).hasContent(SECOND);
-    assertThat(wal.file("00000003.history")).hasContent(History.KEPT_FREE);
+    assertThat(wal.file("00000003.history")).hasContent(TimelineHistory.KEPT_FREE);
     assertThat(wal.file("00000004.history")).doesNotExist();
     assertThat(wal.status("00000004.history.ready")).doesNotExist();
   }
@@ -92,12 +92,12 @@ class WalDirectoryTest {
 
   @Test
   void earlierHistoriesAreDerivedFromALaterOne() {
-    assertThat(History.derive(FOURTH, 2).strip()).isEqualTo(SECOND.strip());
-    assertThat(History.derive(FOURTH, 3)).isEqualTo(History.KEPT_FREE);
+    assertThat(TimelineHistory.derive(FOURTH, 2).strip()).isEqualTo(SECOND.strip());
+    assertThat(TimelineHistory.derive(FOURTH, 3)).isEqualTo(TimelineHistory.KEPT_FREE);
   }
 
   private void history(long timeline, String text) throws IOException {
-    Files.writeString(wal.file(History.fileName(timeline)), text);
+    Files.writeString(wal.file(TimelineHistory.fileName(timeline)), text);
   }
 
   /** Writes the segment for one LSN, with these pages addressed as in the segment for another. */

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rale.pg.config.Settings;
+import org.rale.pg.server.host.DataLayout;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
-import org.rale.pg.server.host.Layout;
 
 /** What a clone and a rewind may delete, tried on directories that only look like databases. */
 class DataFilesTest {
@@ -66,7 +66,7 @@ class DataFilesTest {
     Path link = tablespace(data, data.resolve("space"));
 
     Locations locations = new Locations(host);
-    locations.move(locations.outsideOf(new Layout(data)));
+    locations.move(locations.outsideOf(new DataLayout(data)));
     Disk.delete(data.resolve("space"));
 
     assertThat(link.resolve(TABLE)).hasContent("rows");
@@ -75,12 +75,12 @@ class DataFilesTest {
   @Test
   void aCopyWithAnEmptyOrDanglingLinkIsIncomplete() throws Exception {
     tablespace(data, home.resolve("space"));
-    assertThat(new Layout(data).missingPart()).isEmpty();
+    assertThat(new DataLayout(data).missingPart()).isEmpty();
 
     Disk.delete(home.resolve("space/PG_15_202209061"));
-    assertThat(new Layout(data).missingPart()).startsWith("tablespace 16384");
+    assertThat(new DataLayout(data).missingPart()).startsWith("tablespace 16384");
     Disk.delete(home.resolve("space"));
-    assertThat(new Layout(data).missingPart()).startsWith("tablespace 16384");
+    assertThat(new DataLayout(data).missingPart()).startsWith("tablespace 16384");
   }
 
   @Test

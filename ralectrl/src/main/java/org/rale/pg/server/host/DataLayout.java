@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param directory the data directory, or a copy of it; it need not exist
  */
-public record Layout(Path directory) {
+public record DataLayout(Path directory) {
   private static final Pattern TABLESPACE = Pattern.compile("PG_\\d+_\\d+");
   private static final Pattern WAL =
       Pattern.compile(
@@ -77,7 +77,7 @@ public record Layout(Path directory) {
   }
 
   /** Returns the links that lead into or through a directory, and so break when it is renamed. */
-  public List<Link> linksInto(Layout other) throws IOException {
+  public List<Link> linksInto(DataLayout other) throws IOException {
     List<Link> found = new ArrayList<>();
     for (Link link : links()) {
       Path written = link.path().resolveSibling(Files.readSymbolicLink(link.path())).normalize();

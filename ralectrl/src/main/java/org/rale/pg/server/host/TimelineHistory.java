@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import org.rale.postgres.Position;
 
 /** The history files of timelines. */
-public final class History {
+public final class TimelineHistory {
   /**
    * The contents of a file that only keeps a number from being used. A promotion takes the first
    * number without a file, and recovery stops looking at the first gap.
@@ -17,7 +17,7 @@ public final class History {
   private static final Pattern ENTRY =
       Pattern.compile("(?m)^[ \\t]*(\\d{1,10})[ \\t]+(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})");
 
-  private History() {}
+  private TimelineHistory() {}
 
   public static String fileName(long timeline) {
     return "%08X.history".formatted(timeline);

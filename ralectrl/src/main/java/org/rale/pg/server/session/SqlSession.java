@@ -22,7 +22,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.postgres.Text;
 
 /** A superuser's session with the local server. Only {@link #abort} is thread-safe. */
-public final class Session implements AutoCloseable {
+public final class SqlSession implements AutoCloseable {
   /** How long to wait for each answer, unless another limit is set. */
   public static final int TIMEOUT_MS = 2000;
 
@@ -59,7 +59,7 @@ public final class Session implements AutoCloseable {
     }
   }
 
-  private Session(Host host, boolean walSender) throws SQLException {
+  private SqlSession(Host host, boolean walSender) throws SQLException {
     this.walSender = walSender;
     Settings settings = host.settings();
     Properties properties = new Properties();
@@ -107,20 +107,20 @@ public final class Session implements AutoCloseable {
    * Opens a session. If all connection slots are taken, it connects as a WAL sender, which can run
    * SQL and does not count against max_connections.
    */
-  public static Session open(Host host) throws SQLException {
+  public static SqlSession open(Host host) throws SQLException {
     try {
       return openRegular(host);
     } catch (SQLException e) {
       if (!TOO_MANY_CONNECTIONS.equals(e.getSQLState())) {
         throw e;
       }
-      return new Session(host, true);
+      return new SqlSession(host, true);
     }
   }
 
   /** Opens a session that takes a regular connection slot. */
-  public static Session openRegular(Host host) throws SQLException {
-    return new Session(host, false);
+  public static SqlSession openRegular(Host host) throws SQLException {
+    return new SqlSession(host, false);
   }
 
   /** Returns whether the postmaster still answers new connections. It takes no slot. */

@@ -8,14 +8,14 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Processes;
 
 /** Runs on_promote and on_demote in the background, for at most ten seconds. It is thread-safe. */
-final class Hooks {
+final class RoleHooks {
   private static final long WAIT_MS = 11_500;
 
   private final Host host;
   private final List<Process> running = new ArrayList<>();
   private long token;
 
-  Hooks(Host host) {
+  RoleHooks(Host host) {
     this.host = host;
   }
 
@@ -59,7 +59,7 @@ final class Hooks {
               .thenRun(
                   () -> {
                     if (process.exitValue() != 0) {
-                      host.log(name + " ended with " + process.exitValue());
+                      host.log(name + " exited with status " + process.exitValue());
                     }
                   });
     } catch (IOException e) {

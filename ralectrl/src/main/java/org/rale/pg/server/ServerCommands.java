@@ -8,10 +8,10 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
-import org.rale.pg.server.session.Session;
+import org.rale.pg.server.session.SqlSession;
 
 /** Carries out the commands that act on a running server. Only the visit thread uses it. */
-final class Commands {
+final class ServerCommands {
   /** The setting that a primary's guard asks a standby for. */
   static final String GRANT = "rale.term";
 
@@ -20,7 +20,7 @@ final class Commands {
   private final Host host;
   private final Monitor monitor;
 
-  Commands(Host host, Monitor monitor) {
+  ServerCommands(Host host, Monitor monitor) {
     this.host = host;
     this.monitor = monitor;
   }
@@ -65,20 +65,20 @@ final class Commands {
   private void setFirstIn(List<Long> pids, String name, String value) throws IOException {
     host.data().autoConf().set(name, value);
     if (!Processes.signal("HUP", pids)) {
-      throw new IOException("no process can be started to signal PostgreSQL");
+      throw new IOException("could not start a process to signal PostgreSQL");
     }
     set(name, value);
   }
 
   /** Reloads PostgreSQL's configuration. */
   ReloadOutcome reload() {
-    monitor.setHurried(false);
+    monitor.setMaintenanceDeferred(false);
     Configuration before = monitor.configuration();
     monitor.postmaster().reload();
     if (before == null || !monitor.hasSession()) {
       return ReloadOutcome.UNKNOWN;
     }
-    await(Configuration.LOADED_AT + "::text <> " + Session.literal(before.loadedAt()));
+    await(Configuration.LOADED_AT + "::text <> " + SqlSession.literal(before.loadedAt()));
     try {
       return ReloadOutcome.read(host, monitor.session());
     } catch (SQLException e) {
@@ -114,7 +114,7 @@ final class Commands {
     }
   }
 
-  /** Waits briefly until the session sees a condition, so that the next look does too. */
+  /** Waits briefly until the session sees a condition, so that the next poll does too. */
   private void await(String condition) {
     Processes.await(RELOAD_MS, 2, () -> holds(condition) || !monitor.hasSession());
   }
@@ -128,6 +128,6 @@ final class Commands {
   }
 
   private static String isSet(String name, String value) {
-    return "current_setting('" + name + "', true) = " + Session.literal(value);
+    return "current_setting('" + name + "', true) = " + SqlSession.literal(value);
   }
 }

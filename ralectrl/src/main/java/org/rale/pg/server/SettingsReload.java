@@ -10,7 +10,7 @@ import org.rale.postgres.Answer;
  * @param outcome {@code DONE} if they are those of the file
  * @param message what was done, or what is wrong with the file
  */
-public record Reloading(Settings settings, Answer.Outcome outcome, String message) {
+public record SettingsReload(Settings settings, Answer.Outcome outcome, String message) {
   public boolean accepted() {
     return outcome == Answer.Outcome.DONE;
   }
