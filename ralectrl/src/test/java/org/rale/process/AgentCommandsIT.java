@@ -18,6 +18,13 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.config.ClientSettings;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.Answer;
+import org.rale.postgres.ClusterState;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -66,6 +73,7 @@ class AgentCommandsIT {
     assertThat(run("check").exitCode()).isZero();
     assertThat(run("pause")).isEqualTo(new Cli.Ended(0, "", ""));
     assertThat(run("check").exitCode()).isEqualTo(1);
+    assertThat(run("check", "--output", "json").out()).contains("\"code\":\"maintenance\"");
     assertThat(run("resume")).isEqualTo(new Cli.Ended(0, "", ""));
     assertThat(run("restart").err()).contains("names no node");
     assertThat(run("reinit").exitCode()).isEqualTo(2);
@@ -151,6 +159,30 @@ class AgentCommandsIT {
     assertThat(run("forget", "--node", "pg2").exitCode()).isEqualTo(1);
     assertThat(run("forget", "--node", "pg3").exitCode()).isZero();
     assertThat(get("server/pg3")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DONE, nothing was done, 0",
+    "INVALID_CONFIGURATION, cp \"%p\" *, 1",
+    "REFUSED, all fine, 1",
+    "FAILED, all fine, 1"
+  })
+  void exitCodeFollowsTheOutcomeAndNotTheMessage(
+      Answer.Outcome outcome, String message, int exitCode) throws Exception {
+    RalePg command = start("", "reload", "--node", "pg2");
+    await("request", "reload pg2");
+    Path file = Files.writeString(home.resolve(cluster + "-agent.conf"), settings);
+    try (StoreChannel channel =
+        new StoreChannel(ClientSettings.read(file).store(), warning -> {})) {
+      ClusterStore store = new ClusterStore(channel, cluster);
+      ClusterState state = store.read();
+      assertThat(store.write(state.request().answer(state, new Answer(outcome, message)))).isTrue();
+    }
+
+    assertThat(command.end())
+        .extracting("exitCode", "out")
+        .containsExactly(exitCode, "pg2: " + message + "\n");
   }
 
   @Test

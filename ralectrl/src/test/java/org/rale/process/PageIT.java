@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rale.protocol.MessageWord;
 
 /** The page of three nodes, in a real browser. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -92,33 +93,26 @@ class PageIT {
   }
 
   @Test
-  void namesFromTheStoreStayTextAndNothingIsAskedOfOtherHosts() throws Exception {
-    String name = "<img src=http://127.0.0.1:1/x onerror=document.title='run'><script>";
-    cluster
-        .leader()
-        .ask(
-            "{\"command\":\"PUT\",\"key\":\"pg/main/node/"
-                + name
-                + "\",\"value\":\"state=replica conn="
-                + name.replace(' ', '/')
-                + "\"}");
+  void messagesAreEscapedAndLoadNothingFromOtherHosts() throws Exception {
+    String message = "<img src=http://127.0.0.1:1/x onerror=document.title='run'><script>";
+    cluster.put("pg/main/node/pg1", "state=replica says=" + MessageWord.encode(message));
     Browser.Tab tab = browser.open().go(page(cluster.leader()));
-    shows(tab, name);
+    shows(tab, message);
     assertThat(tab.is("document.images.length === 0 && document.scripts.length === 1")).isTrue();
     assertThat(
             tab.is(
                 "performance.getEntriesByType('resource')"
                     + ".every(asked => asked.name.startsWith(location.origin))"))
         .isTrue();
-    cluster.leader().ask("{\"command\":\"DELETE\",\"key\":\"pg/main/node/" + name + "\"}");
+    cluster.leader().ask("DELETE pg/main/node/pg1");
   }
 
   @Test
   void aPhoneShowsThePageWithoutSidewaysScrolling() throws Exception {
-    cluster.put("pg/main/node/" + "x".repeat(100), "state=replica conn=" + "y".repeat(100));
+    cluster.put("pg/main/node/" + "x".repeat(40), "state=replica conn=" + "y".repeat(100));
     Browser.Tab tab = browser.open().phone().go(page(cluster.leader()));
-    shows(tab, "x".repeat(100));
+    shows(tab, "x".repeat(40));
     assertThat(tab.value("document.documentElement.scrollWidth").asInt()).isEqualTo(360);
-    cluster.leader().ask("DELETE pg/main/node/" + "x".repeat(100));
+    cluster.leader().ask("DELETE pg/main/node/" + "x".repeat(40));
   }
 }

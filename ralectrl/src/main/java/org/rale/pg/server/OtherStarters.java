@@ -57,7 +57,7 @@ final class OtherStarters {
               : host.program("pg_ctl") + " -D " + data + " -m fast stop";
       throw new OperationException(
           ("PostgreSQL is already running in %s, process %s, and rale-pg did not start it."
-                  + " End it, and rale-pg starts it: %s")
+                  + " Stop it, so that rale-pg can start it: %s")
               .formatted(data, pid, stop));
     }
   }
