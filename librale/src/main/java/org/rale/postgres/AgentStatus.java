@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What an agent reports about itself.
  *
- * @param state the name of its state, such as "standby"; empty before release 0.4
+ * @param state the name of its state, such as "follower/streaming"; empty before release 0.4
  * @param problem what the agent is waiting for, if anything
  * @param warnings conditions that need attention but do not block the agent. Only the first nine
  *     are kept

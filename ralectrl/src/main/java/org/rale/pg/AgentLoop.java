@@ -189,8 +189,8 @@ final class AgentLoop {
     while (true) {
       long waitMs = wakeAt - Uptime.now();
       Input input = inbox.queue.poll(Math.min(waitMs, MAX_WAIT_MS), TimeUnit.MILLISECONDS);
-      if (input instanceof Input.Visited visited) {
-        return new Input.Visited(withStoreWarnings(visited.report()));
+      if (input instanceof Input.Polled polled) {
+        return new Input.Polled(withStoreWarnings(polled.report()));
       } else if (input != null) {
         return input;
       } else if (waitMs <= 0) {
@@ -221,8 +221,8 @@ final class AgentLoop {
   private void perform(Action action) {
     if (action instanceof Action.Exchange exchange) {
       store.exchange(exchange, settings.policy().ttlMs(), inbox.queue::add);
-    } else if (action instanceof Action.Visit visit) {
-      server.visit(visit.commands(), this::reload);
+    } else if (action instanceof Action.Poll poll) {
+      server.poll(poll.commands(), this::reload);
     } else if (action instanceof Action.Deadline deadline) {
       server.deadline(deadline.at());
     } else if (action instanceof Action.ShortLease lease) {
@@ -237,6 +237,8 @@ final class AgentLoop {
       server.promoted(promoted.token());
     } else if (action instanceof Action.Remember remember) {
       roster.write(remember.roster());
+    } else if (action instanceof Action.Transition transition) {
+      log.accept(transition.message());
     } else {
       log.accept(((Action.Log) action).message());
     }

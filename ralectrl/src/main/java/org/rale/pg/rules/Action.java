@@ -18,10 +18,10 @@ public sealed interface Action {
   record Exchange(long lease, @Nullable Update update) implements Action {}
 
   /**
-   * Carries out the commands, then looks at the server; yields {@link Input.Visited}. At most one
-   * is under way.
+   * Carries out the commands, then looks at the server; yields {@link Input.Polled}. At most one is
+   * under way.
    */
-  record Visit(List<Command> commands) implements Action {}
+  record Poll(List<Command> commands) implements Action {}
 
   /**
    * Tells the present or next guard when to kill PostgreSQL. It takes effect before later actions.
@@ -54,7 +54,7 @@ public sealed interface Action {
   }
 
   /**
-   * Kills all processes of PostgreSQL and ends the guard, even while a visit hangs; yields {@link
+   * Kills all processes of PostgreSQL and ends the guard, even while a poll hangs; yields {@link
    * Input.ServerChanged}.
    */
   record Fence() implements Action {}
@@ -72,6 +72,17 @@ public sealed interface Action {
   record Remember(Roster roster) implements Action {}
 
   record Log(String message) implements Action {}
+
+  /**
+   * Logs a change of state; docs/STATES.md lists them all.
+   *
+   * @param subject "role", or the name of a procedure
+   */
+  record Transition(String subject, String from, String to, String reason) implements Action {
+    public String message() {
+      return subject + ": " + from + " -> " + to + ": " + reason;
+    }
+  }
 
   /**
    * Ends the agent. No other action follows.

@@ -2,7 +2,6 @@ package org.rale.pg.rules;
 
 import java.util.Optional;
 import org.rale.postgres.ClusterState;
-import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Position;
@@ -10,25 +9,52 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
-/** Decides whether the local data may become the primary's, and in which way. */
+/** Decides whether the local data may become the primary's, and in which way (P-04, P-06). */
 final class Eligibility {
   private static final long WAL_PAGE = 8192;
 
-  private Eligibility() {}
+  /** Where pg_wal ended when the server was last found crashed, to within a page. */
+  private Position crashedAt = Position.ZERO;
 
-  static boolean isOtherSystem(Context c) {
-    Entry system = c.cluster.get(Key.SYSTEM);
-    return system.exists()
-        && !c.data().system().isEmpty()
-        && !system.value().equals(c.data().system());
+  /** A shutdown that this agent has recorded in {@link Key#RESUMED}, without writing after it. */
+  private Position unusedShutdown = Position.ZERO;
+
+  /** The last timeline that these data took without a reservation while it was still free. */
+  private long registeredTimeline;
+
+  void observe(Observation seen) {
+    if (seen.server() instanceof Server.Stopped stopped
+        && stopped.ending() == Server.Ending.CRASHED) {
+      crashedAt = seen.position();
+    }
   }
 
-  /** Describes {@link #isOtherSystem}. */
-  static String otherSystem(Context c) {
+  void timelineRegistered(long timeline) {
+    registeredTimeline = timeline;
+  }
+
+  /** Notes that the agent is about to record the present shutdown in {@link Key#RESUMED}. */
+  void claimShutdown(Observation seen) {
+    unusedShutdown = seen.position();
+  }
+
+  /** Returns whether the store has this agent's claim to continue from the present shutdown. */
+  boolean hasClaimedShutdown(Observation seen) {
+    return seen.position().equals(unusedShutdown)
+        && unusedShutdown.equals(seen.cluster().position(Key.RESUMED));
+  }
+
+  /** Notes that the server accepts writes, which uses up the claim. */
+  void dropClaim() {
+    unusedShutdown = Position.ZERO;
+  }
+
+  /** Describes {@link Observation#isOtherSystem}. */
+  static String otherSystem(Observation seen) {
     return "the data directory is that of another database system ("
-        + c.data().system()
+        + seen.data().system()
         + ", not "
-        + c.cluster.system()
+        + seen.cluster().system()
         + ")";
   }
 
@@ -41,12 +67,12 @@ final class Eligibility {
   }
 
   /** Returns why the server may not be promoted with the WAL that it has; empty if it may. */
-  static Optional<Problem> obstacle(Context c) {
-    ClusterState cluster = c.cluster;
-    if (!cluster.syncAllows(c.node())) {
+  Optional<Problem> obstacle(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    if (!cluster.syncAllows(seen.node())) {
       String standby = String.join(", ", cluster.quorum().standbys());
       return ineligible(
-          c,
+          seen,
           ProblemCode.NOT_SYNCHRONOUS,
           "this server may not be promoted: all acknowledged WAL is known to be only on "
               + cluster.syncPrimary()
@@ -56,10 +82,10 @@ final class Eligibility {
     if (last.timeline() == 0) {
       return Optional.empty();
     }
-    Wal wal = c.data().wal();
-    if (wal.endOn(last.timeline()) == 0 || isLookalike(c, last.timeline())) {
+    Wal wal = seen.data().wal();
+    if (wal.endOn(last.timeline()) == 0 || isLookalike(seen, last.timeline())) {
       return ineligible(
-          c,
+          seen,
           ProblemCode.MISSING_WAL,
           "this server is too far behind to be promoted: it is on timeline "
               + wal.end().timeline()
@@ -67,9 +93,9 @@ final class Eligibility {
               + last.timeline());
     }
     long timeline = wal.end().timeline();
-    if (timeline != c.registeredTimeline && isLookalike(c, timeline)) {
+    if (timeline != registeredTimeline && isLookalike(seen, timeline)) {
       return ineligible(
-          c,
+          seen,
           ProblemCode.PROMOTED_MANUALLY,
           "this server may not be promoted: it was promoted by hand to timeline "
               + timeline
@@ -82,38 +108,32 @@ final class Eligibility {
       return missing <= 0
           ? Optional.empty()
           : ineligible(
-              c,
+              seen,
               ProblemCode.MISSING_WAL,
               "this server may not be promoted: it lacks "
                   + Text.size(missing)
                   + " of acknowledged WAL");
     }
     // The reported position may lie in a record that the primary never completed.
-    boolean own = reporter != null && reporter.name().equals(c.node()) && !wasRestored(c, last);
+    boolean own = reporter != null && reporter.name().equals(seen.node()) && !wasRestored(last);
     long missing = missing(wal, reporter != null && own ? reporter.acknowledged() : last);
-    return missing <= c.policy.maximumLag()
+    return missing <= seen.policy().maximumLag()
         ? Optional.empty()
         : ineligible(
-            c,
+            seen,
             ProblemCode.MISSING_WAL,
             "this server is too far behind to be promoted: it lacks "
                 + Text.size(missing)
                 + " of the last primary's WAL, more than maximum_lag");
   }
 
-  private static Optional<Problem> ineligible(Context c, ProblemCode code, String message) {
+  private static Optional<Problem> ineligible(Observation seen, ProblemCode code, String message) {
     return Optional.of(
         Problem.of(
             code,
             message,
             "start a server that has this WAL, or accept the loss with rale-pg failover --to "
-                + c.node()));
-  }
-
-  /** Returns whether pg_wal lacked what this server had written, before recovery dropped any. */
-  private static boolean wasRestored(Context c, Position written) {
-    Position found = c.health.crashedAt();
-    return found.timeline() == written.timeline() && written.lsn() - found.lsn() > WAL_PAGE;
+                + seen.node()));
   }
 
   private static long missing(Wal wal, Position wanted) {
@@ -121,11 +141,28 @@ final class Eligibility {
   }
 
   /** Returns whether the data may have given this number to a timeline of their own. */
-  private static boolean isLookalike(Context c, long timeline) {
-    return c.data().role() == Data.Role.UNMANAGED
-        && c.position().timeline() == timeline
-        && !c.cluster.lastHolder().equals(c.node())
-        && !c.cluster.handoverTarget().equals(c.node());
+  private static boolean isLookalike(Observation seen, long timeline) {
+    return seen.data().role() == Data.Role.UNMANAGED
+        && seen.position().timeline() == timeline
+        && !seen.cluster().lastHolder().equals(seen.node())
+        && !seen.cluster().handoverTarget().equals(seen.node());
+  }
+
+  /** Returns whether pg_wal lacked what this server had written, before recovery dropped any. */
+  private boolean wasRestored(Position written) {
+    return crashedAt.timeline() == written.timeline() && written.lsn() - crashedAt.lsn() > WAL_PAGE;
+  }
+
+  /** Returns the position by which candidates are ranked. A promotion by hand gains nothing. */
+  static Position comparablePosition(Observation seen) {
+    long timeline = seen.cluster().position().timeline();
+    boolean stray =
+        seen.data().role() == Data.Role.UNMANAGED
+            && timeline != 0
+            && seen.position().timeline() > timeline;
+    return stray && !seen.isOtherSystem()
+        ? new Position(timeline, seen.data().wal().endOn(timeline))
+        : seen.position();
   }
 
   /**
@@ -133,26 +170,24 @@ final class Eligibility {
    * empty its unlogged tables. That is safe only if no WAL was ever written after its shutdown
    * record.
    *
-   * @param unused a shutdown that this agent has recorded in {@link Key#RESUMED}, without writing
-   *     anything after it
    * @param uninterrupted whether it has held the lock ever since it served on this timeline
    */
-  static boolean mayResume(Context c, Position unused, boolean uninterrupted) {
-    if (!(c.server() instanceof Server.Stopped stopped)
+  boolean mayResume(Observation seen, boolean uninterrupted) {
+    if (!(seen.server() instanceof Server.Stopped stopped)
         || stopped.ending() != Server.Ending.CLEAN
-        || stopped.recoveryFailed()) {
+        || stopped.recoveryFailed()
+        || obstacle(seen).isPresent()) {
       return false;
     }
-    ClusterState cluster = c.cluster;
-    Position end = c.position();
+    ClusterState cluster = seen.cluster();
+    Position end = seen.position();
     if (!cluster.has(Key.TIMELINE)) {
       // A new timeline sets the database apart from all earlier copies, so it is preferred.
       return stopped.unlogged() && !cluster.has(Key.POSITION);
     }
-    Position resumed = cluster.position(Key.RESUMED);
-    boolean again = end.equals(unused) && end.equals(resumed);
+    boolean unclaimed = end.isAfter(cluster.position(Key.RESUMED));
     return (uninterrupted || cluster.get(Key.TIMELINE).number() == end.timeline())
-        && (again || (c.data().role() == Data.Role.PRIMARY && end.isAfter(resumed)))
+        && (hasClaimedShutdown(seen) || (seen.data().role() == Data.Role.PRIMARY && unclaimed))
         && !cluster.position().isAfter(end);
   }
 }

@@ -1,214 +1,249 @@
 package org.rale.pg.rules;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
+import org.rale.postgres.Key;
 import org.rale.postgres.Member;
-import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SwitchoverRequest;
 
-/** What an agent does while another one has the lock: it makes its server stream from there. */
-final class Follower {
+/** The role of an agent while another one has the lock: it makes its server stream from there. */
+final class Follower implements Role {
   /** A server that has diverged streams for a moment, too. */
   private static final long STEADY_MS = 500;
 
   /** How long a standby may wait for WAL before the agent looks for the reason. */
   private static final long STALL_MS = 2000;
 
-  private static final long FOLLOW_AGAIN_MS = 1000;
-
   /** A server whose recovery fails this often needs other data. */
   private static final int MAX_FAILURES = 4;
 
-  private final Context c;
+  sealed interface Phase {}
+
+  record Connecting() implements Phase {}
+
+  record Confirming(long streamingSince) implements Phase {}
+
+  record Streaming() implements Phase {}
+
+  private final Outbox out;
+  private final JobSlot jobs;
+  private final ServerHealth health;
   private final Recovery recovery;
+  private final Eligibility eligibility;
+  private final Election election;
+  private final FastFailover failover;
   private final Repair repair;
-  private long followedAt = Context.LONG_AGO;
+  private final StateMachine<Phase> phase;
+
   private boolean leaderServed;
-  private long streamingSince = Context.LONG_AGO;
-  private long wellAt;
-  private int start;
-  private boolean confirmed;
 
-  Follower(Context c, Recovery recovery, Shutdown shutdown) {
-    this.c = c;
-    this.recovery = recovery;
-    this.repair = new Repair(c, shutdown);
+  /** When the standby last streamed, or had a known reason not to. */
+  private long healthyAt;
+
+  Follower(Components parts, Observation seen) {
+    out = parts.out;
+    jobs = parts.jobs;
+    health = parts.health;
+    recovery = parts.recovery;
+    eligibility = parts.eligibility;
+    election = parts.election;
+    failover = parts.failover;
+    repair = parts.repair;
+    phase = new StateMachine<>(out, new Connecting());
+    healthyAt = seen.now();
   }
 
-  /** Forgets all that concerned the last primary. */
-  void reset() {
-    leaderServed = false;
-    confirmed = false;
-    streamingSince = Context.LONG_AGO;
-    wellAt = c.now;
-    repair.forget();
+  boolean isStreaming() {
+    return phase.get() instanceof Streaming;
   }
 
-  void retryNow() {
-    repair.retryNow();
+  @Override
+  public String phase() {
+    return repair.activity().or(failover::activity).orElseGet(phase::name);
   }
 
-  /** Returns whether this start of PostgreSQL streams on the primary's timeline. */
-  boolean streams() {
-    return confirmed && start == c.health.starts() && c.running();
+  @Override
+  public void observe(Observation seen) {
+    if (!seen.running()) {
+      phase.enter(new Connecting());
+    }
   }
 
-  /**
-   * @param lastFlushed see {@link Holder#lastFlushed}
-   */
-  void step(Position lastFlushed) {
-    Member leader = c.cluster.leader();
+  @Override
+  public void step(Observation seen) {
+    if (seen.server() instanceof Server.Standby standby
+        && !jobs.isReplacingData()
+        && failover.step(seen, standby)) {
+      preempt(seen);
+    } else if (seen.cluster().has(Key.SUSPECT) && seen.token() == seen.cluster().term()) {
+      // Another standby may rely on this one's position until the challenge ends.
+      out.pollSoon();
+    } else if (!out.hasActed()) {
+      followLeader(seen);
+    }
+  }
+
+  /** Takes the lock from a primary that has not objected to a challenge. */
+  private void preempt(Observation seen) {
+    Optional<Problem> obstacle =
+        seen.isOtherSystem()
+            ? Optional.of(Problem.of(ProblemCode.SYSTEM_ID_MISMATCH, Eligibility.otherSystem(seen)))
+            : eligibility.obstacle(seen);
+    if (obstacle.isEmpty()) {
+      election.acquire(seen);
+    } else {
+      out.report(obstacle.get());
+    }
+  }
+
+  private void followLeader(Observation seen) {
+    Member leader = seen.cluster().leader();
     Address source = leader == null ? null : leader.address();
-    if (leader == null || source == null || leader.name().equals(c.node())) {
+    if (leader == null || source == null || leader.name().equals(seen.node())) {
       return;
     }
-    if (start != c.health.starts()) {
-      start = c.health.starts();
-      confirmed = false;
-      streamingSince = Context.LONG_AGO;
-    }
-    Server server = c.server();
-    if (repair.step(leader, source, lastFlushed)) {
-      wellAt = c.now;
+    Server server = seen.server();
+    if (repair.step(seen, leader, source)) {
+      healthyAt = seen.now();
     } else if (server instanceof Server.Foreign foreign) {
-      c.tell(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
+      out.report(ProblemCode.INVALID_DATA_DIRECTORY, foreign.problem());
     } else if (server instanceof Server.Empty) {
-      repair.replace(false);
-    } else if (Eligibility.isOtherSystem(c)) {
-      otherSystem();
-    } else if (c.data().role() == Data.Role.HALF_REWOUND) {
-      repair.replace(false);
+      repair.replace(seen, /* keep= */ false);
+    } else if (seen.isOtherSystem()) {
+      otherSystem(seen);
+    } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
+      repair.replace(seen, /* keep= */ false);
     } else if (server instanceof Server.Running running) {
-      follow(running, leader, source);
+      follow(seen, running, leader, source);
     } else if (server instanceof Server.Stopped stopped) {
-      start(stopped, source);
+      start(seen, stopped, source);
     }
   }
 
-  private void otherSystem() {
-    if (c.report.reinit()) {
-      repair.replace(true);
+  private void otherSystem(Observation seen) {
+    if (seen.report().reinit()) {
+      repair.replace(seen, /* keep= */ true);
     } else {
-      c.tell(
+      out.report(
           ProblemCode.SYSTEM_ID_MISMATCH,
-          Eligibility.otherSystem(c),
+          Eligibility.otherSystem(seen),
           "correct data_directory or, if the primary was upgraded, run rale-pg reinit here, which"
               + " keeps the old data");
     }
   }
 
-  private void start(Server.Stopped stopped, Address source) {
-    wellAt = c.now;
-    if (c.paused()) {
+  private void start(Observation seen, Server.Stopped stopped, Address source) {
+    healthyAt = seen.now();
+    if (seen.paused()) {
       return;
     }
-    boolean failing = c.health.failures() >= MAX_FAILURES;
-    if (c.report.reinit()) {
-      repair.inspect(Repair.Suspicion.REINIT);
+    boolean failing = health.failures() >= MAX_FAILURES;
+    if (seen.report().reinit()) {
+      repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared()) {
-      repair.inspect(Repair.Suspicion.FORMER_PRIMARY);
+      repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
     } else if (failing && stopped.recoveryFailed() && repair.mayClone()) {
-      repair.inspect(Repair.Suspicion.RECOVERY_FAILS);
+      repair.inspect(seen, Repair.Suspicion.RECOVERY_FAILS);
     } else {
       if (failing) {
-        c.tell(
+        out.report(
             ProblemCode.START_FAILED,
             "PostgreSQL keeps exiting before it starts streaming",
             "see the server log");
       }
-      recovery.start(source);
+      recovery.start(seen, source);
     }
   }
 
-  private void follow(Server.Running server, Member leader, Address source) {
+  private void follow(Observation seen, Server.Running server, Member leader, Address source) {
     Server.Standby standby = server instanceof Server.Standby each ? each : null;
     boolean streaming = standby != null && standby.streaming();
     boolean known = source.equals(server.vitals().source());
     // A WAL receiver retries only every 5 s by itself.
     boolean wake = leader.acceptsWrites() && !leaderServed && !streaming;
     leaderServed = leader.acceptsWrites();
-    if (wake || (!known && c.now - followedAt >= FOLLOW_AGAIN_MS)) {
+    if (wake || (!known && recovery.mayFollowAgain(seen))) {
       if (!known) {
-        c.log("following " + leader.name());
+        out.log("following " + leader.name());
       }
-      followedAt = c.now;
-      wellAt = c.now;
-      c.command(new Command.Follow(source));
-    } else if (!known && !c.report.failure().isEmpty()) {
-      c.tell(ProblemCode.COMMAND_FAILED, c.report.failure());
+      healthyAt = seen.now();
+      recovery.follow(seen, source);
+    } else if (!known && !seen.report().failure().isEmpty()) {
+      out.report(ProblemCode.COMMAND_FAILED, seen.report().failure());
     }
     recovery.useArchive(!repair.skipsArchive());
-    prepareForPromotion(standby);
-    if (c.policy.mode() == Policy.Mode.STRICT
+    prepareForPromotion(seen, standby);
+    if (seen.policy().mode() == Policy.Mode.STRICT
         && leader.acceptsWrites()
-        && c.cluster.synchronousStandby().isEmpty()
-        && !(streaming && c.position().timeline() == leader.timeline())) {
+        && seen.cluster().synchronousStandby().isEmpty()
+        && !(streaming && seen.position().timeline() == leader.timeline())) {
       // Commits wait for a standby, and the WAL receiver starts only when replay has caught up.
-      recovery.endReaders();
+      recovery.endReaders(seen);
     }
-    if (c.report.reinit()) {
-      repair.inspect(Repair.Suspicion.REINIT);
+    if (seen.report().reinit()) {
+      repair.inspect(seen, Repair.Suspicion.REINIT);
     } else if (streaming
         && known
         && leader.acceptsWrites()
-        && c.position().timeline() == leader.timeline()) {
-      stream();
+        && seen.position().timeline() == leader.timeline()) {
+      confirmStream(seen);
     } else {
-      confirmed = false;
-      streamingSince = Context.LONG_AGO;
-      c.hurry();
-      awaitStream(standby, known && leader.acceptsWrites());
+      phase.enter(new Connecting());
+      out.pollSoon();
+      awaitStream(seen, standby, known && leader.acceptsWrites());
     }
   }
 
-  private void prepareForPromotion(Server.@Nullable Standby standby) {
-    if (standby == null || !c.policy.mayLead()) {
+  private void prepareForPromotion(Observation seen, Server.@Nullable Standby standby) {
+    if (standby == null || !seen.policy().mayLead()) {
       return;
     }
-    recovery.prepareSyncNames();
-    String target = c.cluster.switchoverTarget();
+    recovery.prepareSyncNames(seen);
+    String target = seen.cluster().switchoverTarget();
     boolean chosen =
-        target.equals(c.node())
-            || (target.equals(SwitchoverRequest.ANY) && c.cluster.syncAllows(c.node()));
+        target.equals(seen.node())
+            || (target.equals(SwitchoverRequest.ANY) && seen.cluster().syncAllows(seen.node()));
     if (chosen) {
       // The primary waits for this server's position.
-      c.hurry();
-      recovery.endReaders();
+      out.pollSoon();
+      recovery.endReaders(seen);
     }
     if (chosen || !standby.streaming()) {
-      recovery.scanArchive();
+      recovery.scanArchive(seen);
     } else {
       recovery.forgetScan();
     }
   }
 
-  private void stream() {
-    if (streamingSince == Context.LONG_AGO) {
-      streamingSince = c.reportedAt;
+  private void confirmStream(Observation seen) {
+    if (phase.get() instanceof Connecting) {
+      phase.enter(new Confirming(seen.reportedAt()));
     }
-    if (confirmed) {
-      wellAt = c.now;
-    } else if (c.reportedAt - streamingSince < STEADY_MS) {
-      c.hurry();
+    if (!(phase.get() instanceof Confirming confirming)) {
+      healthyAt = seen.now();
+    } else if (seen.reportedAt() - confirming.streamingSince() < STEADY_MS) {
+      out.pollSoon();
     } else {
-      confirmed = true;
-      c.recovered();
-      c.health.forgive();
+      phase.enter(new Streaming());
+      out.problemResolved();
+      health.resetFailures();
       repair.succeeded();
-      c.command(new Command.Confirm(true));
+      out.command(new Command.Confirm(true));
     }
   }
 
-  private void awaitStream(Server.@Nullable Standby standby, boolean possible) {
+  private void awaitStream(Observation seen, Server.@Nullable Standby standby, boolean possible) {
     boolean waitsForWal =
         standby == null
-            ? c.isUnavailable(Server.Cause.STARTING)
+            ? seen.isUnavailable(Server.Cause.STARTING)
             : standby.replay() == Server.Replay.IDLE || standby.replay() == Server.Replay.RESTORING;
-    if (!possible || c.paused()) {
-      wellAt = c.now;
-    } else if (waitsForWal && c.health.stalledMs(wellAt) >= STALL_MS) {
-      repair.inspect(Repair.Suspicion.STALLED);
+    if (!possible || seen.paused()) {
+      healthyAt = seen.now();
+    } else if (waitsForWal && health.stalledMs(seen, healthyAt) >= STALL_MS) {
+      repair.inspect(seen, Repair.Suspicion.STALLED);
     }
   }
 }

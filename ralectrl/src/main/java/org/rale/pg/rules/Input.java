@@ -31,7 +31,7 @@ public sealed interface Input {
   /** A key of the cluster may have changed. This only saves time: each renewal reads them, too. */
   record StoreChanged() implements Input {}
 
-  record Visited(Report report) implements Input {}
+  record Polled(Report report) implements Input {}
 
   /** PostgreSQL may have ended. This only saves time, too. */
   record ServerChanged() implements Input {}
@@ -39,7 +39,7 @@ public sealed interface Input {
   record JobEnded(Job.Result result) implements Input {}
 
   /**
-   * The result of {@link Command.Reload}. It comes before the {@link Visited} of that visit.
+   * The result of {@link Command.Reload}. It comes before the {@link Polled} of that poll.
    *
    * @param policy the settings in force from now on
    * @param answer what was done, or what is wrong with the files

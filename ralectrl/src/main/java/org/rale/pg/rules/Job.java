@@ -38,6 +38,11 @@ public sealed interface Job {
 
   /** How a job ended. */
   sealed interface Result {
+    /** Returns why the job did not succeed; empty if it did. */
+    default String problem() {
+      return "";
+    }
+
     record Done() implements Result {}
 
     /**

@@ -1,23 +1,24 @@
 package org.rale.pg.rules;
 
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.Key;
 import org.rale.postgres.LockOwner;
 
-/** The agent's lease, the lock on it, and the deadline that the guard enforces. */
+/** The agent's lease, the lock on it, and the deadline that the guard enforces (P-01, P-02). */
 final class Lock {
   /** Clocks may differ by 5 %. */
   private static final long TRUSTED_PERCENT = 95;
 
-  private final Context c;
+  private final Outbox out;
   private long lease;
   private long abandoned = -1;
-  private long validUntil = Context.LONG_AGO;
+  private long validUntil = LONG_AGO;
   private boolean held;
   private boolean armed;
 
-  Lock(Context c, Agent.@Nullable Inheritance inheritance) {
-    this.c = c;
+  Lock(Outbox out, Agent.@Nullable Inheritance inheritance) {
+    this.out = out;
     if (inheritance != null) {
       lease = inheritance.lease();
       armed = inheritance.deadline() != Action.Deadline.NONE;
@@ -36,6 +37,7 @@ final class Lock {
     return abandoned;
   }
 
+  /** Returns whether the agent may rely on the lock. */
   boolean held() {
     return held;
   }
@@ -49,45 +51,42 @@ final class Lock {
     return validUntil;
   }
 
-  long token() {
-    return c.cluster.get(Key.PRIMARY).revision();
+  /** Returns the value of the lock when this agent holds it. */
+  LockOwner owner(Observation seen) {
+    return new LockOwner(seen.node(), seen.instance(), lease);
   }
 
-  /** Returns the value of the lock when this agent holds it. */
-  LockOwner owner() {
-    return new LockOwner(c.node(), c.instance, lease);
+  /** Returns whether the store, as last read, has the lock on this agent's lease. */
+  boolean isOwned(Observation seen) {
+    return seen.cluster().lock().equals(owner(seen));
   }
 
   /** Returns whether the lock is on another lease of this instance, which nothing relies on. */
-  boolean leftBehind() {
-    LockOwner owner = c.cluster.lock();
-    return owner.node().equals(c.node())
-        && owner.instance().equals(c.instance)
+  boolean leftBehind(Observation seen) {
+    LockOwner owner = seen.cluster().lock();
+    return owner.node().equals(seen.node())
+        && owner.instance().equals(seen.instance())
         && owner.lease() != lease;
   }
 
   /**
    * @param sentAt when the exchange began. The lease lasts from then, not from the reply
    */
-  void renewed(Input.Exchanged reply, long sentAt) {
+  void renewed(Observation seen, Input.Exchanged reply, long sentAt) {
     lease = reply.lease();
-    validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - c.policy.fenceMarginMs();
+    validUntil = sentAt + reply.ttlMs() * TRUSTED_PERCENT / 100 - seen.policy().fenceMarginMs();
     // A backup from before initdb has the first lock, but no database to mark as restored.
-    held =
-        !c.cluster.isRestored()
-            && !(armed && c.cluster.knowsNoDatabase())
-            && c.cluster.lock().equals(owner());
+    boolean restored = seen.cluster().isRestored() || (armed && seen.cluster().knowsNoDatabase());
+    held = !restored && isOwned(seen);
     if (held && armed) {
-      c.emit(new Action.Deadline(validUntil));
+      out.emit(new Action.Deadline(validUntil));
     }
   }
 
-  void expire() {
-    if (c.now >= validUntil) {
-      // On a short lease the standbys keep the primary alive, and the guard stops it if they don't.
-      held &= armed && c.shortLease.active();
-      c.fresh = false;
-    }
+  /** Notes that {@link #validUntil} has passed. */
+  void expire(boolean onShortLease) {
+    // On a short lease the standbys keep the primary alive, and the guard stops it if they don't.
+    held &= armed && onShortLease;
   }
 
   /** Stops renewing the lease. */
@@ -97,13 +96,12 @@ final class Lock {
     }
     lease = 0;
     held = false;
-    c.fresh = false;
   }
 
   /** Gives the guard the deadline. That must precede anything that makes the server writable. */
   void arm() {
     armed = true;
-    c.emit(new Action.Deadline(validUntil));
+    out.emit(new Action.Deadline(validUntil));
   }
 
   /** Notes that no process of PostgreSQL is left. */

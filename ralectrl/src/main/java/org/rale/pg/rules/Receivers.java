@@ -1,5 +1,7 @@
 package org.rale.pg.rules;
 
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +28,7 @@ final class Receivers {
   private static final long WARNING_MS = 30_000;
   private static final long DISCONNECT_AGAIN_MS = 1000;
 
-  private final Context c;
+  private final Outbox out;
   private Map<Server.Client, Connection> connections = Map.of();
 
   /** The connection that each server's agent last confirmed. It may have ended since. */
@@ -47,7 +49,7 @@ final class Receivers {
     final Server.Sender firstSeen;
     boolean wasConfirmed;
     long unconfirmedSince;
-    long disconnectedAt = Context.LONG_AGO;
+    long disconnectedAt = LONG_AGO;
 
     Connection(Server.Sender firstSeen, long now) {
       this.firstSeen = firstSeen;
@@ -55,21 +57,22 @@ final class Receivers {
     }
   }
 
-  Receivers(Context c) {
-    this.c = c;
+  Receivers(Outbox out) {
+    this.out = out;
   }
 
   /** Compares the primary's connections with the agents' reports, and ends those of impostors. */
-  void step(Server.Primary primary) {
+  void step(Observation seen, Server.Primary primary) {
     Map<Server.Client, Connection> earlier = connections;
     connections = new HashMap<>();
     List<Connection> present = new ArrayList<>();
     for (Server.Sender sender : primary.allSenders()) {
-      Member member = c.cluster.member(sender.name());
-      if (member == null && !isReserved(sender.name())) {
+      Member member = seen.cluster().member(sender.name());
+      if (member == null && !isReserved(seen, sender.name())) {
         continue;
       }
-      Connection connection = earlier.getOrDefault(sender.client(), new Connection(sender, c.now));
+      Connection connection =
+          earlier.getOrDefault(sender.client(), new Connection(sender, seen.now()));
       connections.put(sender.client(), connection);
       present.add(connection);
       if (member != null
@@ -78,41 +81,41 @@ final class Receivers {
         confirm(connection, member);
       }
     }
-    impostors.values().removeIf(impostor -> c.now - impostor.seenAt() >= WARNING_MS);
-    present.forEach(this::examine);
+    impostors.values().removeIf(impostor -> seen.since(impostor.seenAt()) >= WARNING_MS);
+    present.forEach(connection -> examine(seen, connection));
   }
 
   /** Returns whether the receiver that this server's agent started is connected. */
-  boolean isConnected(String name) {
-    return ownClient(name) != null;
+  boolean isConnected(Observation seen, String name) {
+    return ownClient(seen, name) != null;
   }
 
   /** Returns whether only the server itself can acknowledge commits under its name. */
-  boolean isVerified(String name) {
-    return isConnected(name) && !isDisputed(name) && !hasUnknownConnection(name);
+  boolean isVerified(Observation seen, String name) {
+    return isConnected(seen, name) && !isDisputed(seen, name) && !hasUnknownConnection(name);
   }
 
   /** Returns whether an impostor has used this name so recently that it may return. */
-  boolean isDisputed(String name) {
+  boolean isDisputed(Observation seen, String name) {
     Impostor impostor = impostors.get(name);
     return impostor != null
-        && (c.now - impostor.seenAt() < DISPUTE_MS || hasUnknownConnection(name));
+        && (seen.since(impostor.seenAt()) < DISPUTE_MS || hasUnknownConnection(name));
   }
 
-  List<Problem> warnings() {
+  List<Problem> warnings(Observation seen) {
     List<Problem> warnings = new ArrayList<>();
     impostors.forEach(
         (name, impostor) -> {
-          if (c.now - impostor.seenAt() < WARNING_MS) {
+          if (seen.since(impostor.seenAt()) < WARNING_MS) {
             warnings.add(describe(name, impostor.client()));
           }
         });
     return warnings;
   }
 
-  private boolean isReserved(String name) {
-    return c.cluster.server(name) != null
-        || c.cluster.quorum().contains(name)
+  private boolean isReserved(Observation seen, String name) {
+    return seen.cluster().server(name) != null
+        || seen.cluster().quorum().contains(name)
         || name.equals(Command.NOBODY);
   }
 
@@ -122,9 +125,9 @@ final class Receivers {
   }
 
   /** A connection stays confirmed while its agent is silent. */
-  private Server.@Nullable Client ownClient(String name) {
+  private Server.@Nullable Client ownClient(Observation seen, String name) {
     Confirmation last = confirmations.get(name);
-    Member member = c.cluster.member(name);
+    Member member = seen.cluster().member(name);
     return last != null
             && connections.containsKey(last.client())
             && (member == null || (hasReceiver(member) && member.receiverPort() == last.port()))
@@ -144,16 +147,16 @@ final class Receivers {
         member.name(), new Confirmation(connection.firstSeen.client(), member.receiverPort()));
   }
 
-  private void examine(Connection connection) {
+  private void examine(Observation seen, Connection connection) {
     String name = connection.firstSeen.name();
     Server.Client client = connection.firstSeen.client();
-    Server.Client own = ownClient(name);
-    Member member = c.cluster.member(name);
+    Server.Client own = ownClient(seen, name);
+    Member member = seen.cluster().member(name);
     boolean surplus = own != null && (connection.wasConfirmed || impostors.containsKey(name));
     if (client.equals(own)) {
-      connection.unconfirmedSince = c.now;
-    } else if (!surplus && c.now - connection.unconfirmedSince < GRACE_MS) {
-      c.hurry();
+      connection.unconfirmedSince = seen.now();
+    } else if (!surplus && seen.since(connection.unconfirmedSince) < GRACE_MS) {
+      out.pollSoon();
     } else if (own == null && member != null && fitsReport(connection, member)) {
       // A server that is still starting needs WAL, but its position proves nothing yet.
       if (member.state() == Member.State.REPLICA) {
@@ -161,12 +164,13 @@ final class Receivers {
       }
     } else {
       // A connection that the standby has abandoned is no impostor, but would count in a quorum.
-      if (!connection.wasConfirmed && impostors.put(name, new Impostor(client, c.now)) == null) {
-        c.log(describe(name, client).text());
+      if (!connection.wasConfirmed
+          && impostors.put(name, new Impostor(client, seen.now())) == null) {
+        out.log(describe(name, client).text());
       }
-      if (c.now - connection.disconnectedAt >= DISCONNECT_AGAIN_MS) {
-        connection.disconnectedAt = c.now;
-        c.command(new Command.Disconnect(client));
+      if (seen.since(connection.disconnectedAt) >= DISCONNECT_AGAIN_MS) {
+        connection.disconnectedAt = seen.now();
+        out.command(new Command.Disconnect(client));
       }
     }
   }

@@ -1,5 +1,7 @@
 package org.rale.pg.rules;
 
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
 import org.rale.postgres.Key;
@@ -11,46 +13,65 @@ final class Recovery {
   private static final long SCAN_MS = 1000;
 
   private static final long READERS_AGAIN_MS = 100;
+  private static final long DETACH_AGAIN_MS = 100;
+  private static final long FOLLOW_AGAIN_MS = 1000;
 
-  private final Context c;
+  /** How long recovery may make no progress while the cluster has no primary. */
+  private static final long STALL_MS = 10_000;
+
+  /** A search of the archive for this timeline and later ones. */
+  private record Scan(long from, long beganAt) {}
+
+  private final Outbox out;
+  private final ServerHealth health;
+  private final Shutdown shutdown;
 
   /** Whether restore_command may run; null if an earlier agent has decided that. */
   private @Nullable Boolean archiveUsed;
 
-  private long scannedFrom;
-  private long scannedAt;
-  private long readersEndedAt = Context.LONG_AGO;
-
   /** The standby's synchronous_standby_names; null if unknown. */
   private @Nullable String syncNames;
 
-  Recovery(Context c) {
-    this.c = c;
+  private @Nullable Scan scan;
+  private long readersEndedAt = LONG_AGO;
+  private long detachedAt = LONG_AGO;
+  private long followedAt = LONG_AGO;
+
+  /** When a remedy for a stall was last tried. Each vacancy of the lock gets one attempt. */
+  private long remediedAt = LONG_AGO;
+
+  Recovery(Outbox out, ServerHealth health, Shutdown shutdown) {
+    this.out = out;
+    this.health = health;
+    this.shutdown = shutdown;
   }
 
   /** Returns synchronous_standby_names for a server that is about to accept writes. */
-  String firstSyncNames() {
+  String firstSyncNames(Observation seen) {
     // It must acknowledge nothing before the store knows which servers have its WAL. Mode off
     // promises no copy, but the key may still name standbys from before the change of mode.
-    boolean alone = c.policy.mode() == Policy.Mode.OFF && c.fresh && c.cluster.quorum().isEmpty();
+    boolean alone =
+        seen.policy().mode() == Policy.Mode.OFF
+            && seen.fresh()
+            && seen.cluster().quorum().isEmpty();
     return alone ? "" : Command.NOBODY;
   }
 
   /** Starts the stopped server as a standby, unless that was tried a moment ago. */
-  boolean start(@Nullable Address source) {
-    c.hurry();
-    if (!c.health.startProblem().isEmpty()) {
-      c.tell(ProblemCode.START_FAILED, c.health.startProblem());
+  boolean start(Observation seen, @Nullable Address source) {
+    out.pollSoon();
+    if (!health.startProblem().isEmpty()) {
+      out.report(ProblemCode.START_FAILED, health.startProblem());
     }
-    if (!c.health.mayStart()) {
+    if (!health.mayStart(seen)) {
       return false;
     }
-    if (c.health.startProblem().isEmpty()) {
-      c.log("PostgreSQL starts as a standby" + (source == null ? "" : " of " + source));
+    if (health.startProblem().isEmpty()) {
+      out.log("starting PostgreSQL as a standby" + (source == null ? "" : " of " + source));
     }
-    c.emit(new Action.Deadline(Action.Deadline.NONE));
-    syncNames = firstSyncNames();
-    c.health.start(new Command.Start(source, syncNames));
+    out.emit(new Action.Deadline(Action.Deadline.NONE));
+    syncNames = firstSyncNames(seen);
+    health.start(seen, new Command.Start(source, syncNames));
     archiveUsed = true;
     return true;
   }
@@ -59,31 +80,87 @@ final class Recovery {
    * Applies a new synchronous_mode ahead of a promotion. Commits obey it only once the checkpointer
    * has reloaded, which a restartpoint can delay.
    */
-  void prepareSyncNames() {
-    String wanted = firstSyncNames();
-    if (!c.report.failure().isEmpty()) {
+  void prepareSyncNames(Observation seen) {
+    String wanted = firstSyncNames(seen);
+    if (!seen.report().failure().isEmpty()) {
       syncNames = null;
     } else if (!wanted.equals(syncNames)) {
       syncNames = wanted;
-      c.command(new Command.SetSyncNames(wanted));
+      out.command(new Command.SetSyncNames(wanted));
     }
   }
 
   void useArchive(boolean use) {
     if (archiveUsed == null || archiveUsed != use) {
       archiveUsed = use;
-      c.command(new Command.UseArchive(use));
+      out.command(new Command.UseArchive(use));
     }
   }
 
   /** Ends the queries that block replay, which would otherwise get max_standby_streaming_delay. */
-  void endReaders() {
-    if (c.server() instanceof Server.Standby standby
+  void endReaders(Observation seen) {
+    if (seen.server() instanceof Server.Standby standby
         && standby.replay() == Server.Replay.BLOCKED
-        && c.now - readersEndedAt >= READERS_AGAIN_MS) {
-      c.log("queries block replay, and writes depend on this server: their sessions are ended");
-      readersEndedAt = c.now;
-      c.command(new Command.EndReaders());
+        && seen.since(readersEndedAt) >= READERS_AGAIN_MS) {
+      out.log("terminating the sessions that block replay, because writes depend on this server");
+      readersEndedAt = seen.now();
+      out.command(new Command.EndReaders());
+    }
+  }
+
+  /** Returns whether the last {@link #follow} has had time to take effect. */
+  boolean mayFollowAgain(Observation seen) {
+    return seen.since(followedAt) >= FOLLOW_AGAIN_MS;
+  }
+
+  void follow(Observation seen, Address source) {
+    followedAt = seen.now();
+    out.command(new Command.Follow(source));
+  }
+
+  /**
+   * Stops the standby from receiving WAL. Returns whether its position is final: it can't advance,
+   * and includes all WAL that is on the disk.
+   */
+  boolean detach(Observation seen, Server.Standby standby) {
+    if (standby.upstream().detached()) {
+      return true;
+    }
+    useArchive(false);
+    endReaders(seen);
+    if (seen.since(detachedAt) >= DETACH_AGAIN_MS) {
+      detachedAt = seen.now();
+      out.command(new Command.Detach());
+    }
+    return false;
+  }
+
+  /** Waits for a server that runs but accepts no session, and helps it if it is stuck. */
+  void awaitSession(Observation seen, long vacantSince) {
+    if (health.stalledMs(seen, vacantSince) < STALL_MS) {
+      return;
+    }
+    if (seen.isUnavailable(Server.Cause.REFUSING) && remediedAt <= vacantSince) {
+      remediedAt = seen.now();
+      shutdown.begin(
+          seen,
+          "restarting PostgreSQL to free a connection, because it may be needed as the primary");
+    } else if (seen.isUnavailable(Server.Cause.STARTING)) {
+      out.report(
+          ProblemCode.RECOVERY_STALLED,
+          "PostgreSQL does not accept connections, and recovery is making no progress",
+          "see the server log: it may need WAL from another server");
+      skipArchiveIfStalled(seen, vacantSince);
+    }
+  }
+
+  /** A restore_command that hangs keeps PostgreSQL even from the WAL in pg_wal. */
+  void skipArchiveIfStalled(Observation seen, long vacantSince) {
+    if (health.stalledMs(seen, vacantSince) >= STALL_MS
+        && remediedAt <= vacantSince
+        && !Eligibility.isForced(seen.cluster())) {
+      remediedAt = seen.now();
+      useArchive(false);
     }
   }
 
@@ -91,22 +168,21 @@ final class Recovery {
    * Looks for timelines that other databases have left in the archive, ahead of a promotion.
    * Returns whether the promotion need not wait for the result.
    */
-  boolean scanArchive() {
-    long from = Math.max(c.position().timeline(), c.cluster.get(Key.TIMELINE).number()) + 1;
-    if (from != scannedFrom) {
-      scannedFrom = from;
-      scannedAt = c.now;
-      c.command(new Command.ScanArchive(from));
+  boolean scanArchive(Observation seen) {
+    long from = Math.max(seen.position().timeline(), seen.cluster().get(Key.TIMELINE).number()) + 1;
+    if (scan == null || scan.from() != from) {
+      scan = new Scan(from, seen.now());
+      out.command(new Command.ScanArchive(from));
       return false;
     }
     // No client waits for the first promotion yet, and no earlier scan has prepared it.
-    return !c.report.scanningArchive()
-        || c.now - scannedAt
-            >= (c.cluster.has(Key.TIMELINE) ? SCAN_MS : c.policy.startTimeoutMs() / 2);
+    return !seen.report().scanningArchive()
+        || seen.since(scan.beganAt())
+            >= (seen.cluster().has(Key.TIMELINE) ? SCAN_MS : seen.policy().startTimeoutMs() / 2);
   }
 
   /** Notes that no promotion is in sight, so that the archive is scanned again before the next. */
   void forgetScan() {
-    scannedFrom = 0;
+    scan = null;
   }
 }

@@ -1,9 +1,10 @@
 package org.rale.pg.rules;
 
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Address;
-import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Problem;
@@ -33,106 +34,129 @@ final class Repair {
     REINIT
   }
 
-  private final Context c;
+  sealed interface Phase {
+    /** Returns the job that is running, or is to run once PostgreSQL has stopped. */
+    default @Nullable Job job() {
+      return null;
+    }
+  }
+
+  record Idle() implements Phase {}
+
+  record Rewinding(Job.Rewind job) implements Phase {}
+
+  record Cloning(Job.Clone job) implements Phase {}
+
+  /** What was found out about following one primary on one timeline. */
+  private static final class Findings {
+    final @Nullable Address source;
+    final long timeline;
+    boolean cleared;
+    boolean skipsArchive;
+    long reachableSince = LONG_AGO;
+    long notBefore = LONG_AGO;
+    int failures;
+    @Nullable Problem problem;
+
+    Findings(@Nullable Address source, long timeline) {
+      this.source = source;
+      this.timeline = timeline;
+    }
+  }
+
+  /** What was tried since the server last streamed, from whichever primary. */
+  private static final class Attempts {
+    int rewinds;
+    boolean restarted;
+    boolean cloned;
+  }
+
+  private final Outbox out;
+  private final JobSlot jobs;
+  private final ServerHealth health;
   private final Shutdown shutdown;
+  private final StateMachine<Phase> phase;
+
+  private Findings findings = new Findings(null, 0);
+  private Attempts attempts = new Attempts();
   private Position lastFlushed = Position.ZERO;
 
-  // These concern one primary on one timeline.
-  private @Nullable Address source;
-  private long timeline;
-  private boolean serves;
-  private boolean checkpointed;
-  private @Nullable Job plan;
-  private boolean cleared;
-  private boolean skipsArchive;
-  private long reachableSince = Context.LONG_AGO;
-  private long notBefore = Context.LONG_AGO;
-  private int failures;
-  private @Nullable Problem problem;
-
-  // These last until the server streams.
-  private int rewinds;
-  private boolean restarted;
-  private boolean cloned;
-
-  Repair(Context c, Shutdown shutdown) {
-    this.c = c;
+  Repair(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
+    this.out = out;
+    this.jobs = jobs;
+    this.health = health;
     this.shutdown = shutdown;
+    phase = new StateMachine<>(out, new Idle());
   }
 
-  /** Returns why a job did not succeed; empty if it did. */
-  static String problemOf(Job.Result result) {
-    if (result instanceof Job.Result.Refused refused) {
-      return refused.problem();
-    }
-    return result instanceof Job.Result.Failed failed ? failed.problem() : "";
+  /** Returns the name of the state, unless it is idle. */
+  Optional<String> activity() {
+    return phase.get() instanceof Idle ? Optional.empty() : Optional.of(phase.name());
   }
 
-  /** Forgets what was found out about the primary. */
-  void forget() {
-    source = null;
-    plan = null;
-    cleared = false;
-    skipsArchive = false;
-    reachableSince = Context.LONG_AGO;
-    problem = null;
-    retryNow();
+  /** Notes how far the server has written as the primary. */
+  void noteFlushed(Position position) {
+    lastFlushed = position;
   }
 
-  void retryNow() {
-    failures = 0;
-    notBefore = Context.LONG_AGO;
+  /** Drops the findings and the plan. A job that is running goes on. */
+  void forgetPrimary() {
+    startOver(null, 0);
+  }
+
+  private void startOver(@Nullable Address source, long timeline) {
+    phase.enter(new Idle(), "the primary has changed");
+    findings = new Findings(source, timeline);
   }
 
   void succeeded() {
-    forget();
-    rewinds = 0;
-    restarted = false;
-    cloned = false;
+    forgetPrimary();
+    attempts = new Attempts();
+  }
+
+  void retryNow() {
+    findings.failures = 0;
+    findings.notBefore = LONG_AGO;
   }
 
   /** Returns whether a former primary was found to have no WAL beyond the primary's history. */
   boolean cleared() {
-    return cleared;
+    return findings.cleared;
   }
 
   /** Returns whether restore_command may be holding up a standby that can do without it. */
   boolean skipsArchive() {
-    return skipsArchive;
+    return findings.skipsArchive;
   }
 
   /** Returns false if the data are a fresh clone, so that another one would not help. */
   boolean mayClone() {
-    return !cloned;
+    return !attempts.cloned;
   }
 
-  /** Carries on with a repair, and returns whether one is under way. */
-  boolean step(Member leader, Address address, Position flushed) {
-    lastFlushed = flushed;
-    serves = leader.acceptsWrites();
-    checkpointed = leader.state() == Member.State.PRIMARY;
-    if (serves && (!address.equals(source) || leader.timeline() != timeline)) {
+  /** Continues a repair, and returns whether one is under way. */
+  boolean step(Observation seen, Member leader, Address address) {
+    if (leader.acceptsWrites()
+        && (!address.equals(findings.source) || leader.timeline() != findings.timeline)) {
       // A server that has lost the lock may not close its connections.
-      if (!address.equals(sourceOf(c.job())) || c.job() instanceof Job.Inspect) {
-        c.cancel();
+      if (!address.equals(sourceOf(jobs.current()))) {
+        jobs.cancel();
       }
-      forget();
-      source = address;
-      timeline = leader.timeline();
+      startOver(address, leader.timeline());
     }
-    Job next = plan;
-    if (c.replacingData() || next == null) {
-      return c.replacingData();
+    Job job = phase.get().job();
+    if (jobs.isReplacingData() || job == null) {
+      return jobs.isReplacingData();
     }
-    c.hurry();
-    if (problem != null) {
-      c.tell(problem);
-    }
-    if (checkpointed && !c.paused() && c.job() == null && c.now >= notBefore) {
-      if (c.running()) {
-        shutdown.begin();
+    reportWaiting();
+    if (leader.state() == Member.State.PRIMARY
+        && !seen.paused()
+        && jobs.isFree()
+        && seen.now() >= findings.notBefore) {
+      if (seen.running()) {
+        shutdown.begin(seen, "the data directory is to be repaired");
       } else {
-        c.run(next, result -> ended(next, result));
+        jobs.run(job, (later, result) -> ended(later, job, result));
       }
     }
     return true;
@@ -145,56 +169,68 @@ final class Repair {
     return job instanceof Job.Clone clone ? clone.source() : null;
   }
 
-  /** Plans a clone of data that need no inspection. */
-  void replace(boolean keep) {
-    Address from = source;
-    c.hurry();
-    if (problem != null) {
-      c.tell(problem);
+  private void reportWaiting() {
+    out.pollSoon();
+    if (findings.problem != null) {
+      out.report(findings.problem);
     }
-    if (from != null && serves && c.now >= notBefore) {
-      plan = new Job.Clone(from, null, keep);
+  }
+
+  /** Returns the primary's address if it accepts writes, and another attempt is due. */
+  private @Nullable Address availableSource(Observation seen) {
+    Member leader = seen.cluster().leader();
+    return leader != null && leader.acceptsWrites() && seen.now() >= findings.notBefore
+        ? findings.source
+        : null;
+  }
+
+  /** Plans a clone of data that need no inspection. */
+  void replace(Observation seen, boolean keep) {
+    reportWaiting();
+    Address from = availableSource(seen);
+    if (from != null) {
+      phase.enter(new Cloning(new Job.Clone(from, null, keep)));
     }
   }
 
   /** Asks the primary, unless that was done a moment ago. */
-  void inspect(Suspicion suspicion) {
-    Address from = source;
-    c.hurry();
-    if (problem != null) {
-      c.tell(problem);
-    }
-    if (from != null && serves && !c.paused() && c.job() == null && c.now >= notBefore) {
-      long began = c.now;
-      int start = c.health.starts();
-      c.run(
+  void inspect(Observation seen, Suspicion suspicion) {
+    reportWaiting();
+    Address from = availableSource(seen);
+    if (from != null && !seen.paused() && jobs.isFree()) {
+      int start = health.starts();
+      jobs.run(
           new Job.Inspect(from),
-          result -> {
-            if (start == c.health.starts() && from.equals(source)) {
-              inspected(from, suspicion, result, began);
+          (later, result) -> {
+            if (start == health.starts() && from.equals(findings.source)) {
+              inspected(later, from, suspicion, result, seen.now());
             }
           });
     }
   }
 
-  private void inspected(Address from, Suspicion suspicion, Job.Result result, long began) {
+  private void inspected(
+      Observation seen, Address from, Suspicion suspicion, Job.Result result, long began) {
     if (!(result instanceof Job.Result.Inspected found)) {
-      problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, problemOf(result));
-      reachableSince = Context.LONG_AGO;
-      notBefore = c.now + INSPECT_AGAIN_MS;
+      findings.problem = Problem.of(ProblemCode.PRIMARY_UNREACHABLE, result.problem());
+      findings.reachableSince = LONG_AGO;
+      findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
       return;
     }
-    Wal own = c.data().wal();
+    Wal own = seen.data().wal();
     Position fork = own.forkFrom(found.primary());
     // A server that was forced may have written on a shared timeline, so even WAL before the fork
     // can hold commits that the primary lacks.
-    boolean abandoned = isAbandoned(fork);
-    if (isLookalike(found.primary(), fork) || fork.timeline() == 0) {
-      plan("these data have a history of their own", new Job.Clone(from, null, found.commits()));
-    } else if (hasDiverged(fork, found.commits())) {
-      boolean forced = abandoned && c.position().isAfter(fork);
-      boolean keep = forced || (found.commits() && mayHoldAcknowledged(fork));
-      boolean rewind = !keep && suspicion != Suspicion.REINIT && rewinds < MAX_REWINDS;
+    boolean abandoned = Forks.isAbandoned(seen, fork);
+    if (Forks.isLookalike(seen, found.primary(), fork) || fork.timeline() == 0) {
+      plan(
+          "this server's timeline history does not match the primary's",
+          new Job.Clone(from, null, found.commits()));
+    } else if (Forks.hasDiverged(seen, fork, found.commits())) {
+      boolean forced = abandoned && seen.position().isAfter(fork);
+      boolean keep =
+          forced || (found.commits() && Forks.mayHoldAcknowledged(seen, fork, lastFlushed));
+      boolean rewind = !keep && suspicion != Suspicion.REINIT && attempts.rewinds < MAX_REWINDS;
       plan(
           "this server has WAL beyond "
               + fork
@@ -202,146 +238,112 @@ final class Repair {
               + (keep ? ". It may hold acknowledged commits, so its data are kept" : ""),
           rewind ? new Job.Rewind(from, fork) : new Job.Clone(from, fork, keep));
     } else if (suspicion == Suspicion.FORMER_PRIMARY) {
-      problem = null;
-      cleared = true;
+      findings.problem = null;
+      findings.cleared = true;
     } else if (suspicion == Suspicion.STALLED) {
-      stalled(from, found, began, abandoned);
+      stalled(seen, from, found, began, abandoned);
     } else {
       plan(
-          suspicion == Suspicion.REINIT ? "rale-pg reinit was run" : "recovery fails on these data",
+          suspicion == Suspicion.REINIT ? "rale-pg reinit was run" : "recovery keeps failing",
           new Job.Clone(from, null, abandoned));
     }
   }
 
-  /** The histories may look the same although a server wrote its own WAL on a shared number. */
-  private boolean isLookalike(Wal primary, Position fork) {
-    boolean wasPrimary =
-        c.server() instanceof Server.Stopped stopped
-            && stopped.ending() != Server.Ending.IN_RECOVERY;
-    return (wasPrimary && fork.lsn() == Long.MAX_VALUE)
-        || (c.data().role() == Data.Role.UNMANAGED && primary.endOn(c.position().timeline()) > 0);
-  }
-
-  private boolean hasDiverged(Position fork, boolean commits) {
-    if (c.server() instanceof Server.Stopped stopped
-        && stopped.ending() != Server.Ending.IN_RECOVERY) {
-      // Only a shutdown record marks the exact end of the WAL.
-      return stopped.ending() == Server.Ending.CRASHED || !fork.isAfter(c.position());
-    }
-    // Only a standby that has replayed all its WAL reports the end of it.
-    boolean exact =
-        c.server() instanceof Server.Standby standby && standby.replay() == Server.Replay.IDLE;
-    return c.position().isAfter(fork) || (commits && !exact && fork.lsn() != Long.MAX_VALUE);
-  }
-
-  /** Returns whether commits beyond the fork are known, or likely, to have been acknowledged. */
-  private boolean mayHoldAcknowledged(Position fork) {
-    if (c.data().role() == Data.Role.UNMANAGED || isAbandoned(fork)) {
-      return true;
-    }
-    for (KnownServer server : c.cluster.servers()) {
-      if (isBeyond(server.acknowledged(), fork)) {
-        return true;
-      }
-    }
-    return c.policy.mode() == Policy.Mode.OFF && isBeyond(lastFlushed, fork);
-  }
-
-  /** Returns whether a forced failover has given up WAL of the fork's timeline or a later one. */
-  private boolean isAbandoned(Position fork) {
-    return c.cluster.get(Key.ABANDONED).number() >= fork.timeline();
-  }
-
-  /** Returns whether the position lies beyond the fork on this server's side of it. */
-  private boolean isBeyond(Position position, Position fork) {
-    return position.isAfter(fork) && c.data().wal().endOn(position.timeline()) > 0;
-  }
-
-  private void stalled(Address from, Job.Result.Inspected found, long began, boolean keep) {
-    if (c.health.stalledMs(Context.LONG_AGO) < c.now - began) {
+  private void stalled(
+      Observation seen, Address from, Job.Result.Inspected found, long began, boolean keep) {
+    if (health.stalledMs(seen, LONG_AGO) < seen.since(began)) {
       // It has moved on meanwhile.
       return;
     }
-    notBefore = c.now + INSPECT_AGAIN_MS;
-    if (reachableSince == Context.LONG_AGO) {
-      reachableSince = c.now;
-      problem = null;
-      c.command(new Command.Follow(from));
+    findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
+    if (findings.reachableSince == LONG_AGO) {
+      findings.reachableSince = seen.now();
+      findings.problem = null;
+      out.command(new Command.Follow(from));
     }
     boolean restoring =
-        c.server() instanceof Server.Standby standby && standby.replay() == Server.Replay.RESTORING;
-    boolean behind = c.position().lsn() < found.oldest();
-    boolean removed = c.server() instanceof Server.Standby && !restoring && behind;
-    if (skipsArchive ? behind : !behind && (restoring || c.isUnavailable(Server.Cause.STARTING))) {
+        seen.server() instanceof Server.Standby standby
+            && standby.replay() == Server.Replay.RESTORING;
+    boolean behind = seen.position().lsn() < found.oldest();
+    boolean removed = seen.server() instanceof Server.Standby && !restoring && behind;
+    if (findings.skipsArchive
+        ? behind
+        : !behind && (restoring || seen.isUnavailable(Server.Cause.STARTING))) {
       // PostgreSQL streams only after restore_command has failed.
-      skipsArchive = !skipsArchive;
-      reachableSince = c.now;
-      if (skipsArchive) {
-        c.log(
-            "recovery makes no progress, and the primary has the WAL: restore_command is skipped");
+      findings.skipsArchive = !findings.skipsArchive;
+      findings.reachableSince = seen.now();
+      if (findings.skipsArchive) {
+        out.log(
+            "recovery makes no progress, and the primary has the WAL: skipping restore_command");
       }
     }
     // The archive may have what the primary has removed, and Follow makes the standby look there.
-    if (c.health.stalledMs(reachableSince) < (removed ? INSPECT_AGAIN_MS : UNEXPLAINED_MS)) {
+    if (health.stalledMs(seen, findings.reachableSince)
+        < (removed ? INSPECT_AGAIN_MS : UNEXPLAINED_MS)) {
       return;
     }
     if (restoring) {
-      problem =
+      findings.problem =
           Problem.of(
               ProblemCode.RESTORE_COMMAND_HANGS,
               "restore_command does not return, so the standby cannot stream",
               "check the archive");
-    } else if (cloned && !(removed && c.health.stalledMs(reachableSince) >= CLONE_AGAIN_MS)) {
-      problem =
+    } else if (attempts.cloned
+        && !(removed && health.stalledMs(seen, findings.reachableSince) >= CLONE_AGAIN_MS)) {
+      findings.problem =
           Problem.of(
               ProblemCode.CLONE_NOT_STREAMING,
               "the standby does not stream even after a fresh clone",
               "see the server log, and raise wal_keep_size on the primary if WAL was removed");
     } else if (removed) {
       plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, keep));
-    } else if (restarted) {
-      plan("recovery makes no progress on these data", new Job.Clone(from, null, keep));
+    } else if (attempts.restarted) {
+      plan("recovery makes no progress even after a restart", new Job.Clone(from, null, keep));
     } else {
-      c.log("the standby does not stream although the primary accepts it: PostgreSQL is restarted");
-      restarted = true;
-      reachableSince = Context.LONG_AGO;
-      shutdown.begin();
+      attempts.restarted = true;
+      findings.reachableSince = LONG_AGO;
+      shutdown.begin(
+          seen,
+          "restarting PostgreSQL, because it does not stream although the primary accepts it");
     }
   }
 
   private void plan(String reason, Job job) {
-    if (failures == 0 && problem == null) {
-      c.log(reason + ": " + (job instanceof Job.Rewind ? "rewinding" : "cloning"));
-    }
-    plan = job;
-    notBefore = Context.LONG_AGO;
+    phase.enter(
+        job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job),
+        reason);
+    findings.notBefore = LONG_AGO;
   }
 
-  private void ended(Job job, Job.Result result) {
-    plan = null;
-    cleared = false;
-    reachableSince = Context.LONG_AGO;
+  private void ended(Observation seen, Job job, Job.Result result) {
+    phase.enter(
+        new Idle(),
+        result instanceof Job.Result.Done ? "the job has succeeded" : "the job has failed");
+    findings.cleared = false;
+    findings.reachableSince = LONG_AGO;
     ProblemCode code =
         job instanceof Job.Rewind ? ProblemCode.REWIND_FAILED : ProblemCode.CLONE_FAILED;
-    problem = result instanceof Job.Result.Done ? null : Problem.of(code, problemOf(result));
+    findings.problem =
+        result instanceof Job.Result.Done ? null : Problem.of(code, result.problem());
     if (job instanceof Job.Rewind && !(result instanceof Job.Result.Refused)) {
-      rewinds++;
+      attempts.rewinds++;
     }
     if (result instanceof Job.Result.Done) {
-      cloned = job instanceof Job.Clone;
+      attempts.cloned = job instanceof Job.Clone;
       // pg_rewind leaves a server as it is if it finds nothing to undo.
-      cleared = true;
-      c.health.forgive();
+      findings.cleared = true;
+      health.resetFailures();
       retryNow();
     } else if (result instanceof Job.Result.Failed) {
       // Each attempt loads the primary, too.
-      failures++;
+      findings.failures++;
       long pause =
-          Math.min(LAST_RETRY_MS, FIRST_RETRY_MS << Math.min(6, Math.max(0, failures - 3)));
-      notBefore = c.now + pause;
-      c.log(problemOf(result) + "; the next attempt is in " + pause / 1000 + " s");
+          Math.min(
+              LAST_RETRY_MS, FIRST_RETRY_MS << Math.min(6, Math.max(0, findings.failures - 3)));
+      findings.notBefore = seen.now() + pause;
+      out.log(result.problem() + "; the next attempt is in " + pause / 1000 + " s");
     } else {
-      notBefore = c.now + INSPECT_AGAIN_MS;
+      findings.notBefore = seen.now() + INSPECT_AGAIN_MS;
     }
   }
 }

@@ -11,8 +11,8 @@ import org.rale.postgres.Problem;
  * @param data {@link Data#NONE} if there is no database
  * @param reinit whether {@code rale-pg reinit} has asked for a clone
  * @param scanningArchive whether a {@link Command.ScanArchive} is still under way
- * @param failure why a command of this visit failed, and what to do; empty if none did. The
- *     commands after it were skipped
+ * @param failure why a command of this poll failed, and what to do; empty if none did. The commands
+ *     after it were skipped
  */
 public record Report(
     Server server,

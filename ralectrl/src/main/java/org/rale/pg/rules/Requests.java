@@ -2,112 +2,138 @@ package org.rale.pg.rules;
 
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Answer;
+import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.ServerRequest;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
 final class Requests {
-  private final Context c;
+  sealed interface Phase {}
+
+  record Idle() implements Phase {}
+
+  record Reloading() implements Phase {}
+
+  record Answering(Answer answer) implements Phase {}
+
+  /** A checkpoint precedes a restart, so that the shutdown has little left to write. */
+  record Checkpointing() implements Phase {}
+
+  /** The store is told first, so that the next agent does not restart PostgreSQL a second time. */
+  record Recorded() implements Phase {}
+
+  record Restarting(long since) implements Phase {}
+
+  private final Outbox out;
+  private final JobSlot jobs;
+  private final ServerHealth health;
   private final Shutdown shutdown;
+  private final StateMachine<Phase> phase;
 
-  /** The revision of the request that the other fields belong to. */
-  private long revision;
+  /** The content of {@link Key#REQUEST} that the state belongs to. */
+  private @Nullable Entry served;
 
-  private long requestedAt;
-  private boolean begun;
-  private @Nullable Answer answer;
-  private boolean restartDue;
-
-  Requests(Context c, Shutdown shutdown) {
-    this.c = c;
+  Requests(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
+    this.out = out;
+    this.jobs = jobs;
+    this.health = health;
     this.shutdown = shutdown;
+    phase = new StateMachine<>(out, new Idle());
   }
 
-  void reloaded(Answer result) {
-    if (begun) {
-      answer = result;
+  void reloaded(Answer answer) {
+    if (phase.get() instanceof Reloading || phase.get() instanceof Answering) {
+      phase.enter(new Answering(answer));
     }
   }
 
   /**
    * @param inService whether the server accepts writes or streams
    */
-  void step(boolean inService) {
-    long current = c.cluster.get(Key.REQUEST).revision();
-    if (current != revision) {
-      revision = current;
-      requestedAt = c.now;
-      begun = false;
-      answer = null;
-    }
-    if (restartDue) {
-      restartDue = false;
-      c.log("PostgreSQL is restarted on request");
-      c.health.forgive();
-      shutdown.begin();
+  void step(Observation seen, boolean inService) {
+    Entry entry = seen.cluster().get(Key.REQUEST);
+    boolean replaced = !entry.equals(served);
+    served = entry;
+    if (phase.get() instanceof Recorded) {
+      phase.enter(new Restarting(seen.now()));
+      health.resetFailures();
+      shutdown.begin(seen, "restarting PostgreSQL on request");
       return;
     }
-    ServerRequest request = c.cluster.request();
-    if (request == null || !request.node().equals(c.node()) || request.lease() <= 0) {
+    ServerRequest request = seen.cluster().request();
+    if (request == null || !request.node().equals(seen.node()) || request.lease() <= 0) {
+      phase.enter(new Idle());
       return;
+    }
+    if (replaced
+        || (phase.get() instanceof Restarting && request.verb() != ServerRequest.Verb.RESTARTS)) {
+      phase.enter(new Idle());
     }
     switch (request.verb()) {
-      case RELOAD -> reload(request);
-      case RESTART -> restart(request);
-      case RESTARTS -> {
-        c.hurry();
-        if (inService && c.writable()) {
-          done(request, Answer.Outcome.DONE, "PostgreSQL was restarted, and accepts writes");
-        } else if (inService && c.server() instanceof Server.Standby) {
-          done(request, Answer.Outcome.DONE, "PostgreSQL was restarted, and streams");
-        } else if (!c.health.startProblem().isEmpty()) {
-          done(
-              request,
-              Answer.Outcome.FAILED,
-              "PostgreSQL was stopped, and could not be started: " + c.health.startProblem());
-        } else if (!c.replacingData()
-            && c.health.stalledMs(requestedAt) > c.policy.startTimeoutMs()) {
-          done(
-              request,
-              Answer.Outcome.FAILED,
-              "PostgreSQL is not in service after the restart; see rale-pg status");
-        }
-      }
-      default -> {}
+      case RELOAD -> reload(seen, request);
+      case RESTART -> restart(seen, request);
+      case RESTARTS -> awaitRestart(seen, request, inService);
+      case UNKNOWN -> {}
     }
   }
 
-  private void reload(ServerRequest request) {
-    if (answer != null) {
-      c.write(request.answer(c.cluster, answer));
-    } else if (!begun) {
-      begun = true;
-      c.command(new Command.Reload());
+  private void reload(Observation seen, ServerRequest request) {
+    if (phase.get() instanceof Answering answering) {
+      out.write(seen, request.answer(seen.cluster(), answering.answer()));
+    } else if (phase.get() instanceof Idle) {
+      phase.enter(new Reloading());
+      out.command(new Command.Reload());
     }
   }
 
-  private void restart(ServerRequest request) {
-    if (c.paused()) {
-      done(
+  private void restart(Observation seen, ServerRequest request) {
+    if (seen.paused()) {
+      answer(
+          seen,
           request,
           Answer.Outcome.REFUSED,
           "nothing was done: the cluster is in maintenance; run rale-pg resume first");
-    } else if (!c.running() || c.replacingData()) {
-      done(
+    } else if (!seen.running() || jobs.isReplacingData()) {
+      answer(
+          seen,
           request,
           Answer.Outcome.REFUSED,
           "nothing was done: PostgreSQL is not running; see rale-pg status");
-    } else if (!begun && c.job() == null) {
-      // The shutdown then has little left to write.
-      begun = true;
-      c.run(new Job.Checkpoint(1), result -> {});
-    } else if (c.job() == null) {
-      // Noted first, so that the next agent does not restart PostgreSQL a second time.
-      c.write(request.beginRestart(c.cluster), () -> restartDue = true);
+    } else if (phase.get() instanceof Idle && jobs.isFree()) {
+      phase.enter(new Checkpointing());
+      jobs.run(new Job.Checkpoint(1), (later, result) -> {});
+    } else if (jobs.isFree()) {
+      out.write(seen, request.beginRestart(seen.cluster()), later -> phase.enter(new Recorded()));
     }
   }
 
-  private void done(ServerRequest request, Answer.Outcome outcome, String message) {
-    c.write(request.answer(c.cluster, new Answer(outcome, message)));
+  private void awaitRestart(Observation seen, ServerRequest request, boolean inService) {
+    out.pollSoon();
+    Restarting restarting =
+        phase.get() instanceof Restarting begun ? begun : new Restarting(seen.now());
+    phase.enter(restarting);
+    if (inService && seen.writable()) {
+      answer(seen, request, Answer.Outcome.DONE, "PostgreSQL was restarted, and accepts writes");
+    } else if (inService && seen.server() instanceof Server.Standby) {
+      answer(seen, request, Answer.Outcome.DONE, "PostgreSQL was restarted, and streams");
+    } else if (!health.startProblem().isEmpty()) {
+      answer(
+          seen,
+          request,
+          Answer.Outcome.FAILED,
+          "PostgreSQL was stopped, and could not be started: " + health.startProblem());
+    } else if (!jobs.isReplacingData()
+        && health.stalledMs(seen, restarting.since()) > seen.policy().startTimeoutMs()) {
+      answer(
+          seen,
+          request,
+          Answer.Outcome.FAILED,
+          "PostgreSQL is not in service after the restart; see rale-pg status");
+    }
+  }
+
+  private void answer(
+      Observation seen, ServerRequest request, Answer.Outcome outcome, String message) {
+    out.write(seen, request.answer(seen.cluster(), new Answer(outcome, message)));
   }
 }

@@ -1,205 +1,198 @@
 package org.rale.pg.rules;
 
-import org.rale.postgres.Answer;
+import java.util.function.Supplier;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
-import org.rale.postgres.Roster;
 
-/** Attends to what every server needs, and passes the decision on according to the lock. */
+/**
+ * Chooses the agent's {@link Role}, and lets it decide unless something more urgent is under way.
+ */
 final class Roles {
-  private final Context c;
+  private final Components parts;
+  private final Outbox out;
+  private final Lock lock;
+  private final JobSlot jobs;
+  private final ServerHealth health;
   private final Shutdown shutdown;
   private final Recovery recovery;
-  private final Succession succession;
-  private final Publisher publisher;
-  private final Takeover takeover;
-  private final Candidate candidate;
-  private final Restoration restoration;
-  private final Holder holder;
-  private final Follower follower;
+  private final Election election;
+  private final FastFailover failover;
+  private final Repair repair;
   private final Requests requests;
-  private final Departure departure;
-  private long twinSince = Context.LONG_AGO;
+  private final PromotionHistory history;
+  private final RosterKeeper roster;
+  private final Publisher publisher;
+  private final StateMachine<Role> role;
 
-  /**
-   * @param inherited whether PostgreSQL runs already
-   */
-  Roles(Context c, boolean inherited, Roster roster) {
-    this.c = c;
-    shutdown = new Shutdown(c);
-    recovery = new Recovery(c);
-    succession = new Succession(c);
-    publisher = new Publisher(c);
-    takeover = new Takeover(c, recovery);
-    candidate = new Candidate(c, recovery, shutdown, takeover);
-    restoration = new Restoration(c, recovery, takeover, candidate, roster);
-    holder = new Holder(c, recovery, shutdown, candidate, publisher, succession, inherited);
-    follower = new Follower(c, recovery, shutdown);
-    requests = new Requests(c, shutdown);
-    departure = new Departure(c, shutdown, publisher);
+  Roles(Components parts) {
+    this.parts = parts;
+    out = parts.out;
+    lock = parts.lock;
+    jobs = parts.jobs;
+    health = parts.health;
+    shutdown = parts.shutdown;
+    recovery = parts.recovery;
+    election = parts.election;
+    failover = parts.failover;
+    repair = parts.repair;
+    requests = parts.requests;
+    history = parts.history;
+    roster = parts.roster;
+    publisher = new Publisher(parts);
+    role = new StateMachine<>(out, new Joining(parts));
   }
 
   void leave(int exitCode) {
-    departure.begin(exitCode);
+    if (!isLeaving()) {
+      role.enter(new Leaving(parts, exitCode), "rale-pg is stopping, and PostgreSQL with it");
+    }
   }
 
-  boolean serving() {
-    return holder.serving();
+  boolean isLeaving() {
+    return role.get() instanceof Leaving;
   }
 
-  boolean leaving() {
-    return departure.begun();
-  }
-
-  void reloaded(Answer answer) {
-    requests.reloaded(answer);
-    follower.retryNow();
+  void decide(Observation seen, boolean storeUnreachable) {
+    if (seen.fresh()) {
+      history.observe(seen);
+      election.observe(seen);
+      failover.observe(seen);
+      roster.observe(seen);
+      if (!isLeaving()) {
+        chooseRole(seen);
+      }
+    }
+    role.get().observe(seen);
+    if (!jobs.isReplacingData() && superviseServer(seen)) {
+      out.pollSoon();
+    } else if (isLeaving()) {
+      role.get().step(seen);
+    } else if (seen.fresh()) {
+      act(seen);
+    } else if (storeUnreachable) {
+      serveReads(seen);
+    }
+    if (seen.fresh() && !out.hasActed() && seen.namesake() == null) {
+      publisher.step(seen, stateName(), revoked(seen));
+    }
   }
 
   /**
-   * @param storeAsked false while the agent has yet to learn whether the store answers
+   * The role follows from the store alone, so it does not change while the store is unreachable.
    */
-  void decide(boolean storeAsked) {
-    if (c.fresh) {
-      succession.observe();
-      holder.observe();
-      candidate.observe();
-      takeover.observe();
-      restoration.observe();
+  private void chooseRole(Observation seen) {
+    if (!lock.held() && seen.namesake() != null) {
+      become(Joining.class, () -> new Joining(parts));
+      return;
     }
-    if (!c.replacingData() && attendToServer()) {
-      c.hurry();
-    } else if (departure.begun()) {
-      departure.step();
-    } else if (!c.fresh) {
-      if (storeAsked) {
-        serveReads();
+    if (seen.cluster().has(Key.RESTORED) || roster.isForgottenByStore(seen)) {
+      become(Restoring.class, () -> new Restoring(parts));
+      return;
+    }
+    boolean ownsLock = lock.isOwned(seen);
+    if (role.get() instanceof Restoring
+        || (ownsLock && role.get() instanceof Leader leader && leader.token() != seen.token())) {
+      role.enter(new Joining(parts), "the keys were replaced");
+    }
+    if (ownsLock) {
+      become(Leader.class, () -> new Leader(parts, seen));
+    } else if (!seen.cluster().has(Key.PRIMARY) || lock.leftBehind(seen)) {
+      become(Candidate.class, () -> new Candidate(parts));
+    } else {
+      become(Follower.class, () -> new Follower(parts, seen));
+    }
+  }
+
+  private <R extends Role> void become(Class<R> type, Supplier<R> next) {
+    if (!type.isInstance(role.get())) {
+      role.enter(next.get());
+      repair.forgetPrimary();
+      if (role.get() instanceof Leader) {
+        health.resetFailures();
       }
-    } else if (c.lock.held() || isRegistered()) {
-      takeRole();
     }
-    if (c.fresh && !c.acted() && !hasTwin()) {
-      long revoked = c.cluster.isRestored() ? restoration.revoked() : takeover.revoked();
-      publisher.step(holder.serving(), candidate.after(), candidate.yields(), revoked);
+  }
+
+  /**
+   * An agent does nothing until the store has it under its name, because a primary takes two
+   * servers with one name for one standby (P-08).
+   */
+  private void act(Observation seen) {
+    Role current = role.get();
+    if (current instanceof Joining joining) {
+      joining.step(seen);
+      if (joining.hasTimedOut(seen)) {
+        leave(1);
+      }
+    } else if (lock.held() || seen.cluster().member(seen.node()) != null) {
+      requests.step(
+          seen,
+          health.isServing(seen)
+              || (current instanceof Follower follower && follower.isStreaming()));
+      if (!out.hasActed()) {
+        current.step(seen);
+      }
     }
   }
 
   /** Returns whether PostgreSQL is being stopped, so that nothing else can be decided. */
-  private boolean attendToServer() {
-    if (c.job() instanceof Job.Checkpoint && !c.running()) {
-      c.cancel();
+  private boolean superviseServer(Observation seen) {
+    if (jobs.current() instanceof Job.Checkpoint && !seen.running()) {
+      jobs.cancel();
     }
-    if (shutdown.step() || c.fencing()) {
-      if (c.fencing()) {
-        c.fence("");
-      }
+    if (shutdown.step(seen)) {
       return true;
     }
-    if (!(c.server() instanceof Server.Running server)) {
+    if (!(seen.server() instanceof Server.Running server)) {
       return false;
     }
-    if (server.vitals().guardSilentMs() >= c.policy.ttlMs() / 2) {
-      c.fence("its guard does not respond");
-    } else if (c.paused()) {
+    if (server.vitals().guardSilentMs() >= seen.policy().ttlMs() / 2) {
+      shutdown.fence(seen, "its guard does not respond");
+    } else if (seen.paused()) {
       return false;
-    } else if (c.health.hung()) {
-      c.fence("it has not answered for " + c.health.silentSeconds() + " s");
-    } else if (c.isUnavailable(Server.Cause.STOPPING) || c.isUnavailable(Server.Cause.ARCHIVING)) {
-      shutdown.begin();
+    } else if (health.hung(seen)) {
+      shutdown.fence(seen, "it has not answered for " + health.silentSeconds(seen) + " s");
+    } else if (seen.isUnavailable(Server.Cause.STOPPING)
+        || seen.isUnavailable(Server.Cause.ARCHIVING)) {
+      shutdown.begin(seen, "PostgreSQL has begun a shutdown that rale-pg did not request");
     } else if (server instanceof Server.Standby standby
         && standby.replay() == Server.Replay.NEEDS_RESTART) {
-      c.log("the primary has a higher setting than this standby: PostgreSQL is restarted with it");
-      shutdown.begin();
+      shutdown.begin(
+          seen,
+          "restarting PostgreSQL, because the primary has a higher setting than this standby");
     } else if (server instanceof Server.Unavailable refusing
         && refusing.cause() == Server.Cause.REFUSING) {
-      c.tell(
+      out.report(
           ProblemCode.CONNECTION_REFUSED,
           "PostgreSQL refuses rale-pg's connection: " + refusing.detail(),
           "check pg_hba.conf and the connection limits");
     }
-    return c.reportOutdated;
+    return out.hasActed();
   }
 
   /** Without the store a standby can't follow anyone, but it can answer queries. */
-  private void serveReads() {
-    if (!c.paused()
-        && !c.replacingData()
-        && c.data().role() == Data.Role.STANDBY
-        && c.server() instanceof Server.Stopped stopped
+  private void serveReads(Observation seen) {
+    if (!seen.paused()
+        && !jobs.isReplacingData()
+        && seen.data().role() == Data.Role.STANDBY
+        && seen.server() instanceof Server.Stopped stopped
         && stopped.ending() == Server.Ending.IN_RECOVERY
-        && !Eligibility.isOtherSystem(c)) {
-      recovery.start(null);
+        && !seen.isOtherSystem()) {
+      recovery.start(seen, null);
     }
   }
 
-  private void takeRole() {
-    requests.step(holder.serving() || follower.streams());
-    if (c.acted()) {
-      return;
-    }
-    if (restoration.step()) {
-      follower.reset();
-    } else if (c.lock.held()) {
-      follower.reset();
-      holder.step();
-    } else if (!c.cluster.has(Key.PRIMARY) || c.lock.leftBehind()) {
-      follower.reset();
-      candidate.step();
-    } else if (c.server() instanceof Server.Standby standby
-        && !c.replacingData()
-        && takeover.step(standby)) {
-      candidate.preempt();
-    } else if (c.cluster.has(Key.SUSPECT) && c.lock.token() == c.cluster.term()) {
-      c.hurry();
-    } else if (!c.acted()) {
-      follower.step(holder.lastFlushed());
-    }
+  private String stateName() {
+    String phase = role.get().phase();
+    return phase.isEmpty() ? role.name() : role.name() + "/" + phase;
   }
 
-  private boolean hasTwin() {
-    Member self = c.cluster.member(c.node());
-    return self != null && !self.instance().isEmpty() && !self.instance().equals(c.instance);
-  }
-
-  /**
-   * Returns whether the store has this agent under its name. Nothing is done before, because a
-   * primary takes two servers with one name for one standby.
-   */
-  private boolean isRegistered() {
-    Member self = c.cluster.member(c.node());
-    if (self == null || !hasTwin()) {
-      twinSince = Context.LONG_AGO;
-      return self != null;
+  /** Returns the value for {@link Member#revoked}. */
+  private long revoked(Observation seen) {
+    if (!seen.cluster().isRestored()) {
+      return failover.revoked();
     }
-    if (twinSince == Context.LONG_AGO) {
-      twinSince = c.now;
-    }
-    c.cancel();
-    if (c.running()) {
-      c.fence("another server has its name");
-    }
-    // The key may be this server's from before a reboot. Then it ends with its lease.
-    long limit = 2 * c.policy.ttlMs() + 5000;
-    c.tell(
-        ProblemCode.DUPLICATE_NODE_NAME,
-        "the name "
-            + c.node()
-            + " is in use at "
-            + self.address()
-            + ": waiting up to "
-            + limit / 1000
-            + " s for its lease to expire",
-        "give each server a different node name");
-    if (c.now - twinSince > limit) {
-      c.log(
-          "another server is called "
-              + c.node()
-              + ", at "
-              + self.address()
-              + ": give each a \"node\" of its own, and start rale-pg again");
-      departure.begin(1);
-    }
-    return false;
+    return role.get() instanceof Restoring restoring ? restoring.revoked(seen) : 0;
   }
 }

@@ -147,6 +147,16 @@ public sealed interface Server {
     public List<Sender> senders() {
       return allSenders.stream().filter(Sender::streaming).toList();
     }
+
+    /** Returns the most advanced of {@link #senders} with this name, or null. */
+    @Nullable Sender sender(String name) {
+      for (Sender sender : allSenders) {
+        if (sender.streaming() && sender.name().equals(name)) {
+          return sender;
+        }
+      }
+      return null;
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 package org.rale.pg.rules;
 
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +21,10 @@ final class ShortLease {
   /** How often the store is read meanwhile. */
   static final long RENEWAL_MS = 100;
 
-  private final Context c;
+  private final Outbox out;
+  private final Lock lock;
   private boolean active;
-  private long confirmedUntil = Context.LONG_AGO;
+  private long confirmedUntil = LONG_AGO;
 
   /** The standbys that PostgreSQL waits for; null until this agent has seen the primary. */
   private @Nullable Quorum enforced;
@@ -29,8 +32,9 @@ final class ShortLease {
   /** What the guard was last told; null if an earlier agent told it. */
   private Action.@Nullable ShortLease told;
 
-  ShortLease(Context c, boolean inherited) {
-    this.c = c;
+  ShortLease(Outbox out, Lock lock, boolean inherited) {
+    this.out = out;
+    this.lock = lock;
     this.active = inherited;
   }
 
@@ -39,30 +43,32 @@ final class ShortLease {
   }
 
   /** Returns whether the store must be read often. */
-  boolean wanted() {
-    return c.lock.held() && (active || c.policy.fast());
+  boolean wanted(Observation seen) {
+    return lock.held() && (active || seen.policy().fast());
   }
 
   /** Returns whether a standby suspects this primary, which must object before it is replaced. */
-  boolean isChallenged() {
-    return c.lock.held() && c.fresh && c.cluster.has(Key.SUSPECT);
+  boolean isChallenged(Observation seen) {
+    return lock.held() && seen.fresh() && seen.cluster().has(Key.SUSPECT);
   }
 
   /**
    * @param sentAt when the exchange began
    */
-  void renewed(long sentAt) {
-    if (c.lock.held() && !c.cluster.has(Key.SUSPECT)) {
+  void renewed(Observation seen, long sentAt) {
+    if (lock.held() && !seen.cluster().has(Key.SUSPECT)) {
       confirmedUntil = sentAt + Action.ShortLease.LENGTH_MS;
     }
-    if (c.lock.held() && c.cluster.term() != 0 && c.cluster.syncPrimary().equals(c.node())) {
+    if (lock.held()
+        && seen.cluster().term() != 0
+        && seen.cluster().syncPrimary().equals(seen.node())) {
       active = true;
     }
   }
 
   /** Begins the lease before a term is written, unless it would run out at once. */
-  boolean begin() {
-    active |= confirmedUntil - c.now >= Action.ShortLease.LENGTH_MS / 2;
+  boolean begin(Observation seen) {
+    active |= confirmedUntil - seen.now() >= Action.ShortLease.LENGTH_MS / 2;
     return active;
   }
 
@@ -72,34 +78,34 @@ final class ShortLease {
   }
 
   /** Tells the guard what has changed. */
-  void publish() {
-    active &= c.lock.held() || c.lock.armed();
+  void publish(Observation seen) {
+    active &= lock.held() || lock.armed();
     Action.ShortLease next = Action.ShortLease.NONE;
-    if (active && c.lock.armed()) {
-      if (confirmedUntil == Context.LONG_AGO && told == null) {
+    if (active && lock.armed()) {
+      if (confirmedUntil == LONG_AGO && told == null) {
         return;
       }
-      next = current();
+      next = current(seen);
     }
     if (!next.equals(told)) {
       told = next;
-      c.emit(next);
+      out.emit(next);
     }
   }
 
   /** The standbys that can acknowledge a commit can also prevent a failover. */
-  private Action.ShortLease current() {
-    if (c.server() instanceof Server.Primary primary) {
+  private Action.ShortLease current(Observation seen) {
+    if (seen.server() instanceof Server.Primary primary) {
       enforced = Quorum.parseNames(primary.syncNames());
     }
     // A new agent must not take the standbys away from the guard that it has inherited.
-    Quorum grantors = enforced != null ? enforced : c.cluster.quorum();
-    long term = c.cluster.term();
+    Quorum grantors = enforced != null ? enforced : seen.cluster().quorum();
+    long term = seen.cluster().term();
     List<Address> addresses = new ArrayList<>();
-    if (c.lock.held() && term == c.lock.token() && grantors.implies(c.cluster.quorum())) {
+    if (lock.held() && term == seen.token() && grantors.implies(seen.cluster().quorum())) {
       for (String name : grantors.standbys()) {
-        Member member = c.cluster.member(name);
-        KnownServer known = c.cluster.server(name);
+        Member member = seen.cluster().member(name);
+        KnownServer known = seen.cluster().server(name);
         Address address =
             member != null ? member.address() : known != null ? known.address() : null;
         if (address != null && !addresses.contains(address)) {

@@ -3,62 +3,93 @@ package org.rale.pg.rules;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** A fast shutdown of PostgreSQL. It may take as long as it makes progress. */
+/** Stops PostgreSQL: by a fast shutdown for as long as that makes progress, or else by a fence. */
 final class Shutdown {
   private static final long STALL_MS = 20_000;
 
   /** How long receivers of WAL that are not standbys get to fetch the rest. */
   private static final long SENDERS_MS = 1000;
 
-  private final Context c;
-  private boolean active;
-  private boolean waitsForArchive;
-  private long since;
-  private long sendersEndedAt;
-  private Set<String> receivers = Set.of();
+  private static final long FENCE_AGAIN_MS = 1000;
 
-  Shutdown(Context c) {
-    this.c = c;
+  sealed interface Phase {}
+
+  record Idle() implements Phase {}
+
+  /**
+   * @param standbys the servers that must receive the last record
+   */
+  record Stopping(long since, Set<String> standbys, boolean waitsForArchive, long sendersEndedAt)
+      implements Phase {}
+
+  record Fencing(long orderedAt) implements Phase {}
+
+  private final Outbox out;
+  private final ServerHealth health;
+  private final StateMachine<Phase> phase;
+
+  Shutdown(Outbox out, ServerHealth health) {
+    this.out = out;
+    this.health = health;
+    phase = new StateMachine<>(out, new Idle());
   }
 
   /** Begins a shutdown that waits for all standbys to receive the last record. */
-  void begin() {
+  void begin(Observation seen, String reason) {
     Set<String> standbys = new TreeSet<>();
-    c.cluster.members().forEach(member -> standbys.add(member.name()));
-    c.cluster.servers().forEach(server -> standbys.add(server.name()));
-    begin(standbys, /* archive= */ true);
+    seen.cluster().members().forEach(member -> standbys.add(member.name()));
+    seen.cluster().servers().forEach(server -> standbys.add(server.name()));
+    begin(seen, reason, standbys, /* waitsForArchive= */ true);
   }
 
   /** Begins a shutdown that waits only for these standbys, and perhaps for the archive. */
-  void begin(Set<String> standbys, boolean archive) {
-    if (active || !c.running()) {
-      return;
+  void begin(Observation seen, String reason, Set<String> standbys, boolean waitsForArchive) {
+    if (phase.get() instanceof Idle && seen.running()) {
+      phase.enter(new Stopping(seen.now(), standbys, waitsForArchive, seen.now()), reason);
+      health.expectStop();
+      out.command(new Command.Stop());
     }
-    active = true;
-    since = c.now;
-    sendersEndedAt = c.now;
-    receivers = standbys;
-    waitsForArchive = archive;
-    c.health.expectStop();
-    c.command(new Command.Stop());
   }
 
-  /** Returns whether a shutdown is under way, and moves it along. */
-  boolean step() {
-    active &= c.running();
-    if (!active) {
-      return false;
+  /** Kills PostgreSQL, and repeats that until the server is reported as stopped. */
+  void fence(Observation seen, String reason) {
+    out.pollSoon();
+    if (!(phase.get() instanceof Fencing last) || seen.since(last.orderedAt()) >= FENCE_AGAIN_MS) {
+      phase.enter(new Fencing(seen.now()), "stopping PostgreSQL immediately: " + reason);
+      out.fence();
     }
-    c.hurry();
-    if (c.health.stalledMs(since) >= STALL_MS) {
-      c.fence("its shutdown has made no progress for " + STALL_MS / 1000 + " s");
-    } else if (!waitsForArchive && c.isUnavailable(Server.Cause.ARCHIVING)) {
-      c.fence("it has shut down, and the switchover does not wait for the archive");
-    } else if (c.writable() && c.now - sendersEndedAt >= SENDERS_MS) {
+  }
+
+  boolean isFencing() {
+    return phase.get() instanceof Fencing;
+  }
+
+  /** Notes that no process of PostgreSQL is left. */
+  void completed() {
+    phase.enter(new Idle());
+  }
+
+  /** Continues to stop PostgreSQL, and returns false if that is not under way. */
+  boolean step(Observation seen) {
+    if (phase.get() instanceof Stopping stopping) {
+      await(seen, stopping);
+    } else if (isFencing()) {
+      fence(seen, "it is still running");
+    }
+    return !(phase.get() instanceof Idle);
+  }
+
+  private void await(Observation seen, Stopping stopping) {
+    if (health.stalledMs(seen, stopping.since()) >= STALL_MS) {
+      fence(seen, "its shutdown has made no progress for " + STALL_MS / 1000 + " s");
+    } else if (!stopping.waitsForArchive() && seen.isUnavailable(Server.Cause.ARCHIVING)) {
+      fence(seen, "it has shut down, and the switchover does not wait for the archive");
+    } else if (seen.writable() && seen.since(stopping.sendersEndedAt()) >= SENDERS_MS) {
       // A client of logical decoding may never confirm the last position.
-      sendersEndedAt = c.now;
-      c.command(new Command.EndSenders(receivers));
+      phase.enter(
+          new Stopping(
+              stopping.since(), stopping.standbys(), stopping.waitsForArchive(), seen.now()));
+      out.command(new Command.EndSenders(stopping.standbys()));
     }
-    return true;
   }
 }

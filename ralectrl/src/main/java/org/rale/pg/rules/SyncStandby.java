@@ -1,9 +1,8 @@
 package org.rale.pg.rules;
 
-import java.util.ArrayList;
-import java.util.List;
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
 import org.jspecify.annotations.Nullable;
-import org.rale.postgres.ClusterState;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
@@ -12,8 +11,8 @@ import org.rale.postgres.Quorum;
 import org.rale.postgres.Update;
 
 /**
- * Keeps {@link Key#SYNC} and synchronous_standby_names in step. The key never promises more than
- * PostgreSQL enforces, so every change takes the same steps:
+ * Keeps {@link Key#SYNC} and synchronous_standby_names in step (P-05). The key never promises more
+ * than PostgreSQL enforces, so every change takes the same steps:
  *
  * <ol>
  *   <li>The key is weakened to a promise that holds under both the old and the new setting. Without
@@ -29,8 +28,31 @@ final class SyncStandby {
   /** How long commits wait for the synchronous standby after a restart of the primary. */
   private static final long RECONNECT_MS = 2000;
 
-  private final Context c;
-  private final Publisher publisher;
+  /** The quorum that is to be named, during one run of PostgreSQL. */
+  record Goal(Quorum quorum, int start) {}
+
+  /** The first two steps follow from what the agent observes; the third needs these states. */
+  sealed interface Phase {
+    default @Nullable Goal goal() {
+      return null;
+    }
+  }
+
+  record Idle() implements Phase {}
+
+  record Checkpointing(Goal goal) implements Phase {}
+
+  /**
+   * @param barrier the LSN that the quorum must have flushed before it is named
+   */
+  record CatchingUp(Goal goal, long barrier) implements Phase {}
+
+  private final Outbox out;
+  private final ShortLease shortLease;
+  private final JobSlot jobs;
+  private final ServerHealth health;
+  private final Receivers receivers;
+  private final StateMachine<Phase> phase;
 
   /**
    * The revision at which this agent weakened the key; 0 once it has tried to strengthen it on top
@@ -44,155 +66,121 @@ final class SyncStandby {
   /** The names that PostgreSQL was last told, until it reports them: the reload may come late. */
   private @Nullable String requested;
 
-  private @Nullable Barrier barrier;
-  private long barrierFailedAt = Context.LONG_AGO;
+  private long barrierFailedAt = LONG_AGO;
 
-  /** The WAL that a quorum must have before it is named. */
-  private static final class Barrier {
-    final Quorum quorum;
-    final int start;
-    long lsn = Long.MAX_VALUE;
-
-    Barrier(Quorum quorum, int start) {
-      this.quorum = quorum;
-      this.start = start;
-    }
-  }
-
-  SyncStandby(Context c, Publisher publisher) {
-    this.c = c;
-    this.publisher = publisher;
-  }
-
-  /** Returns the row of a standby that streams, or null. */
-  static Server.@Nullable Sender sender(Server.Primary primary, String name) {
-    for (Server.Sender sender : primary.senders()) {
-      if (sender.name().equals(name)) {
-        return sender;
-      }
-    }
-    return null;
-  }
-
-  /**
-   * Returns the streaming servers that could be promoted, the most advanced first. Other receivers,
-   * such as pg_receivewal, are not among them.
-   */
-  static List<String> standbys(ClusterState cluster, Server.Primary primary) {
-    List<String> names = new ArrayList<>(primary.senders().size());
-    for (Server.Sender sender : primary.senders()) {
-      Member member = cluster.member(sender.name());
-      if (member != null
-          && member.state() == Member.State.REPLICA
-          && member.mayLead()
-          && member.pause() != Member.Pause.SETTING
-          && !names.contains(member.name())) {
-        names.add(member.name());
-      }
-    }
-    return names;
+  SyncStandby(Components parts) {
+    out = parts.out;
+    shortLease = parts.shortLease;
+    jobs = parts.jobs;
+    health = parts.health;
+    receivers = parts.receivers;
+    phase = new StateMachine<>(out, new Idle());
   }
 
   /** Returns whether both are as they should be, so that other duties may follow. */
-  boolean step(Server.Primary primary) {
-    if (c.policy.mode() == Policy.Mode.OFF) {
-      return removeKey(publisher.acknowledged(primary, Quorum.NONE)) && waitFor(primary, "");
+  boolean step(Observation seen, Server.Primary primary) {
+    if (seen.policy().mode() == Policy.Mode.OFF) {
+      return removeKey(seen, AcknowledgedWal.end(seen, primary, Quorum.NONE))
+          && waitFor(seen, primary, "");
     }
-    Entry sync = c.cluster.get(Key.SYNC);
-    boolean own = c.cluster.syncPrimary().equals(c.node());
-    Quorum recorded = own ? c.cluster.quorum() : Quorum.NONE;
+    Entry sync = seen.cluster().get(Key.SYNC);
+    boolean own = seen.cluster().syncPrimary().equals(seen.node());
+    Quorum recorded = own ? seen.cluster().quorum() : Quorum.NONE;
     String names = primary.syncNames();
     boolean enforced =
         (names.equals(Command.NOBODY) || Quorum.parseNames(names).implies(recorded))
-            && recorded.standbys().stream().noneMatch(c.receivers::isDisputed);
-    boolean fast = isFast();
-    Quorum wanted = pick(primary, recorded, fast);
+            && recorded.standbys().stream().noneMatch(name -> receivers.isDisputed(seen, name));
+    boolean fast = isFast(seen);
+    Quorum wanted = StandbyChoice.pick(seen, primary, receivers, recorded, fast);
     if (enforced
         && (wanted.isEmpty() || !(fast || wanted.equals(recorded)))
-        && isReconnecting(recorded)) {
-      c.hurry();
+        && isReconnecting(seen, recorded)) {
+      out.pollSoon();
       return false;
     }
 
     boolean keeps =
         enforced
-            && (fast ? c.cluster.term() != 0 : c.cluster.term() == 0 && wanted.equals(recorded));
+            && (fast
+                ? seen.cluster().term() != 0
+                : seen.cluster().term() == 0 && wanted.equals(recorded));
     Quorum bridge = keeps ? recorded.union(wanted) : Quorum.NONE;
-    long term = fast ? c.lock.token() : 0;
-    boolean strict = wanted.isEmpty() && c.policy.mode() == Policy.Mode.STRICT;
+    long term = fast ? seen.token() : 0;
+    boolean strict = wanted.isEmpty() && seen.policy().mode() == Policy.Mode.STRICT;
     String wantedNames = strict ? Command.NOBODY : wanted.names();
-    if (!sync.value().equals(bridge.encode(c.node(), term))
-        || c.cluster.position().timeline() != c.position().timeline()
+    if (!sync.value().equals(bridge.encode(seen.node(), term))
+        || seen.cluster().position().timeline() != seen.position().timeline()
         || (sync.revision() != weakenedAt
             && (!isSettled(primary, wantedNames)
-                || (c.shortLease.active() && bridge.isEmpty() && !(fast && !wanted.isEmpty()))))) {
-      weaken(recorded, bridge, term, publisher.acknowledged(primary, bridge));
+                || (shortLease.active() && bridge.isEmpty() && !(fast && !wanted.isEmpty()))))) {
+      weaken(seen, recorded, bridge, term, AcknowledgedWal.end(seen, primary, bridge));
       return false;
     }
     if (strict) {
-      c.tell(
+      out.report(
           ProblemCode.WAITING_FOR_SYNC_STANDBY,
           "writes wait because no standby is streaming and synchronous_mode is strict",
           "start a standby");
     }
     if (wanted.equals(bridge)) {
-      barrier = null;
+      phase.enter(new Idle());
     }
-    return waitFor(primary, wantedNames)
-        && (wanted.equals(bridge) || establish(primary, bridge, wanted, term));
+    return waitFor(seen, primary, wantedNames)
+        && (wanted.equals(bridge) || establish(seen, primary, bridge, wanted, term));
   }
 
   /**
    * Lets a primary that refuses the agent go on alone, if its standbys' agents report none that
    * streams.
    */
-  void stepBlind() {
-    if (c.policy.mode() == Policy.Mode.OFF) {
-      if (removeKey(publisher.recorded()) && !"".equals(requested)) {
+  void stepWithoutSession(Observation seen) {
+    if (seen.policy().mode() == Policy.Mode.OFF) {
+      if (removeKey(seen, AcknowledgedWal.recorded(seen)) && !"".equals(requested)) {
         requested = "";
-        c.command(new Command.SetSyncNames(""));
+        out.command(new Command.SetSyncNames(""));
       }
       return;
     }
-    Entry sync = c.cluster.get(Key.SYNC);
-    Quorum recorded = c.cluster.syncPrimary().equals(c.node()) ? c.cluster.quorum() : Quorum.NONE;
+    Entry sync = seen.cluster().get(Key.SYNC);
+    Quorum recorded =
+        seen.cluster().syncPrimary().equals(seen.node()) ? seen.cluster().quorum() : Quorum.NONE;
     int streaming = 0;
-    for (Member member : c.cluster.members()) {
+    for (Member member : seen.cluster().members()) {
       streaming += member.streaming() && recorded.contains(member.name()) ? 1 : 0;
     }
-    if (c.policy.mode() != Policy.Mode.ON || streaming >= Math.max(1, recorded.required())) {
+    if (seen.policy().mode() != Policy.Mode.ON || streaming >= Math.max(1, recorded.required())) {
       return;
     }
-    if (sync.revision() != weakenedAt || !sync.value().equals(Quorum.NONE.encode(c.node(), 0))) {
-      weaken(recorded, Quorum.NONE, 0, publisher.recorded());
+    if (sync.revision() != weakenedAt || !sync.value().equals(Quorum.NONE.encode(seen.node(), 0))) {
+      weaken(seen, recorded, Quorum.NONE, 0, AcknowledgedWal.recorded(seen));
     } else if (releasedAt != weakenedAt) {
       releasedAt = weakenedAt;
-      barrier = null;
+      phase.enter(new Idle());
       requested = "";
-      c.command(new Command.SetSyncNames(""));
+      out.command(new Command.SetSyncNames(""));
     }
   }
 
   /** Returns whether the key is gone, so that commits need no longer wait. */
-  private boolean removeKey(long acknowledged) {
-    barrier = null;
-    if (c.shortLease.active()) {
+  private boolean removeKey(Observation seen, long acknowledged) {
+    phase.enter(new Idle());
+    if (shortLease.active()) {
       // Without the key any standby could be promoted, while another still grants the lease.
-      weaken(Quorum.NONE, Quorum.NONE, 0, acknowledged);
-    } else if (c.cluster.has(Key.SYNC)) {
-      c.write(unchanged().delete(Key.SYNC));
+      weaken(seen, Quorum.NONE, Quorum.NONE, 0, acknowledged);
+    } else if (seen.cluster().has(Key.SYNC)) {
+      out.write(seen, unchanged(seen).delete(Key.SYNC));
     }
-    return c.update == null;
+    return !out.hasWrite();
   }
 
   /** Returns whether every running agent takes part in fast failover. */
-  private boolean isFast() {
-    if (!c.policy.fast()) {
+  private boolean isFast(Observation seen) {
+    if (!seen.policy().fast()) {
       return false;
     }
-    for (Member member : c.cluster.members()) {
-      if (!member.fast() && !member.name().equals(c.node())) {
-        c.tell(
+    for (Member member : seen.cluster().members()) {
+      if (!member.fast() && !member.name().equals(seen.node())) {
+        out.report(
             ProblemCode.FAST_FAILOVER_INACTIVE,
             "fast failover is not in effect",
             "set failover to fast on " + member.name() + ", or upgrade its agent");
@@ -203,10 +191,10 @@ final class SyncStandby {
   }
 
   /** A primary that went on alone after each crash could never be replaced. */
-  private boolean isReconnecting(Quorum recorded) {
+  private boolean isReconnecting(Observation seen, Quorum recorded) {
     for (String standby : recorded.standbys()) {
-      Member member = c.cluster.member(standby);
-      if (c.health.primaryMs() < RECONNECT_MS
+      Member member = seen.cluster().member(standby);
+      if (health.primaryMs(seen) < RECONNECT_MS
           && member != null
           && member.state() == Member.State.REPLICA) {
         return true;
@@ -215,53 +203,20 @@ final class SyncStandby {
     return false;
   }
 
-  /**
-   * With fast failover all standbys take part. Otherwise one does: a switchover's target, the
-   * present one, or else the most advanced.
-   */
-  private Quorum pick(Server.Primary primary, Quorum recorded, boolean fast) {
-    List<String> standbys = standbys(c.cluster, primary);
-    // Commits wait for a name that an impostor uses only if there is no other, and the key omits
-    // it.
-    boolean hasUndisputed = !standbys.stream().allMatch(c.receivers::isDisputed);
-    standbys.removeIf(
-        name -> c.receivers.isDisputed(name) && (hasUndisputed || !c.receivers.isConnected(name)));
-    if (standbys.isEmpty()) {
-      // A standby whose agent is silent still gives a second copy.
-      for (String name : recorded.standbys()) {
-        Member member = c.cluster.member(name);
-        if (sender(primary, name) != null
-            && c.receivers.isConnected(name)
-            && (member == null || member.mayLead())) {
-          return Quorum.of(List.of(name));
-        }
-      }
-      return Quorum.NONE;
-    }
-    if (fast) {
-      return Quorum.of(standbys);
-    }
-    String target = c.cluster.switchoverTarget();
-    String present = primary.syncNames();
-    return Quorum.of(
-        List.of(
-            standbys.contains(target)
-                ? target
-                : standbys.contains(present) ? present : standbys.get(0)));
+  private Update unchanged(Observation seen) {
+    return seen.asHolder().ifUnchanged(seen.cluster(), Key.SYNC);
   }
 
-  private Update unchanged() {
-    return c.asHolder().ifUnchanged(c.cluster, Key.SYNC);
-  }
-
-  private void weaken(Quorum recorded, Quorum bridge, long term, long acknowledged) {
-    String value = bridge.encode(c.node(), term);
-    c.write(
-        publisher.withPosition(unchanged().put(Key.SYNC, value), acknowledged),
-        () -> {
-          weakenedAt = c.cluster.get(Key.SYNC).revision();
-          if (bridge.isEmpty() && c.cluster.term() == 0) {
-            c.shortLease.end();
+  private void weaken(
+      Observation seen, Quorum recorded, Quorum bridge, long term, long acknowledged) {
+    String value = bridge.encode(seen.node(), term);
+    out.write(
+        seen,
+        AcknowledgedWal.withPosition(seen, unchanged(seen).put(Key.SYNC, value), acknowledged),
+        later -> {
+          weakenedAt = later.cluster().get(Key.SYNC).revision();
+          if (bridge.isEmpty() && later.cluster().term() == 0) {
+            shortLease.end();
           }
           if (!recorded.equals(bridge)) {
             announce(bridge);
@@ -270,7 +225,7 @@ final class SyncStandby {
   }
 
   private void announce(Quorum quorum) {
-    c.log(
+    out.log(
         quorum.isEmpty()
             ? "no standby is synchronous"
             : quorum + (quorum.required() == 1 ? " is" : " are") + " synchronous");
@@ -281,26 +236,27 @@ final class SyncStandby {
   }
 
   /** Sets synchronous_standby_names, and returns whether it had this value already. */
-  private boolean waitFor(Server.Primary primary, String names) {
+  private boolean waitFor(Observation seen, Server.Primary primary, String names) {
     if (isSettled(primary, names)) {
       requested = null;
       return true;
     }
-    barrier = null;
-    if (c.report.failure().isEmpty()) {
+    phase.enter(new Idle());
+    if (seen.report().failure().isEmpty()) {
       requested = names;
-      c.command(new Command.SetSyncNames(names));
+      out.command(new Command.SetSyncNames(names));
     } else {
       // The next report has no failure, so this is tried again in a moment.
-      c.tell(ProblemCode.COMMAND_FAILED, c.report.failure());
+      out.report(ProblemCode.COMMAND_FAILED, seen.report().failure());
     }
     return false;
   }
 
-  private boolean establish(Server.Primary primary, Quorum recorded, Quorum wanted, long term) {
-    c.hurry();
-    if (!wanted.standbys().stream().allMatch(c.receivers::isVerified)) {
-      barrier = null;
+  private boolean establish(
+      Observation seen, Server.Primary primary, Quorum recorded, Quorum wanted, long term) {
+    out.pollSoon();
+    if (!wanted.standbys().stream().allMatch(name -> receivers.isVerified(seen, name))) {
+      phase.enter(new Idle());
       return true;
     }
     for (Server.Sender each : primary.senders()) {
@@ -309,21 +265,24 @@ final class SyncStandby {
         return true;
       }
     }
-    Barrier present = barrier;
-    if (present == null || !present.quorum.equals(wanted) || present.start != c.health.starts()) {
-      raiseBarrier(wanted, wanted.required() > recorded.required());
+    Goal goal = new Goal(wanted, health.starts());
+    if (!goal.equals(phase.get().goal())) {
+      raiseBarrier(seen, goal, wanted.required() > recorded.required());
       return true;
     }
-    if (Publisher.flushedBy(primary, wanted) < present.lsn
-        || (term != 0 && !c.shortLease.begin())) {
+    if (!(phase.get() instanceof CatchingUp catchingUp)
+        || AcknowledgedWal.flushedBy(primary, wanted) < catchingUp.barrier()
+        || (term != 0 && !shortLease.begin(seen))) {
       return true;
     }
     weakenedAt = 0;
-    c.write(
-        publisher.withPosition(
-            unchanged().put(Key.SYNC, wanted.encode(c.node(), term)),
-            publisher.acknowledgedBy(primary, wanted, present.lsn)),
-        () -> announce(wanted));
+    out.write(
+        seen,
+        AcknowledgedWal.withPosition(
+            seen,
+            unchanged(seen).put(Key.SYNC, wanted.encode(seen.node(), term)),
+            AcknowledgedWal.endAtBarrier(seen, primary, wanted, catchingUp.barrier())),
+        later -> announce(wanted));
     return false;
   }
 
@@ -333,24 +292,24 @@ final class SyncStandby {
    *
    * @param stricter whether commits wait for more standbys than before
    */
-  private void raiseBarrier(Quorum quorum, boolean stricter) {
-    if (c.job() != null || c.now - barrierFailedAt < BARRIER_AGAIN_MS) {
-      return;
+  private void raiseBarrier(Observation seen, Goal goal, boolean stricter) {
+    if (jobs.isFree() && seen.since(barrierFailedAt) >= BARRIER_AGAIN_MS) {
+      phase.enter(new Checkpointing(goal), "making " + goal.quorum() + " synchronous");
+      jobs.run(
+          new Job.Checkpoint(stricter ? 2 : 0),
+          (later, result) -> checkpointEnded(later, goal, result));
     }
-    Barrier raised = new Barrier(quorum, c.health.starts());
-    barrier = raised;
-    c.run(
-        new Job.Checkpoint(stricter ? 2 : 0),
-        result -> {
-          if (result instanceof Job.Result.Checkpointed done) {
-            raised.lsn = done.flushed();
-          } else {
-            barrier = null;
-            barrierFailedAt = c.now;
-            c.tell(
-                ProblemCode.SYNC_STANDBY_FAILED,
-                "could not make " + quorum + " synchronous: " + Repair.problemOf(result));
-          }
-        });
+  }
+
+  private void checkpointEnded(Observation seen, Goal goal, Job.Result result) {
+    if (!(result instanceof Job.Result.Checkpointed done)) {
+      phase.enter(new Idle(), "the checkpoint has failed");
+      barrierFailedAt = seen.now();
+      out.report(
+          ProblemCode.SYNC_STANDBY_FAILED,
+          "could not make " + goal.quorum() + " synchronous: " + result.problem());
+    } else if (phase.get() instanceof Checkpointing) {
+      phase.enter(new CatchingUp(goal, done.flushed()));
+    }
   }
 }

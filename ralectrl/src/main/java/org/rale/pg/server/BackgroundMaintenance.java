@@ -19,7 +19,7 @@ import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.settings.FileStamp;
 
-/** The routine work that may be slow, and so runs in the background. The visit thread starts it. */
+/** The routine work that may be slow, and so runs in the background. The poll thread starts it. */
 final class BackgroundMaintenance {
   private static final int MAX_KEPT_WARNINGS = 3;
 

@@ -175,9 +175,7 @@ final class Guard {
     return pid != 0 && leaseFiles.isFrozen();
   }
 
-  /**
-   * Returns a warning for each standby that the guard can't ask. Only the visit thread calls it.
-   */
+  /** Returns a warning for each standby that the guard can't ask. Only the poll thread calls it. */
   List<Problem> warnings() {
     return leaseFiles.warnings();
   }

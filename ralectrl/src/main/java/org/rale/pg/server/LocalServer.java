@@ -47,7 +47,7 @@ public final class LocalServer implements AutoCloseable {
   private final Archive archive;
   private final Replacement replacement;
   private final ServerPoller poller;
-  private final Executor visits = Executors.newSingleThreadExecutor(threads("visit"));
+  private final Executor polls = Executors.newSingleThreadExecutor(threads("poll"));
   private final Executor fences = Executors.newSingleThreadExecutor(threads("fence"));
   private final Executor jobs = Executors.newSingleThreadExecutor(threads("job"));
   private final Executor background = Executors.newCachedThreadPool(threads("background"));
@@ -173,12 +173,12 @@ public final class LocalServer implements AutoCloseable {
   }
 
   /**
-   * See {@link Action.Visit}.
+   * See {@link Action.Poll}.
    *
-   * @param reloader is called on the visit thread for {@link Command.Reload}. The settings that it
+   * @param reloader is called on the poll thread for {@link Command.Reload}. The settings that it
    *     returns take effect at once
    */
-  public void visit(List<Command> commands, Supplier<SettingsReload> reloader) {
+  public void poll(List<Command> commands, Supplier<SettingsReload> reloader) {
     long fencesSeen = guard.fences();
     ClusterState state = cluster;
     Supplier<SettingsReload> applying =
@@ -187,7 +187,7 @@ public final class LocalServer implements AutoCloseable {
           configure(reloaded.settings());
           return reloaded;
         };
-    visits.execute(() -> poller.visit(commands, applying, fencesSeen, state));
+    polls.execute(() -> poller.poll(commands, applying, fencesSeen, state));
   }
 
   /** See {@link Action.Deadline}. The guard can read it when this method returns. */
@@ -223,8 +223,8 @@ public final class LocalServer implements AutoCloseable {
     job = run;
     boolean changesData = JobRun.changesData(wanted);
     long fencesSeen = guard.fences();
-    // A job begins and ends on the visit thread, so that no visit sees half of its changes.
-    visits.execute(
+    // A job begins and ends on the poll thread, so that no poll sees half of its changes.
+    polls.execute(
         () -> {
           guard.fence(fencesSeen);
           Data data = poller.data();
@@ -234,7 +234,7 @@ public final class LocalServer implements AutoCloseable {
           jobs.execute(
               () -> {
                 Job.Result result = run.run(wanted, data);
-                visits.execute(() -> finishJob(result, changesData));
+                polls.execute(() -> finishJob(result, changesData));
               });
         });
   }
@@ -273,7 +273,7 @@ public final class LocalServer implements AutoCloseable {
     cancel();
     CompletableFuture<?> idle =
         CompletableFuture.allOf(
-            CompletableFuture.runAsync(poller::disconnect, visits),
+            CompletableFuture.runAsync(poller::disconnect, polls),
             CompletableFuture.runAsync(() -> {}, fences));
     Processes.await(CLOSE_MS, 5, () -> job == null && idle.isDone());
   }

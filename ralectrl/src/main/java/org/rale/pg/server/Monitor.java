@@ -24,7 +24,7 @@ import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.Position;
 
-/** Watches one run of PostgreSQL through a persistent session. Only the visit thread uses it. */
+/** Watches one run of PostgreSQL through a persistent session. Only the poll thread uses it. */
 final class Monitor {
   private static final long DEFERRAL_MS = 500;
   private static final String CANNOT_CONNECT_NOW = "57P03";

@@ -15,7 +15,7 @@ import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.postgres.Position;
 
-/** Determines the state of the server and its data directory. Only the visit thread uses it. */
+/** Determines the state of the server and its data directory. Only the poll thread uses it. */
 final class Observer {
   private final Host host;
   private final DataDirectory directory;

@@ -10,7 +10,7 @@ import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.session.SqlSession;
 
-/** Carries out the commands that act on a running server. Only the visit thread uses it. */
+/** Carries out the commands that act on a running server. Only the poll thread uses it. */
 final class ServerCommands {
   /** The setting that a primary's guard asks a standby for. */
   static final String GRANT = "rale.term";

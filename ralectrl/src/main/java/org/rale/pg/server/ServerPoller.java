@@ -25,7 +25,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 
 /**
- * Carries out visits: runs the commands, polls the server, and starts maintenance. Only the visit
+ * Carries out polls: runs the commands, polls the server, and starts maintenance. Only the poll
  * thread uses it.
  */
 final class ServerPoller {
@@ -65,9 +65,9 @@ final class ServerPoller {
   }
 
   /**
-   * @param fencesSeen {@link Guard#fences} when the visit was requested
+   * @param fencesSeen {@link Guard#fences} when the poll was requested
    */
-  void visit(
+  void poll(
       List<Command> commands,
       Supplier<SettingsReload> reloader,
       long fencesSeen,
@@ -105,7 +105,7 @@ final class ServerPoller {
             : sqlMaintenance.notes(warnings);
     boolean reinit = host.state("reinit").toFile().exists();
     Report report = new Report(last.server(), last.data(), reinit, scanning, failure, notes);
-    inputs.accept(new Input.Visited(report));
+    inputs.accept(new Input.Polled(report));
     if (sqlMaintenance != null) {
       sqlMaintenance.run(report, cluster);
     }
@@ -118,7 +118,7 @@ final class ServerPoller {
     return last == null ? Data.NONE : last.data();
   }
 
-  /** Makes visits repeat the last observation while a job changes the data directory. */
+  /** Makes polls repeat the last observation while a job changes the data directory. */
   void freeze() {
     frozen = true;
     backgroundMaintenance.setConfirmed(false);

@@ -20,7 +20,7 @@ import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 
 /**
- * Sets PostgreSQL's settings that concern slots, except those that the user has set. Only the visit
+ * Sets PostgreSQL's settings that concern slots, except those that the user has set. Only the poll
  * thread uses it.
  */
 final class SlotSettings {

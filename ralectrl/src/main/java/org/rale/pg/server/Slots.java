@@ -29,7 +29,7 @@ import org.rale.postgres.ProblemCode;
 
 /**
  * Keeps a physical slot for each other server, as {@link SlotPlan} decides, and lets logical slots
- * follow a failover. Only the visit thread uses it.
+ * follow a failover. Only the poll thread uses it.
  */
 final class Slots {
   /** Lists rale-pg's slots in postgresql.auto.conf, since others may use the same prefix. */

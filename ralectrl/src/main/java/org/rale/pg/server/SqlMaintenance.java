@@ -24,9 +24,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Text;
 
-/**
- * The routine work on one run of PostgreSQL that needs a session. Only the visit thread uses it.
- */
+/** The routine work on one run of PostgreSQL that needs a session. Only the poll thread uses it. */
 final class SqlMaintenance {
 
   /** Creates the role that standbys connect as, with the privileges that pg_rewind needs. */

@@ -21,7 +21,7 @@ final class AgentProcess {
 
   private final World world;
   private final Agent agent;
-  private final Visits visits;
+  private final Polls polls;
   private final Jobs jobs;
   private boolean ended;
   private boolean announcing;
@@ -34,7 +34,7 @@ final class AgentProcess {
     this.agent = agent;
     world = machine.world;
     contracts = new Contracts(machine);
-    visits = new Visits(this);
+    polls = new Polls(this);
     jobs = new Jobs(this);
   }
 
@@ -118,8 +118,8 @@ final class AgentProcess {
   private void perform(Action action) {
     if (action instanceof Action.Exchange exchange) {
       new Exchange(this, exchange);
-    } else if (action instanceof Action.Visit visit) {
-      visits.begin(visit.commands());
+    } else if (action instanceof Action.Poll poll) {
+      polls.begin(poll.commands());
     } else if (action instanceof Action.Deadline deadline) {
       machine.deadline = deadline.at();
     } else if (action instanceof Action.ShortLease lease) {
@@ -129,6 +129,9 @@ final class AgentProcess {
         world.trace(machine, "does", action);
       }
       machine.shortLease = lease;
+    } else if (action instanceof Action.Transition transition) {
+      machine.transitions.add(transition);
+      world.trace(machine, transition.message(), "");
     } else {
       world.trace(machine, "does", action);
       if (action instanceof Action.Fence) {

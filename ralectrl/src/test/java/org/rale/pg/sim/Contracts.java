@@ -15,7 +15,7 @@ final class Contracts {
 
   private final Machine machine;
   private boolean exchanging;
-  private boolean visiting;
+  private boolean polling;
   private boolean exited;
   private @Nullable Job job;
   private long second;
@@ -36,8 +36,8 @@ final class Contracts {
     steps = second == machine.world.now() / 1000 ? steps + 1 : 1;
     second = machine.world.now() / 1000;
     require(steps <= MOST_STEPS_PER_SECOND || machine.world.clocksWereWrong, "spins");
-    if (input instanceof Input.Visited) {
-      visiting = false;
+    if (input instanceof Input.Polled) {
+      polling = false;
     } else if (input instanceof Input.JobEnded) {
       job = null;
     } else if (input instanceof Input.Exchanged
@@ -52,9 +52,9 @@ final class Contracts {
     if (action instanceof Action.Exchange) {
       require(!exchanging, "begins a second exchange");
       exchanging = true;
-    } else if (action instanceof Action.Visit) {
-      require(!visiting, "begins a second visit");
-      visiting = true;
+    } else if (action instanceof Action.Poll) {
+      require(!polling, "begins a second poll");
+      polling = true;
     } else if (action instanceof Action.Run run) {
       require(job == null, "begins a second job");
       job = run.job();

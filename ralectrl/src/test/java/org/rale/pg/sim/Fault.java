@@ -20,7 +20,7 @@ enum Fault {
   ARCHIVE_SLOW(Trouble.ARCHIVE_SLOW),
   ARCHIVE_FAILS(Trouble.ARCHIVE_FAILS),
   WRONG_PASSWORD(Trouble.WRONG_PASSWORD),
-  VISITS_HANG(Trouble.VISITS_HANG),
+  POLLS_HANG(Trouble.POLLS_HANG),
   BACKENDS_CRASH(Trouble.BACKENDS_CRASH),
   POSTMASTER_CRASHES(Trouble.POSTMASTER_CRASHES),
   JOBS_FAIL(Trouble.JOBS_FAIL),
@@ -65,7 +65,7 @@ enum Fault {
   STORE_READ_ONLY(Trouble.STORE_READ_ONLY),
   JITTER(Trouble.JITTER),
   SLOW_SIGNALS(Trouble.SLOW_SIGNALS),
-  SLOW_DISK(Trouble.SLOW_CHECKPOINT, Trouble.SLOW_REPLAY, Trouble.SLOW_LINK, Trouble.VISITS_HANG),
+  SLOW_DISK(Trouble.SLOW_CHECKPOINT, Trouble.SLOW_REPLAY, Trouble.SLOW_LINK, Trouble.POLLS_HANG),
   CLOCK_WRONG,
   FAST_CHANGED,
   /** The store is restored from a backup, forced from a node that lags, or emptied. */

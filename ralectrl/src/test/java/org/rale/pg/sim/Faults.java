@@ -61,6 +61,11 @@ final class Faults {
         world.plan.faults().contains(Fault.UNHEARD) ? 2000 : 0, this::strikeAtRandom);
   }
 
+  /** Lets the faults of a {@link Scenario} take effect. */
+  void beginScript() {
+    active = true;
+  }
+
   void end() {
     active = false;
   }
@@ -166,7 +171,7 @@ final class Faults {
     return null;
   }
 
-  private void takeSnapshot(Machine machine) {
+  void takeSnapshot(Machine machine) {
     if (machine.hasUsableData()) {
       snapshots.put(machine, machine.disk.snapshot());
     }
@@ -310,7 +315,7 @@ final class Faults {
       machine.replaceDisk(snapshot.snapshot(), downMs);
       // A restored standby is most dangerous if the primary never sees it again.
       Machine primary = world.primary();
-      if (primary != null && dice.chance(0.3)) {
+      if (primary != null && !world.plan.faults().isEmpty() && dice.chance(0.3)) {
         strike(Fault.POWER_LOST, primary, downMs + 2 * world.plan.ttlMs());
       }
     }

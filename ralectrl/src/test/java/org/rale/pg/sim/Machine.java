@@ -1,6 +1,8 @@
 package org.rale.pg.sim;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
@@ -13,6 +15,9 @@ final class Machine {
   final World world;
   final int index;
   final String name;
+
+  /** The transitions of its agents, for a {@link Scenario} to expect. */
+  final List<Action.Transition> transitions = new ArrayList<>();
 
   /** The content of rale-pg.conf. */
   Policy configured;
@@ -50,7 +55,7 @@ final class Machine {
   /** Whether the last attempt to stream failed because of the WAL on either side. */
   boolean lacksWal;
 
-  /** Until when the agent may still act on a lack of WAL that has ended since its last visit. */
+  /** Until when the agent may still act on a lack of WAL that has ended since its last poll. */
   long lackedWalUntil;
 
   /** Until when faults give the agent a reason to stop a healthy PostgreSQL. */

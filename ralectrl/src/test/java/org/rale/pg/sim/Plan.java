@@ -84,6 +84,12 @@ record Plan(
         theme == null && dice.chance(0.1) ? dice.below(2) : -1);
   }
 
+  /** Returns the plan of a {@link Scenario}: rale-pg's default settings, and no random faults. */
+  static Plan scripted(long seed, int servers, Policy.Mode mode, boolean archive, boolean fast) {
+    return new Plan(
+        seed, servers, mode, 10_000, 1500, 1L << 20, List.of(), 0, 0, 0, 0, archive, fast, -1);
+  }
+
   /** Returns whether the standbys reach the primary through a proxy. */
   boolean translatesPorts() {
     return seed % 2000 >= 1000 && seed % 2000 < 1250;

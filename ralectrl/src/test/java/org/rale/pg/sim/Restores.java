@@ -33,7 +33,7 @@ final class Restores {
     if (count == MOST || chosen || !world.machines.stream().allMatch(this::knowsAll)) {
       return;
     }
-    count++;
+
     int all = world.store.changes();
     int kept =
         switch (world.dice.below(4)) {
@@ -41,6 +41,13 @@ final class Restores {
           case 1 -> (int) world.dice.between(Math.max(0, all - 20), all);
           default -> (int) world.dice.between(0, all);
         };
+    restore(kept, downMs);
+  }
+
+  /** Takes the store back to the state after so many changes. */
+  void restore(int kept, long downMs) {
+    int all = world.store.changes();
+    count++;
     pending = true;
     world.commits.forget();
     world.store.restore(kept, Update.NONE, downMs);

@@ -27,7 +27,7 @@ enum Seen implements Coverage.Situation {
   PRIMARY_INHERITED("agents started under a running primary"),
   STANDBY_INHERITED("agents started under a running standby"),
   AGENT_EXITED("agents stopped in order"),
-  VISIT_HUNG("visits that hung"),
+  POLL_HUNG("polls that hung"),
   READERS_ENDED("readers ended because they blocked replay"),
   RESTORED("segments restored from the archive"),
   CASCADED("standbys that streamed from a standby"),

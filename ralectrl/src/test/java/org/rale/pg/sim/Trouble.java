@@ -21,7 +21,7 @@ enum Trouble {
   ARCHIVE_SLOW,
   ARCHIVE_FAILS,
   WRONG_PASSWORD,
-  VISITS_HANG,
+  POLLS_HANG,
   /** A backend crashes soon after each recovery. */
   BACKENDS_CRASH,
   /** The postmaster exits soon after each start. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Server;
 import org.rale.postgres.Position;
@@ -52,8 +53,16 @@ final class World {
   private long connections;
 
   World(long seed, Set<Fault> omitted, boolean traced) {
+    this(seed, dice -> Plan.draw(seed, dice), omitted, traced);
+  }
+
+  World(Plan plan, boolean traced) {
+    this(plan.seed(), dice -> plan, Set.of(), traced);
+  }
+
+  private World(long seed, Function<Dice, Plan> planner, Set<Fault> omitted, boolean traced) {
     dice = new Dice(seed);
-    plan = Plan.draw(seed, dice.split());
+    plan = planner.apply(dice.split());
     events = traced ? new ArrayList<>() : null;
     store = new Store(this);
     faults = new Faults(this, omitted);

@@ -45,7 +45,7 @@
  *   <li>{@code KeptData}: a rewind or clone keeps acknowledged commits that the primary lacks. A
  *       server that can stream is not cloned.
  *   <li>{@code Timelines}: agents never give one number to two histories.
- *   <li>{@code Contracts}: an agent has one exchange, visit and job at a time, does not spin, and
+ *   <li>{@code Contracts}: an agent has one exchange, poll and job at a time, does not spin, and
  *       aborts no promotion that is making progress.
  *   <li>{@code Trials}: all standbys stream again within 120 s. A restart keeps unlogged tables.
  *       Another server acknowledges within {@code ttl} + 3 s of the primary's loss, or somewhat

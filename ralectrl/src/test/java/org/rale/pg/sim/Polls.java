@@ -14,7 +14,7 @@ import org.rale.postgres.Answer;
 import org.rale.postgres.Position;
 
 /** Carries out the commands of an agent, and reports on its server. */
-final class Visits {
+final class Polls {
   private final AgentProcess agent;
   private final Machine machine;
   private final World world;
@@ -23,7 +23,7 @@ final class Visits {
   private long scanEndsAt;
   private String lastTraced = "";
 
-  Visits(AgentProcess agent) {
+  Polls(AgentProcess agent) {
     this.agent = agent;
     machine = agent.machine;
     world = machine.world;
@@ -34,8 +34,8 @@ final class Visits {
   }
 
   private void next(Runnable step) {
-    if (machine.has(Trouble.VISITS_HANG) && world.dice.chance(0.5)) {
-      world.saw(Seen.VISIT_HUNG);
+    if (machine.has(Trouble.POLLS_HANG) && world.dice.chance(0.5)) {
+      world.saw(Seen.POLL_HUNG);
       hang(step);
     } else if (isFrozen()) {
       awaitThaw(step, world.now() + 1000);
@@ -56,7 +56,7 @@ final class Visits {
   }
 
   private void hang(Runnable step) {
-    agent.after(250, machine.has(Trouble.VISITS_HANG) ? () -> hang(step) : step);
+    agent.after(250, machine.has(Trouble.POLLS_HANG) ? () -> hang(step) : step);
   }
 
   private void proceed(List<Command> commands, int index) {
@@ -69,7 +69,7 @@ final class Visits {
         return;
       }
     }
-    Input report = new Input.Visited(look(failure));
+    Input report = new Input.Polled(look(failure));
     next(() -> agent.deliver(report));
   }
 

@@ -1,0 +1,48 @@
+package org.rale.pg.rules;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Roster;
+
+/**
+ * Creates the parts of an agent that outlast its roles. Each keeps its state private, and can use
+ * only those created before it.
+ */
+final class Components {
+  final PollSchedule polls;
+  final Outbox out;
+  final Lock lock;
+  final ShortLease shortLease;
+  final JobSlot jobs;
+  final ServerHealth health;
+  final Shutdown shutdown;
+  final Recovery recovery;
+  final Eligibility eligibility;
+  final Election election;
+  final Grant grant;
+  final FastFailover failover;
+  final Repair repair;
+  final Requests requests;
+  final Receivers receivers;
+  final PromotionHistory history;
+  final RosterKeeper roster;
+
+  Components(Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster) {
+    polls = new PollSchedule();
+    out = new Outbox(polls);
+    lock = new Lock(out, inheritance);
+    shortLease = new ShortLease(out, lock, inheritance != null && inheritance.shortLease());
+    jobs = new JobSlot(out);
+    health = new ServerHealth(polls, out, lock);
+    shutdown = new Shutdown(out, health);
+    recovery = new Recovery(out, health, shutdown);
+    eligibility = new Eligibility();
+    election = new Election(out, lock);
+    grant = new Grant(out, policy.fast());
+    failover = new FastFailover(out, lock, recovery, grant);
+    repair = new Repair(out, jobs, health, shutdown);
+    requests = new Requests(out, jobs, health, shutdown);
+    receivers = new Receivers(out);
+    history = new PromotionHistory(out, lock);
+    roster = new RosterKeeper(out, keptRoster);
+  }
+}

@@ -1,0 +1,156 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Successors;
+import org.rale.postgres.Update;
+
+/** Decides whose turn it is when the lock is free, and takes the lock. */
+final class Election {
+  /** How long to wait for an agent that may be about to report a position. */
+  static final long REPORT_WAIT_MS = 3000;
+
+  /** How long to wait for a more advanced server to take the lock. */
+  private static final long PRECEDENCE_MS = 5000;
+
+  private final Outbox out;
+  private final Lock lock;
+
+  /** The revision of {@link Key#LAST} during this vacancy; -1 while the lock is held. */
+  private long vacancy = -1;
+
+  private long vacantSince;
+  private long lastHolderAwayAt;
+  private long releasedAt = LONG_AGO;
+
+  Election(Outbox out, Lock lock) {
+    this.out = out;
+    this.lock = lock;
+  }
+
+  void observe(Observation seen) {
+    long current = seen.cluster().has(Key.PRIMARY) ? -1 : seen.cluster().get(Key.LAST).revision();
+    if (current != vacancy) {
+      vacancy = current;
+      vacantSince = seen.now();
+    }
+    if (seen.cluster().member(seen.cluster().lastHolder()) == null) {
+      lastHolderAwayAt = seen.now();
+    }
+  }
+
+  /** Returns the value for {@link Member#after}. */
+  long after(Observation seen) {
+    return vacancy > 0 && seen.reportedAt() >= vacantSince ? vacancy : 0;
+  }
+
+  /** Notes that this server failed as the holder of the lock. */
+  void noteFailure(Observation seen) {
+    releasedAt = seen.now();
+  }
+
+  /** Returns whether the server has failed recently, and lets the others go first. */
+  boolean yields(Observation seen) {
+    return seen.since(releasedAt) < seen.policy().ttlMs();
+  }
+
+  long vacantSince() {
+    return vacantSince;
+  }
+
+  /** Returns whether this server has failed recently, and another one could take the lock. */
+  boolean defers(Observation seen) {
+    for (Member member : seen.cluster().members()) {
+      if (yields(seen)
+          && isRival(seen, member)
+          && member.state() == Member.State.REPLICA
+          && Successors.canReplace(seen.cluster(), seen.node())) {
+        out.report(
+            ProblemCode.WAITING_FOR_OTHER_SERVER,
+            "this server failed as the primary, so the other servers take precedence");
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isRival(Observation seen, Member member) {
+    return !member.name().equals(seen.node())
+        && member.mayLead()
+        && !member.yields()
+        && seen.cluster().syncAllows(member.name());
+  }
+
+  /** Returns whether no other server has more WAL, or has had its time to take the lock. */
+  boolean isFirst(Observation seen) {
+    // A primary that has just come back has the most WAL, and gets its own time to say so.
+    boolean back = seen.cluster().member(seen.cluster().lastHolder()) != null;
+    long waited = seen.now() - Math.max(vacantSince, back ? lastHolderAwayAt : vacantSince);
+    Position own = Eligibility.comparablePosition(seen);
+    for (Member member : seen.cluster().members()) {
+      Member.State state = member.state();
+      boolean standby = state == Member.State.REPLICA;
+      if (!isRival(seen, member)
+          || !(standby || state == Member.State.DEAD || state == Member.State.STARTING)) {
+        continue;
+      }
+      if (!standby || member.after() != vacancy) {
+        if (waited < REPORT_WAIT_MS) {
+          return false;
+        }
+        continue;
+      }
+      int order = member.position().compareTo(own);
+      if ((order > 0 || (order == 0 && member.name().compareTo(seen.node()) < 0))
+          && waited < PRECEDENCE_MS) {
+        out.report(
+            ProblemCode.WAITING_FOR_OTHER_SERVER,
+            member.name() + " has at least as much WAL, and takes precedence");
+        return false;
+      }
+    }
+    return true;
+  }
+
+  void acquire(Observation seen) {
+    if (!seen.policy().mayLead()) {
+      out.report(
+          ProblemCode.MAY_LEAD_OFF,
+          "there is no primary, and may_lead is off here",
+          "start another server, or turn may_lead on");
+      return;
+    }
+    out.log("requesting the lock");
+    out.write(
+        seen,
+        take(
+            seen,
+            Update.NONE
+                .ifUnchanged(seen.cluster(), Key.PRIMARY, Key.PAUSE, Key.LAST, Key.HANDOVER)
+                .ifUnchanged(seen.cluster(), Key.SYNC, Key.SUSPECT, Key.POSITION, Key.SYSTEM)
+                .ifUnchanged(seen.cluster(), ClusterState.NODE + seen.node())));
+  }
+
+  /** The last primary carries on if it is back in time: no other server has more WAL. */
+  void reclaim(Observation seen) {
+    if (seen.data().role() == Data.Role.PRIMARY && seen.policy().mayLead() && !yields(seen)) {
+      out.log("reclaiming this server's lock");
+      out.write(seen, take(seen, seen.asHolder()));
+    } else {
+      out.write(seen, seen.asHolder().delete(Key.PRIMARY));
+    }
+  }
+
+  private Update take(Observation seen, Update conditions) {
+    return conditions
+        .put(Key.PRIMARY.path(), lock.owner(seen).encode(), lock.lease())
+        .put(Key.LAST, seen.node())
+        .delete(Key.SUSPECT)
+        .delete(Key.HANDOVER);
+  }
+}

@@ -1,0 +1,82 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+/** Decides whether a standby's primary has been silent for too long, allowing for recent pauses. */
+final class FailureDetector {
+  static final long LONGEST_SILENCE_MS = 3000;
+
+  private static final long SHORTEST_SILENCE_MS = 300;
+  private static final long POLL_MS = 100;
+
+  /** A pause lengthens the silence that counts. Its effect halves in this time. */
+  private static final long MEMORY_MS = 15_000;
+
+  /** When the primary was last heard; {@link Observation#LONG_AGO} until its guard has called. */
+  private long heardAt = LONG_AGO;
+
+  private long term;
+  private long silenceMs;
+  private long longestPause;
+  private long longestPauseAt;
+  private long objectedAt = LONG_AGO;
+
+  /** Notes that the local server can't listen, because it is not a running standby. */
+  void loseContact() {
+    heardAt = LONG_AGO;
+  }
+
+  /** Starts afresh if the term has changed, or if the primary is not expected to be heard. */
+  void expect(Observation seen, boolean expected) {
+    if (!expected || term != seen.cluster().term()) {
+      loseContact();
+      term = seen.cluster().term();
+      silenceMs = 0;
+    }
+  }
+
+  /** Notes that the primary has survived a challenge. */
+  void primaryObjected(Observation seen) {
+    objectedAt = seen.now();
+  }
+
+  boolean hasContact() {
+    return heardAt != LONG_AGO;
+  }
+
+  long silenceMs() {
+    return silenceMs;
+  }
+
+  long pollIntervalMs() {
+    return silenceMs > SHORTEST_SILENCE_MS / 2 ? POLL_MS / 4 : POLL_MS;
+  }
+
+  void listen(Observation seen, Server.Standby standby) {
+    long call = standby.upstream().callSilentMs();
+    if (!hasContact() && (call < 0 || call >= SHORTEST_SILENCE_MS)) {
+      return;
+    }
+    if (call >= 0) {
+      heardAt = Math.max(heardAt, seen.reportedAt() - call);
+    }
+    if (standby.streaming()) {
+      heardAt = Math.max(heardAt, seen.reportedAt() - standby.sourceSilentMs());
+    }
+    long silence = seen.reportedAt() - heardAt;
+    if (silence < silenceMs && silenceMs > recentPause(seen)) {
+      longestPause = Math.min(silenceMs, LONGEST_SILENCE_MS);
+      longestPauseAt = seen.now();
+    }
+    silenceMs = silence;
+  }
+
+  private long recentPause(Observation seen) {
+    return longestPause >> Math.min(Integer.SIZE, seen.since(longestPauseAt) / MEMORY_MS);
+  }
+
+  boolean isPrimarySilent(Observation seen) {
+    long limit = Math.max(SHORTEST_SILENCE_MS, Math.min(LONGEST_SILENCE_MS, 2 * recentPause(seen)));
+    return hasContact() && silenceMs >= limit && seen.since(objectedAt) >= LONGEST_SILENCE_MS;
+  }
+}

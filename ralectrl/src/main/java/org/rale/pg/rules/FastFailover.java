@@ -1,0 +1,215 @@
+package org.rale.pg.rules;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Quorum;
+import org.rale.postgres.Update;
+
+/**
+ * A standby's side of fast failover (P-09, P-10). It grants the primary a short lease as long as it
+ * hears from it. After a silence it challenges the primary through the store and withdraws the
+ * grant. If the primary does not object before both its leases have run out, the standby may take
+ * the lock.
+ */
+final class FastFailover {
+  /** The extra time allows for clock drift, and for freezing the primary. */
+  private static final long WAIT_MS = Action.ShortLease.LENGTH_MS + 100;
+
+  /** The revision of {@link Key#SUSPECT}, and when this agent first read it. */
+  record Challenge(long revision, long seenAt) {}
+
+  sealed interface Phase {
+    default @Nullable Challenge challenge() {
+      return null;
+    }
+  }
+
+  record Idle() implements Phase {}
+
+  record Challenged(Challenge challenge) implements Phase {}
+
+  /** The standby receives no more WAL, so other standbys can rely on its position. */
+  record Detached(Challenge challenge) implements Phase {}
+
+  private final Outbox out;
+  private final Lock lock;
+  private final Recovery recovery;
+  private final Grant grant;
+  private final FailureDetector detector = new FailureDetector();
+  private final StateMachine<Phase> phase;
+
+  FastFailover(Outbox out, Lock lock, Recovery recovery, Grant grant) {
+    this.out = out;
+    this.lock = lock;
+    this.recovery = recovery;
+    this.grant = grant;
+    phase = new StateMachine<>(out, new Idle());
+  }
+
+  /** Returns the name of the state, unless it is idle. */
+  Optional<String> activity() {
+    return phase.get() instanceof Idle ? Optional.empty() : Optional.of(phase.name());
+  }
+
+  /** Returns the value for {@link Member#revoked}. */
+  long revoked() {
+    return phase.get() instanceof Detached detached ? detached.challenge().revision() : 0;
+  }
+
+  /** Returns whether this server can get the lock only through {@link #step}. */
+  boolean applies(Observation seen) {
+    return seen.cluster().term() != 0 && seen.cluster().quorum().contains(seen.node());
+  }
+
+  private boolean isTermOpen(Observation seen) {
+    return applies(seen) && seen.cluster().get(Key.PRIMARY).revision() == seen.cluster().term();
+  }
+
+  void observe(Observation seen) {
+    observeChallenge(seen);
+    if (!(seen.server() instanceof Server.Standby standby)) {
+      detector.loseContact();
+      if (phase.get() instanceof Detached detached) {
+        phase.enter(new Challenged(detached.challenge()), "the standby has stopped answering");
+      }
+      return;
+    }
+    grant.observe(seen, standby);
+    // A primary that is being restarted is silent for a known reason.
+    Member leader = seen.cluster().leader();
+    boolean expected = isTermOpen(seen) && leader != null && leader.acceptsWrites();
+    detector.expect(seen, expected);
+    if (isTermOpen(seen)) {
+      out.pollAt(seen.reportedAt() + detector.pollIntervalMs());
+    }
+    if (expected) {
+      detector.listen(seen, standby);
+    }
+  }
+
+  private void observeChallenge(Observation seen) {
+    Challenge known = phase.get().challenge();
+    long revision = seen.cluster().get(Key.SUSPECT).revision();
+    if (revision == (known == null ? 0 : known.revision())) {
+      return;
+    }
+    if (known != null && isTermOpen(seen)) {
+      detector.primaryObjected(seen);
+    }
+    phase.enter(revision == 0 ? new Idle() : new Challenged(new Challenge(revision, seen.now())));
+  }
+
+  /**
+   * Grants the lease or challenges the primary, and returns whether this standby may take the lock.
+   * While a challenge stands, a server must not begin to follow or to grant: another standby may
+   * rely on its report.
+   */
+  boolean step(Observation seen, Server.Standby standby) {
+    Challenge challenge = phase.get().challenge();
+    if (!suspectsPrimary(seen)) {
+      if (challenge == null) {
+        grant.set(seen, standby, isTermOpen(seen) ? seen.cluster().term() : 0);
+      } else if (seen.cluster().challenger().equals(seen.node())) {
+        out.write(seen, Update.NONE.ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
+      }
+      return false;
+    }
+    out.pollSoon();
+    if (challenge == null) {
+      challengePrimary(seen);
+      return false;
+    }
+    recovery.scanArchive(seen);
+    if (!hasWithdrawn(seen, standby)
+        || !(isReleased(seen) || hasWaited(seen, challenge.seenAt()))) {
+      return false;
+    }
+    if (seen.cluster().quorum().neededForFailover() == 1) {
+      return true;
+    }
+    if (!recovery.detach(seen, standby)) {
+      phase.enter(new Challenged(challenge), "the standby's position may still advance");
+      return false;
+    }
+    phase.enter(new Detached(challenge));
+    return isMostAdvanced(seen, challenge);
+  }
+
+  private boolean suspectsPrimary(Observation seen) {
+    // A standby that the guard has never reached is no witness for the primary either.
+    boolean concurs =
+        seen.cluster().has(Key.SUSPECT)
+            && !seen.cluster().challenger().equals(seen.node())
+            && !detector.hasContact();
+    boolean silent = isTermOpen(seen) && (detector.isPrimarySilent(seen) || concurs);
+    return applies(seen) && !seen.paused() && (silent || !seen.cluster().has(Key.PRIMARY));
+  }
+
+  private void challengePrimary(Observation seen) {
+    if (seen.cluster().has(Key.PRIMARY)) {
+      out.log(
+          seen.cluster().holder()
+              + " has been silent for "
+              + detector.silenceMs()
+              + " ms, and is challenged");
+    }
+    out.write(
+        seen,
+        Update.NONE
+            .ifUnchanged(seen.cluster(), Key.PRIMARY, Key.SYNC, Key.SUSPECT)
+            .put(Key.SUSPECT.path(), seen.node(), lock.lease()));
+  }
+
+  /** Withdraws the grant, and returns whether no primary can still rely on it. */
+  boolean hasWithdrawn(Observation seen, Server.Standby standby) {
+    return isReleased(seen)
+        || (grant.withdraw(seen, standby) && hasWaited(seen, grant.withdrawnAt()));
+  }
+
+  private boolean hasWaited(Observation seen, long start) {
+    if (seen.since(start) < WAIT_MS) {
+      out.pollAt(start + WAIT_MS);
+    }
+    return seen.since(start) >= WAIT_MS;
+  }
+
+  /** Returns whether the last holder of the lock has reported that its PostgreSQL is stopped. */
+  private boolean isReleased(Observation seen) {
+    return !seen.cluster().has(Key.PRIMARY)
+        && seen.cluster().releaseCause(seen.cluster().get(Key.LAST).revision()) != null;
+  }
+
+  private boolean isMostAdvanced(Observation seen, Challenge challenge) {
+    Quorum quorum = seen.cluster().quorum();
+    long own = seen.data().wal().endOn(seen.cluster().position().timeline());
+    int covered = 1;
+    List<String> missing = new ArrayList<>();
+    for (String name : quorum.standbys()) {
+      Member member = seen.cluster().member(name);
+      if (name.equals(seen.node())) {
+        continue;
+      }
+      if (member == null || member.revoked() != challenge.revision()) {
+        missing.add(name);
+      } else if (member.lsn() <= own) {
+        covered++;
+      }
+    }
+    if (covered < quorum.neededForFailover()
+        && !missing.isEmpty()
+        && seen.since(challenge.seenAt()) > FailureDetector.LONGEST_SILENCE_MS) {
+      out.report(
+          ProblemCode.MISSING_WAL,
+          "this server may not be promoted: "
+              + String.join(", ", missing)
+              + " may have acknowledged WAL that it lacks",
+          "start that server, or accept the loss with rale-pg failover --to " + seen.node());
+    }
+    return covered >= quorum.neededForFailover();
+  }
+}

@@ -1,0 +1,57 @@
+package org.rale.pg.rules;
+
+import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Position;
+
+/**
+ * Judges the local WAL from the point where the primary's timeline history forks from it (P-07).
+ */
+final class Forks {
+  private Forks() {}
+
+  /** The histories may look the same although a server wrote its own WAL on a shared number. */
+  static boolean isLookalike(Observation seen, Wal primary, Position fork) {
+    boolean wasPrimary =
+        seen.server() instanceof Server.Stopped stopped
+            && stopped.ending() != Server.Ending.IN_RECOVERY;
+    return (wasPrimary && fork.lsn() == Long.MAX_VALUE)
+        || (seen.data().role() == Data.Role.UNMANAGED
+            && primary.endOn(seen.position().timeline()) > 0);
+  }
+
+  static boolean hasDiverged(Observation seen, Position fork, boolean commits) {
+    if (seen.server() instanceof Server.Stopped stopped
+        && stopped.ending() != Server.Ending.IN_RECOVERY) {
+      // Only a shutdown record marks the exact end of the WAL.
+      return stopped.ending() == Server.Ending.CRASHED || !fork.isAfter(seen.position());
+    }
+    // Only a standby that has replayed all its WAL reports the end of it.
+    boolean exact =
+        seen.server() instanceof Server.Standby standby && standby.replay() == Server.Replay.IDLE;
+    return seen.position().isAfter(fork) || (commits && !exact && fork.lsn() != Long.MAX_VALUE);
+  }
+
+  /** Returns whether commits beyond the fork are known, or likely, to have been acknowledged. */
+  static boolean mayHoldAcknowledged(Observation seen, Position fork, Position lastFlushed) {
+    if (seen.data().role() == Data.Role.UNMANAGED || isAbandoned(seen, fork)) {
+      return true;
+    }
+    for (KnownServer server : seen.cluster().servers()) {
+      if (isBeyond(seen, server.acknowledged(), fork)) {
+        return true;
+      }
+    }
+    return seen.policy().mode() == Policy.Mode.OFF && isBeyond(seen, lastFlushed, fork);
+  }
+
+  /** Returns whether a forced failover has given up WAL of the fork's timeline or a later one. */
+  static boolean isAbandoned(Observation seen, Position fork) {
+    return seen.cluster().get(Key.ABANDONED).number() >= fork.timeline();
+  }
+
+  /** Returns whether the position lies beyond the fork on this server's side of it. */
+  private static boolean isBeyond(Observation seen, Position position, Position fork) {
+    return position.isAfter(fork) && seen.data().wal().endOn(position.timeline()) > 0;
+  }
+}

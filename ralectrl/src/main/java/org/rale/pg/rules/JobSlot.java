@@ -1,0 +1,58 @@
+package org.rale.pg.rules;
+
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The one {@link Job} that an agent may run at a time. */
+final class JobSlot {
+  private final Outbox out;
+  private @Nullable Job job;
+
+  /** Null unless a job is running that has not been canceled. */
+  private @Nullable BiConsumer<Observation, Job.Result> onEnd;
+
+  JobSlot(Outbox out) {
+    this.out = out;
+  }
+
+  @Nullable Job current() {
+    return job;
+  }
+
+  boolean isFree() {
+    return job == null;
+  }
+
+  /** Returns whether a job works on the data directory. No reports are made meanwhile. */
+  boolean isReplacingData() {
+    return job instanceof Job.Initdb || job instanceof Job.Rewind || job instanceof Job.Clone;
+  }
+
+  /**
+   * @param ended gets the result, unless the job is canceled
+   */
+  void run(Job next, BiConsumer<Observation, Job.Result> ended) {
+    if (job != null) {
+      throw new IllegalStateException("two jobs at once");
+    }
+    job = next;
+    onEnd = ended;
+    out.emit(new Action.Run(next));
+  }
+
+  void cancel() {
+    if (onEnd != null) {
+      onEnd = null;
+      out.emit(new Action.Cancel());
+    }
+  }
+
+  void ended(Observation seen, Job.Result result) {
+    BiConsumer<Observation, Job.Result> waiting = onEnd;
+    job = null;
+    onEnd = null;
+    if (waiting != null) {
+      waiting.accept(seen, result);
+    }
+  }
+}

@@ -1,0 +1,355 @@
+package org.rale.pg.rules;
+
+import java.util.Optional;
+import org.rale.postgres.ChangeCause;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Position;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Successors;
+import org.rale.postgres.Text;
+import org.rale.postgres.Update;
+
+/**
+ * The role of the agent that has the lock, for the life of one token: it makes its server the
+ * primary, or releases the lock (P-03, P-04).
+ */
+final class Leader implements Role {
+  /** PostgreSQL gets two restarts here; on another machine it may not crash. */
+  private static final int MAX_FAILURES = 3;
+
+  private static final int MAX_INITDB_FAILURES = 2;
+
+  /** Each skipped timeline costs a file in pg_wal and in the archive. */
+  private static final long MAX_SKIPPED_TIMELINES = 10_000;
+
+  sealed interface Phase {}
+
+  /** The database is being created, started or recovered. */
+  record Starting() implements Phase {}
+
+  /** The store has given this run of PostgreSQL the number of its next timeline. */
+  record Reserved(long timeline) implements Phase {}
+
+  record Promoting(long timeline) implements Phase {}
+
+  record Primary() implements Phase {}
+
+  /** PostgreSQL is stopping, or has stopped, for a {@link Switchover}. */
+  record SwitchingOver() implements Phase {}
+
+  /** A release may reach the store late, so no transition leaves this state. */
+  record Releasing(String reason) implements Phase {}
+
+  private final Outbox out;
+  private final Lock lock;
+  private final JobSlot jobs;
+  private final ServerHealth health;
+  private final Shutdown shutdown;
+  private final Recovery recovery;
+  private final Eligibility eligibility;
+  private final Election election;
+  private final PromotionHistory history;
+  private final Switchover switchover;
+  private final PrimaryDuties duties;
+  private final long token;
+  private final long heldSince;
+  private final StateMachine<Phase> phase;
+
+  /** The timeline on which the server last accepted writes with this token. */
+  private long servedOn;
+
+  private int initdbFailures;
+
+  Leader(Components parts, Observation seen) {
+    out = parts.out;
+    lock = parts.lock;
+    jobs = parts.jobs;
+    health = parts.health;
+    shutdown = parts.shutdown;
+    recovery = parts.recovery;
+    eligibility = parts.eligibility;
+    election = parts.election;
+    history = parts.history;
+    switchover = new Switchover(parts);
+    duties = new PrimaryDuties(parts, switchover);
+    token = seen.token();
+    heldSince = seen.now();
+    phase = new StateMachine<>(out, new Starting());
+  }
+
+  long token() {
+    return token;
+  }
+
+  @Override
+  public String phase() {
+    return phase.name();
+  }
+
+  @Override
+  public void observe(Observation seen) {
+    switchover.observe(seen);
+    Phase current = phase.get();
+    boolean ended;
+    if (current instanceof SwitchingOver) {
+      ended = !switchover.hasStoppedServer();
+    } else if (current instanceof Primary) {
+      ended = !seen.running() || seen.server() instanceof Server.Standby;
+    } else {
+      ended = reservedTimeline() != 0 && !seen.running();
+    }
+    if (ended) {
+      phase.enter(new Starting());
+    }
+  }
+
+  @Override
+  public void step(Observation seen) {
+    if (!lock.held() || jobs.isReplacingData()) {
+      return;
+    }
+    if (phase.get() instanceof Releasing releasing) {
+      release(seen, releasing.reason());
+    } else if (phase.get() instanceof SwitchingOver) {
+      switchover.finish(seen);
+    } else if (ensureDatabase(seen) && ensureHealth(seen)) {
+      lead(seen);
+    }
+  }
+
+  /** Returns whether the server has the cluster's database; otherwise acts on that. */
+  private boolean ensureDatabase(Observation seen) {
+    if (seen.server() instanceof Server.Empty) {
+      initdb(seen);
+    } else if (seen.server() instanceof Server.Foreign foreign) {
+      release(seen, foreign.problem());
+    } else if (seen.isOtherSystem()) {
+      release(seen, Eligibility.otherSystem(seen));
+    } else if (!seen.cluster().has(Key.SYSTEM)) {
+      out.write(
+          seen,
+          seen.asHolder()
+              .ifUnchanged(seen.cluster(), Key.SYSTEM)
+              .put(Key.SYSTEM, seen.data().system()));
+    } else {
+      return true;
+    }
+    return false;
+  }
+
+  /** Returns whether the server is fit to be the primary; otherwise acts on that. */
+  private boolean ensureHealth(Observation seen) {
+    boolean answers = seen.server() instanceof Server.Primary;
+    boolean mayBeServing =
+        answers
+            || seen.isUnavailable(Server.Cause.SILENT)
+            || seen.isUnavailable(Server.Cause.REFUSING);
+    if (health.failures() >= MAX_FAILURES && !seen.paused() && !(answers && isAlone(seen))) {
+      release(
+          seen, "PostgreSQL failed " + health.failures() + " times in a row; see the server log");
+    } else if (answers
+        && reservedTimeline() != 0
+        && seen.position().timeline() != reservedTimeline()) {
+      shutdown.fence(
+          seen, "it was promoted by hand, to a timeline that another server may have used");
+    } else if (hasCrashed(seen)
+        && seen.cluster().term() == token
+        && !mayBeServing
+        && !seen.paused()
+        && !isAlone(seen)) {
+      // A standby takes over sooner than crash recovery ends.
+      release(seen, "PostgreSQL has crashed; see the server log");
+    } else {
+      return true;
+    }
+    return false;
+  }
+
+  private void lead(Observation seen) {
+    if (seen.server() instanceof Server.Primary primary) {
+      phase.enter(new Primary());
+      eligibility.dropClaim();
+      servedOn = seen.position().timeline();
+      duties.step(seen, primary);
+      if (switchover.hasStoppedServer()) {
+        phase.enter(new SwitchingOver());
+      }
+    } else if (seen.paused()) {
+      out.report(
+          ProblemCode.BLOCKED_BY_MAINTENANCE,
+          "PostgreSQL does not accept writes, and is not managed during maintenance",
+          "run rale-pg resume");
+    } else if (seen.server() instanceof Server.Stopped) {
+      start(seen);
+    } else if (duties.stepWithoutSession(seen)) {
+      phase.enter(new Primary());
+    } else {
+      recover(seen);
+    }
+  }
+
+  /** Returns the timeline that the server is to be promoted to; 0 if there is none. */
+  private long reservedTimeline() {
+    if (phase.get() instanceof Reserved reserved) {
+      return reserved.timeline();
+    }
+    return phase.get() instanceof Promoting promoting ? promoting.timeline() : 0;
+  }
+
+  /**
+   * A postmaster that is killed during a poll looks as if it were stopping, which is no failure.
+   */
+  private boolean hasCrashed(Observation seen) {
+    return health.failures() > 0
+        || (seen.server() instanceof Server.Stopped stopped
+            && stopped.ending() == Server.Ending.CRASHED);
+  }
+
+  /** Returns whether no other server could take the lock. */
+  private boolean isAlone(Observation seen) {
+    return !Successors.canReplace(seen.cluster(), seen.node());
+  }
+
+  private void initdb(Observation seen) {
+    if (seen.cluster().has(Key.SYSTEM)) {
+      release(seen, "the data directory is empty");
+    } else if (jobs.isFree()) {
+      jobs.run(new Job.Initdb(), (later, result) -> initdbEnded(result));
+    }
+  }
+
+  private void initdbEnded(Job.Result result) {
+    if (!(result instanceof Job.Result.Done) && ++initdbFailures >= MAX_INITDB_FAILURES) {
+      phase.enter(new Releasing("could not create the database: " + result.problem()));
+    }
+  }
+
+  private void start(Observation seen) {
+    out.pollSoon();
+    if (!health.startProblem().isEmpty()) {
+      release(seen, health.startProblem());
+    } else if (seen.data().role() == Data.Role.HALF_REWOUND) {
+      release(seen, "pg_rewind was interrupted");
+    } else if (eligibility.mayResume(seen, servedOn == seen.position().timeline())) {
+      resume(seen);
+    } else if (recovery.start(seen, null)
+        && seen.data().role() == Data.Role.PRIMARY
+        && !Eligibility.isForced(seen.cluster())) {
+      recovery.useArchive(false);
+    }
+  }
+
+  private void resume(Observation seen) {
+    Position end = seen.position();
+    if (!eligibility.hasClaimedShutdown(seen)) {
+      // A snapshot of these data must not continue the timeline a second time.
+      eligibility.claimShutdown(seen);
+      out.write(
+          seen,
+          seen.asHolder()
+              .ifUnchanged(seen.cluster(), Key.TIMELINE, Key.RESUMED)
+              .put(
+                  Key.TIMELINE, Math.max(end.timeline(), seen.cluster().get(Key.TIMELINE).number()))
+              .put(Key.RESUMED, end.encode()));
+    } else if (health.mayStart(seen)) {
+      out.log("starting PostgreSQL as the primary, from its clean shutdown at " + end);
+      lock.arm();
+      health.start(seen, new Command.Resume(recovery.firstSyncNames(seen)));
+    }
+  }
+
+  /** Sees a running server through recovery and promotion, however long its progress lasts. */
+  private void recover(Observation seen) {
+    out.pollSoon();
+    boolean promoting = phase.get() instanceof Promoting;
+    long timeoutMs = seen.policy().startTimeoutMs();
+    if (promoting && !seen.report().failure().isEmpty()) {
+      shutdown.fence(seen, "its promotion failed: " + seen.report().failure());
+    } else if (health.stalledMs(seen, heldSince) > timeoutMs) {
+      release(
+          seen,
+          "PostgreSQL has made no progress towards accepting writes for "
+              + timeoutMs / 1000
+              + " s");
+    } else if (seen.server() instanceof Server.Standby standby) {
+      recovery.endReaders(seen);
+      if (promoting) {
+        out.reportQuietly(
+            standby.replayed() < seen.position().lsn()
+                ? Problem.of(
+                    ProblemCode.WAITING_FOR_REPLAY,
+                    "the promotion is waiting for the replay of "
+                        + Text.size(seen.position().lsn() - standby.replayed())
+                        + " of WAL")
+                : null);
+      } else if (!out.hasActed()) {
+        promote(seen, standby);
+      }
+    }
+  }
+
+  private void promote(Observation seen, Server.Standby standby) {
+    Optional<Problem> obstacle = eligibility.obstacle(seen);
+    if (obstacle.isPresent()) {
+      if (standby.replay() == Server.Replay.IDLE) {
+        release(seen, obstacle.get().text());
+      }
+    } else if (phase.get() instanceof Reserved reserved) {
+      phase.enter(
+          new Promoting(reserved.timeline()),
+          "promoting PostgreSQL to timeline " + reserved.timeline() + ", with token " + token);
+      lock.arm();
+      // A promotion asks the archive six times. It has nothing that a proven candidate needs.
+      recovery.useArchive(Eligibility.isForced(seen.cluster()));
+      out.command(new Command.SetSyncNames(recovery.firstSyncNames(seen)));
+      out.command(new Command.Promote(reserved.timeline()));
+    } else if (recovery.scanArchive(seen)) {
+      reserve(seen);
+    }
+  }
+
+  /**
+   * Two servers that are promoted from one timeline would choose the same number for theirs, and
+   * pg_rewind could not tell them apart. So the store gives out each number once.
+   */
+  private void reserve(Observation seen) {
+    ClusterState cluster = seen.cluster();
+    long own = seen.position().timeline();
+    long next =
+        1
+            + Math.max(
+                cluster.get(Key.TIMELINE).number(), Math.max(own, seen.data().highestTimeline()));
+    if (next - own > MAX_SKIPPED_TIMELINES) {
+      release(
+          seen,
+          "timeline " + next + " is too far beyond " + own + ": correct the key timeline in raled");
+      return;
+    }
+    Update update =
+        seen.asHolder()
+            .ifUnchanged(cluster, Key.TIMELINE, Key.SYNC, Key.POSITION)
+            .put(Key.TIMELINE, next);
+    boolean unproven = seen.policy().mode() != Policy.Mode.OFF && !cluster.has(Key.SYNC);
+    if (cluster.has(Key.TIMELINE) && (unproven || !cluster.has(Key.POSITION))) {
+      update = update.put(Key.ABANDONED, next - 1);
+    }
+    history.promoting(seen, next);
+    out.write(seen, update, later -> phase.enter(new Reserved(next)));
+  }
+
+  /** Releases the lock, but only when no process of PostgreSQL is left. */
+  private void release(Observation seen, String reason) {
+    phase.enter(new Releasing(reason));
+    out.report(ProblemCode.RELEASING_LOCK, "releasing the lock: " + reason);
+    if (seen.running()) {
+      shutdown.fence(seen, "the lock is being released");
+      return;
+    }
+    election.noteFailure(seen);
+    ChangeCause cause =
+        new ChangeCause(ChangeCause.Code.PRIMARY_FAILED, seen.node() + " failed: " + reason);
+    out.write(seen, PromotionHistory.recordRelease(seen, cause).delete(Key.PRIMARY));
+  }
+}

@@ -1,0 +1,117 @@
+package org.rale.pg.rules;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.Update;
+
+/**
+ * What an agent knows at one moment.
+ *
+ * @param instance see {@link Member#instance}
+ * @param now see {@link Agent#step}
+ * @param fresh whether the last exchange with the store succeeded, on a lease that is still valid
+ * @param reportedAt when the poll that made the report began
+ */
+record Observation(
+    Policy policy,
+    String instance,
+    long now,
+    long epochMs,
+    ClusterState cluster,
+    boolean fresh,
+    Report report,
+    long reportedAt) {
+  /** A time before any reading of the clock, from which differences don't overflow. */
+  static final long LONG_AGO = Long.MIN_VALUE / 4;
+
+  static Observation initial(Policy policy, String instance) {
+    Report none = new Report(new Server.Empty(), Data.NONE, false, false, "", Report.Notes.NONE);
+    return new Observation(policy, instance, 0, 0, ClusterState.EMPTY, false, none, LONG_AGO);
+  }
+
+  Observation at(long now, long epochMs) {
+    return new Observation(policy, instance, now, epochMs, cluster, fresh, report, reportedAt);
+  }
+
+  Observation withPolicy(Policy policy) {
+    return new Observation(policy, instance, now, epochMs, cluster, fresh, report, reportedAt);
+  }
+
+  Observation withCluster(ClusterState cluster) {
+    return new Observation(policy, instance, now, epochMs, cluster, true, report, reportedAt);
+  }
+
+  Observation withStaleCluster() {
+    return new Observation(policy, instance, now, epochMs, cluster, false, report, reportedAt);
+  }
+
+  Observation withReport(Report report, long reportedAt) {
+    return new Observation(policy, instance, now, epochMs, cluster, fresh, report, reportedAt);
+  }
+
+  /** Returns the milliseconds that have passed since this time. */
+  long since(long time) {
+    return now - time;
+  }
+
+  String node() {
+    return policy.node();
+  }
+
+  Server server() {
+    return report.server();
+  }
+
+  Data data() {
+    return report.data();
+  }
+
+  Position position() {
+    return data().wal().end();
+  }
+
+  boolean running() {
+    return server() instanceof Server.Running;
+  }
+
+  boolean writable() {
+    return server() instanceof Server.Primary
+        || (server() instanceof Server.Unavailable server && server.writable());
+  }
+
+  boolean isUnavailable(Server.Cause cause) {
+    return server() instanceof Server.Unavailable server && server.cause() == cause;
+  }
+
+  boolean paused() {
+    return cluster.has(Key.PAUSE);
+  }
+
+  /** Returns the fencing token of the lock, whoever holds it; 0 if it is free. */
+  long token() {
+    return cluster.get(Key.PRIMARY).revision();
+  }
+
+  /** Returns whether the local data belong to another database system than the cluster's. */
+  boolean isOtherSystem() {
+    return cluster.has(Key.SYSTEM)
+        && !data().system().isEmpty()
+        && !cluster.system().equals(data().system());
+  }
+
+  /** Returns the report of another agent that uses this one's name, if there is one. */
+  @Nullable Member namesake() {
+    Member member = cluster.member(node());
+    return member == null || member.instance().isEmpty() || member.instance().equals(instance)
+        ? null
+        : member;
+  }
+
+  /** Returns an update that applies only while the lock is as it was read. */
+  Update asHolder() {
+    return Update.NONE.ifUnchanged(cluster, Key.PRIMARY);
+  }
+}

@@ -1,0 +1,121 @@
+package org.rale.pg.rules;
+
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Position;
+import org.rale.postgres.ProblemCode;
+
+/** What a {@link Leader} does while its server accepts writes. */
+final class PrimaryDuties {
+  /**
+   * The checkpointer releases waiting commits, but not during an immediate checkpoint. So it gets
+   * this long to read synchronous_standby_names first.
+   */
+  private static final long CHECKPOINT_DELAY_MS = 300;
+
+  private static final long CHECKPOINT_AGAIN_MS = 2000;
+
+  private final Outbox out;
+  private final JobSlot jobs;
+  private final ServerHealth health;
+  private final Repair repair;
+  private final Receivers receivers;
+  private final PromotionHistory history;
+  private final Switchover switchover;
+  private final SyncStandby syncStandby;
+
+  private long checkpointAt;
+
+  PrimaryDuties(Components parts, Switchover switchover) {
+    out = parts.out;
+    jobs = parts.jobs;
+    health = parts.health;
+    repair = parts.repair;
+    receivers = parts.receivers;
+    history = parts.history;
+    this.switchover = switchover;
+    syncStandby = new SyncStandby(parts);
+  }
+
+  void step(Observation seen, Server.Primary primary) {
+    Position position = seen.position();
+    repair.noteFlushed(position);
+    takeOver(seen);
+    if (!health.isServing(seen)) {
+      announce(seen);
+    }
+    if (!seen.policy().mayLead()) {
+      out.report(
+          ProblemCode.MAY_LEAD_OFF, "may_lead is off on the primary", "run rale-pg switchover");
+    }
+    receivers.step(seen, primary);
+    if (!syncStandby.step(seen, primary)) {
+      checkpointAt = seen.now() + CHECKPOINT_DELAY_MS;
+      return;
+    }
+    if (history.record(seen)) {
+      return;
+    }
+    if (primary.checkpointTimeline() != position.timeline()) {
+      checkpoint(seen);
+    }
+    long archived = seen.report().notes().archivedTimeline();
+    if (archived > seen.cluster().get(Key.ARCHIVED).number()) {
+      out.write(seen, seen.asHolder().put(Key.ARCHIVED, archived));
+    } else if (seen.cluster().has(Key.SWITCHOVER)) {
+      switchover.step(seen, primary);
+    }
+  }
+
+  /**
+   * Returns whether the primary is left running although it refuses the agent. It serves its
+   * clients, and its position is read from pg_wal.
+   */
+  boolean stepWithoutSession(Observation seen) {
+    if (!seen.writable() || !seen.isUnavailable(Server.Cause.REFUSING)) {
+      return false;
+    }
+    takeOver(seen);
+    if (health.isServing(seen)) {
+      syncStandby.stepWithoutSession(seen);
+    }
+    return health.isServing(seen);
+  }
+
+  /** A primary that an earlier agent has announced must not run on_promote again. */
+  private void takeOver(Observation seen) {
+    Member self = seen.cluster().member(seen.node());
+    if (health.isInherited()
+        && !health.isServing(seen)
+        && self != null
+        && (self.acceptsWrites() || self.state() == Member.State.BUSY)) {
+      health.markAnnounced();
+      out.log("taking over the running primary, with token " + seen.token());
+    }
+  }
+
+  private void announce(Observation seen) {
+    health.markAnnounced();
+    checkpointAt = seen.now() + CHECKPOINT_DELAY_MS;
+    out.problemResolved();
+    out.log(
+        seen.node()
+            + " is primary: timeline "
+            + seen.position().timeline()
+            + ", token "
+            + seen.token());
+    out.emit(new Action.Promoted(seen.token()));
+    out.command(new Command.Confirm(false));
+    history.promoted(seen);
+  }
+
+  /** pg_rewind reads the timeline of its source from the last checkpoint. */
+  private void checkpoint(Observation seen) {
+    out.pollSoon();
+    if (jobs.isFree() && seen.now() >= checkpointAt) {
+      jobs.run(
+          new Job.Checkpoint(1),
+          (later, result) -> checkpointAt = later.now() + CHECKPOINT_AGAIN_MS);
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package org.rale.pg.rules;
+
+/**
+ * What an agent is to its cluster. {@link Roles} creates a new object whenever the role changes, so
+ * nothing that a role has noted outlasts it.
+ */
+sealed interface Role permits Joining, Follower, Candidate, Leader, Restoring, Leaving {
+  /** Runs before each decision, even while the store is unreachable or PostgreSQL is stopping. */
+  default void observe(Observation seen) {}
+
+  /**
+   * Decides the next action. The state of the cluster is fresh, except perhaps for {@link Leaving}.
+   */
+  void step(Observation seen);
+
+  /** Returns the name of the state within the role; empty if it has none. */
+  default String phase() {
+    return "";
+  }
+}

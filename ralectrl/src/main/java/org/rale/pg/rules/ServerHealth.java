@@ -1,0 +1,194 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+/**
+ * What a series of reports says about the server: whether it answers, advances or keeps exiting.
+ */
+final class ServerHealth {
+  /** A server that has run this long without a crash has a clean record. */
+  private static final long STABLE_MS = 60_000;
+
+  private static final long RESTART_PAUSE_MS = 1000;
+
+  private enum Status {
+    LAUNCHING,
+    RUNNING,
+    ENDED
+  }
+
+  /** One life of the postmaster. */
+  private static final class Run {
+    final int number;
+    Status status;
+    boolean hasAnswered;
+    boolean stopExpected;
+    boolean announced;
+    long answeredAt;
+    long advancedAt;
+    long notPrimaryAt;
+    long replayed;
+    int crashes;
+
+    Run(int number, Status status, long now) {
+      this.number = number;
+      this.status = status;
+      answeredAt = now;
+      advancedAt = now;
+      notPrimaryAt = now;
+    }
+  }
+
+  private final PollSchedule polls;
+  private final Outbox out;
+  private final Lock lock;
+
+  private Run run = new Run(0, Status.ENDED, 0);
+  private long startedAt = LONG_AGO;
+  private long failedAt;
+  private long activity;
+  private int failures;
+  private String startProblem = "";
+
+  ServerHealth(PollSchedule polls, Outbox out, Lock lock) {
+    this.polls = polls;
+    this.out = out;
+    this.lock = lock;
+  }
+
+  /**
+   * @param fencing whether the agent itself is killing PostgreSQL
+   */
+  void observe(Observation seen, boolean fencing) {
+    if (run.status == Status.LAUNCHING && !polls.isReportOutdated()) {
+      startProblem = seen.report().failure();
+      run.status = startProblem.isEmpty() ? Status.RUNNING : Status.ENDED;
+    }
+    if (seen.server() instanceof Server.Running server) {
+      observeRunning(seen, server);
+    } else if (run.status == Status.RUNNING) {
+      run.status = Status.ENDED;
+      boolean clean =
+          seen.server() instanceof Server.Stopped stopped
+              && stopped.ending() == Server.Ending.CLEAN
+              && run.hasAnswered;
+      if (!run.stopExpected && !clean) {
+        countFailure(seen);
+      }
+      if (!run.stopExpected && !fencing) {
+        out.log("PostgreSQL has exited; see the server log");
+      }
+    }
+  }
+
+  private void observeRunning(Observation seen, Server.Running server) {
+    Server.Vitals vitals = server.vitals();
+    if (run.status == Status.ENDED) {
+      // An earlier agent has started it.
+      run = new Run(run.number + 1, Status.RUNNING, seen.now());
+      run.crashes = vitals.crashes();
+    }
+    while (run.crashes < vitals.crashes()) {
+      run.crashes++;
+      out.log("a process of PostgreSQL has crashed; see the server log");
+      countFailure(seen);
+    }
+    boolean answered = !(server instanceof Server.Unavailable);
+    run.hasAnswered |= answered;
+    if (!seen.isUnavailable(Server.Cause.SILENT)) {
+      run.answeredAt = seen.now();
+    }
+    long replayed = server instanceof Server.Standby standby ? standby.replayed() : run.replayed;
+    if (vitals.activity() != activity
+        || replayed > run.replayed
+        || server instanceof Server.Primary) {
+      run.advancedAt = seen.now();
+    }
+    if (!(server instanceof Server.Primary)) {
+      run.notPrimaryAt = seen.now();
+    }
+    activity = vitals.activity();
+    run.replayed = replayed;
+    if (answered && seen.since(Math.max(startedAt, failedAt)) >= STABLE_MS) {
+      failures = 0;
+    }
+  }
+
+  private void countFailure(Observation seen) {
+    failures++;
+    failedAt = seen.now();
+    run.notPrimaryAt = seen.now();
+  }
+
+  /** Returns whether the last start is long enough ago for another. */
+  boolean mayStart(Observation seen) {
+    boolean failing = failures > 1 || !startProblem.isEmpty();
+    return seen.since(startedAt) >= (failing ? 2 : 1) * RESTART_PAUSE_MS;
+  }
+
+  /** Starts PostgreSQL by this command. */
+  void start(Observation seen, Command command) {
+    out.command(command);
+    startedAt = seen.now();
+    run = new Run(run.number + 1, Status.LAUNCHING, seen.now());
+  }
+
+  /** Returns whether the running server was started by an earlier agent. */
+  boolean isInherited() {
+    return startedAt == LONG_AGO;
+  }
+
+  /** Notes that the running server was announced as the primary. */
+  void markAnnounced() {
+    run.announced = true;
+  }
+
+  /** Returns whether the server runs as the primary, even if it does not answer at the moment. */
+  boolean isServing(Observation seen) {
+    return lock.held() && seen.writable() && run.announced;
+  }
+
+  /** Returns a number that changes with each start. */
+  int starts() {
+    return run.number;
+  }
+
+  /** Returns why the last start was refused; empty if it was not. */
+  String startProblem() {
+    return startProblem;
+  }
+
+  void expectStop() {
+    run.stopExpected = true;
+  }
+
+  /** Returns how often PostgreSQL has crashed, or was killed, without a stable run in between. */
+  int failures() {
+    return failures;
+  }
+
+  void resetFailures() {
+    failures = 0;
+    startProblem = "";
+  }
+
+  /** Returns for how long recovery or shutdown has made no progress, counted from {@code since}. */
+  long stalledMs(Observation seen, long since) {
+    return seen.now() - Math.max(run.advancedAt, since);
+  }
+
+  /** Returns whether the server has been silent for too long. */
+  boolean hung(Observation seen) {
+    long limit = run.hasAnswered ? seen.policy().healthTimeoutMs() : seen.policy().startTimeoutMs();
+    return seen.isUnavailable(Server.Cause.SILENT) && seen.since(run.answeredAt) >= limit;
+  }
+
+  /** Returns for how long the primary has accepted sessions without interruption. */
+  long primaryMs(Observation seen) {
+    return seen.since(run.notPrimaryAt);
+  }
+
+  long silentSeconds(Observation seen) {
+    return seen.since(run.answeredAt) / 1000;
+  }
+}

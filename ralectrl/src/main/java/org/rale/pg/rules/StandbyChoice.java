@@ -1,0 +1,73 @@
+package org.rale.pg.rules;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
+import org.rale.postgres.Quorum;
+
+/** Chooses the standbys that a primary's commits should wait for. */
+final class StandbyChoice {
+  private StandbyChoice() {}
+
+  /**
+   * Returns the streaming servers that could be promoted, the most advanced first. Other receivers,
+   * such as pg_receivewal, are not among them.
+   */
+  static List<String> standbys(ClusterState cluster, Server.Primary primary) {
+    List<String> names = new ArrayList<>(primary.senders().size());
+    for (Server.Sender sender : primary.senders()) {
+      Member member = cluster.member(sender.name());
+      if (member != null
+          && member.state() == Member.State.REPLICA
+          && member.mayLead()
+          && member.pause() != Member.Pause.SETTING
+          && !names.contains(member.name())) {
+        names.add(member.name());
+      }
+    }
+    return names;
+  }
+
+  /**
+   * With fast failover all standbys take part. Otherwise one does: a switchover's target, the
+   * present one, or else the most advanced.
+   */
+  static Quorum pick(
+      Observation seen,
+      Server.Primary primary,
+      Receivers receivers,
+      Quorum recorded,
+      boolean fast) {
+    List<String> standbys = standbys(seen.cluster(), primary);
+    // Commits wait for a name that an impostor uses only if there is no other, and the key
+    // omits it.
+    boolean hasUndisputed = !standbys.stream().allMatch(name -> receivers.isDisputed(seen, name));
+    standbys.removeIf(
+        name ->
+            receivers.isDisputed(seen, name)
+                && (hasUndisputed || !receivers.isConnected(seen, name)));
+    if (standbys.isEmpty()) {
+      // A standby whose agent is silent still gives a second copy.
+      for (String name : recorded.standbys()) {
+        Member member = seen.cluster().member(name);
+        if (primary.sender(name) != null
+            && receivers.isConnected(seen, name)
+            && (member == null || member.mayLead())) {
+          return Quorum.of(List.of(name));
+        }
+      }
+      return Quorum.NONE;
+    }
+    if (fast) {
+      return Quorum.of(standbys);
+    }
+    String target = seen.cluster().switchoverTarget();
+    String present = primary.syncNames();
+    return Quorum.of(
+        List.of(
+            standbys.contains(target)
+                ? target
+                : standbys.contains(present) ? present : standbys.get(0)));
+  }
+}

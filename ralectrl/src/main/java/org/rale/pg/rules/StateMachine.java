@@ -1,0 +1,51 @@
+package org.rale.pg.rules;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The current state of the role or of one procedure. Every transition of an agent passes through
+ * here, is checked against {@link Transitions}, and is logged.
+ *
+ * @param <S> a sealed type whose subtypes are the states
+ */
+final class StateMachine<S> {
+  private final Outbox out;
+  private S state;
+
+  StateMachine(Outbox out, S initial) {
+    this.out = out;
+    this.state = initial;
+  }
+
+  S get() {
+    return state;
+  }
+
+  /** Returns the name of the state, as the log and the manual have it. */
+  String name() {
+    return Transitions.nameOf(state.getClass());
+  }
+
+  /** Enters a state for the reason that the table gives. */
+  void enter(S next) {
+    enter(next, null);
+  }
+
+  /**
+   * Enters a state. If that is the current one, only its data are replaced.
+   *
+   * @throws IllegalStateException if the table lacks the transition
+   */
+  void enter(S next, @Nullable String reason) {
+    if (next.getClass() != state.getClass()) {
+      Transitions.Rule rule = Transitions.find(state.getClass(), next.getClass());
+      out.emit(
+          new Action.Transition(
+              rule.subject(),
+              name(),
+              Transitions.nameOf(next.getClass()),
+              reason != null ? reason : rule.reason()));
+    }
+    state = next;
+  }
+}

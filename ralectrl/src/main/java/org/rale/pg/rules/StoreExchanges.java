@@ -1,0 +1,127 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Key;
+import org.rale.postgres.ProblemCode;
+
+/** Sends one {@link Action.Exchange} at a time, and passes its result on. */
+final class StoreExchanges {
+  private static final long URGENT_READS_MS = 250;
+  private static final long RETRY_MS = 200;
+
+  private final PollSchedule polls;
+  private final Outbox out;
+  private final Lock lock;
+  private final ShortLease shortLease;
+
+  private boolean exchanging;
+  private Outbox.@Nullable Write sent;
+  private long sentAt = LONG_AGO;
+  private boolean notified;
+
+  /** Why the last exchange failed; empty if it did not. */
+  private String failure = "";
+
+  private String writeError = "";
+  private long writeErrorAt = LONG_AGO;
+
+  StoreExchanges(Components parts) {
+    polls = parts.polls;
+    out = parts.out;
+    lock = parts.lock;
+    shortLease = parts.shortLease;
+  }
+
+  boolean isExchanging() {
+    return exchanging;
+  }
+
+  boolean isWriting() {
+    return sent != null;
+  }
+
+  boolean isUnreachable() {
+    return !failure.isEmpty();
+  }
+
+  /** Makes a read due. */
+  void storeChanged() {
+    notified = true;
+  }
+
+  /**
+   * @param seen already includes the reply's state of the cluster
+   */
+  void succeeded(Observation seen, Input.Exchanged reply) {
+    lock.renewed(seen, reply, sentAt);
+    shortLease.renewed(seen, sentAt);
+    if (!reply.writeError().isEmpty()) {
+      writeError = reply.writeError();
+      writeErrorAt = seen.now();
+    }
+    if (sent != null && reply.written()) {
+      sent.confirmed().accept(seen);
+    }
+    end("");
+  }
+
+  /**
+   * @param message empty if the store did answer, but the lease is gone
+   */
+  void failed(String message) {
+    // A write that is still waiting rests on a state that is now stale.
+    out.takeWrite();
+    end(message);
+  }
+
+  private void end(String message) {
+    exchanging = false;
+    sent = null;
+    failure = message;
+  }
+
+  /** Reports any error, and returns whether a refused write is too recent to be repeated. */
+  boolean backOff(Observation seen) {
+    if (isUnreachable()) {
+      out.report(ProblemCode.STORE_UNREACHABLE, failure);
+    }
+    if (seen.since(writeErrorAt) >= RETRY_MS) {
+      return false;
+    }
+    out.report(ProblemCode.STORE_WRITE_FAILED, writeError);
+    out.pollSoon();
+    return true;
+  }
+
+  void sendIfDue(Observation seen) {
+    if (exchanging || (!out.hasWrite() && seen.now() < dueAt(seen))) {
+      return;
+    }
+    if (!out.hasWrite() && shortLease.isChallenged(seen)) {
+      // This can't wait for a decision, because a frozen server does not answer polls.
+      out.log(
+          seen.cluster().challenger() + " does not hear this primary, which objects to a failover");
+      out.write(seen, seen.asHolder().ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
+    }
+    exchanging = true;
+    notified = false;
+    sentAt = seen.now();
+    sent = out.takeWrite();
+    out.emit(new Action.Exchange(lock.lease(), sent == null ? null : sent.update()));
+  }
+
+  long dueAt(Observation seen) {
+    if (isUnreachable()) {
+      return sentAt + RETRY_MS;
+    }
+    if (notified || (shortLease.isChallenged(seen) && writeErrorAt < sentAt)) {
+      return sentAt;
+    }
+    if (shortLease.wanted(seen)) {
+      return sentAt + ShortLease.RENEWAL_MS;
+    }
+    return sentAt + (polls.isUrgent() ? URGENT_READS_MS : PollSchedule.INTERVAL_MS);
+  }
+}

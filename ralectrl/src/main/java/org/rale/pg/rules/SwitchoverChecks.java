@@ -1,0 +1,130 @@
+package org.rale.pg.rules;
+
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SwitchoverRequest;
+import org.rale.postgres.Text;
+
+/** What must hold before the primary stops for one switchover, and whether it is getting closer. */
+final class SwitchoverChecks {
+  private static final long STALL_MS = 15_000;
+
+  /** The target must replay what the primary has within this time. */
+  private static final long MAX_LAG_MS = 3000;
+
+  enum Check {
+    STREAMING,
+    SYNCHRONOUS,
+    ARCHIVE,
+    REPLAY
+  }
+
+  /**
+   * @param amount how much is left to do; less is progress
+   */
+  record Obstacle(Check check, long amount, Problem problem) {}
+
+  private final boolean forced;
+  private final Map<Check, Long> least = new EnumMap<>(Check.class);
+  private long advancedAt;
+
+  /** The LSN that the target must replay next, and since when; 0 before it is chosen. */
+  private long mark;
+
+  private long markedAt;
+
+  SwitchoverChecks(Observation seen, boolean forced) {
+    this.forced = forced;
+    advancedAt = seen.now();
+  }
+
+  /** Returns the standby to hand over to; empty if any will do, but there is none. */
+  static String target(Observation seen, Server.Primary primary) {
+    String target = seen.cluster().switchoverTarget();
+    if (!target.equals(SwitchoverRequest.ANY)) {
+      return target;
+    }
+    List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
+    if (standbys.contains(primary.syncNames())) {
+      return primary.syncNames();
+    }
+    return standbys.isEmpty() ? "" : standbys.get(0);
+  }
+
+  @Nullable Obstacle obstacle(Observation seen, Server.Primary primary, String target) {
+    Server.Sender sender = primary.sender(target);
+    Member member = seen.cluster().member(target);
+    if (sender == null
+        || member == null
+        || !StandbyChoice.standbys(seen.cluster(), primary).contains(target)) {
+      String message =
+          target.isEmpty()
+              ? "no streaming standby may lead"
+              : target + " does not stream, or may not lead";
+      return new Obstacle(
+          Check.STREAMING,
+          0,
+          Problem.of(ProblemCode.SWITCHOVER_NO_TARGET, message, "see rale-pg status"));
+    }
+    if (seen.policy().mode() != Policy.Mode.OFF && !seen.cluster().quorum().contains(target)) {
+      return new Obstacle(
+          Check.SYNCHRONOUS,
+          seen.position().lsn() - sender.flushed(),
+          Problem.of(
+              ProblemCode.SWITCHOVER_TARGET_LAGGING,
+              target + " has not caught up as the synchronous standby"));
+    }
+    // The standby would never archive these.
+    if (primary.unarchived() > 0 && !forced) {
+      return new Obstacle(Check.ARCHIVE, primary.unarchived(), unarchived(primary.unarchived()));
+    }
+    // A promotion ends a pause of replay.
+    boolean paused = member.pause() == Member.Pause.REQUESTED;
+    long reached = paused ? sender.flushed() : Math.max(sender.replayed(), member.replayed());
+    if (mark == 0 || (reached >= mark && seen.since(markedAt) > MAX_LAG_MS)) {
+      mark = seen.position().lsn();
+      markedAt = seen.now();
+    }
+    long lag = seen.position().lsn() - reached;
+    return reached >= mark
+        ? null
+        : new Obstacle(
+            Check.REPLAY,
+            lag,
+            Problem.of(
+                ProblemCode.SWITCHOVER_TARGET_LAGGING,
+                target + " has " + Text.size(lag) + " of WAL left to replay",
+                "try again when it has caught up"));
+  }
+
+  static Problem unarchived(int segments) {
+    return Problem.of(
+        ProblemCode.SWITCHOVER_ARCHIVE_PENDING,
+        segments + (segments == 1 ? " WAL segment is" : " WAL segments are") + " not archived yet",
+        "check archive_command, or accept a gap in the archive with --force");
+  }
+
+  /** Makes the target replay the WAL that was written since it was last found ready. */
+  void recheckReplay() {
+    mark = 0;
+  }
+
+  void noteProgress(Observation seen) {
+    advancedAt = seen.now();
+  }
+
+  /** Returns whether no obstacle has become smaller for too long. */
+  boolean isStalledBy(Observation seen, Obstacle obstacle) {
+    Long before = least.get(obstacle.check());
+    if (before == null || obstacle.amount() < before) {
+      least.put(obstacle.check(), obstacle.amount());
+      noteProgress(seen);
+    }
+    return seen.since(advancedAt) >= STALL_MS;
+  }
+}

@@ -1,0 +1,217 @@
+package org.rale.pg.rules;
+
+import java.util.List;
+
+/**
+ * Every transition that an agent can make. The diagram in docs/ARCHITECTURE.md and the tables in
+ * docs/STATES.md are generated from this table, and each row has a scenario test.
+ */
+final class Transitions {
+  /**
+   * @param subject "role", or the name of a procedure
+   * @param from the states that it may leave; empty for all
+   */
+  record Rule(String subject, List<Class<?>> from, Class<?> to, String reason) {}
+
+  private static final List<Class<?>> ANY = List.of();
+
+  static final List<Rule> ALL =
+      List.of(
+          new Rule(
+              "role",
+              from(Joining.class, Candidate.class, Leader.class),
+              Follower.class,
+              "another server holds the lock"),
+          new Rule(
+              "role",
+              from(Joining.class, Follower.class, Leader.class),
+              Candidate.class,
+              "the lock is free"),
+          new Rule(
+              "role",
+              from(Joining.class, Follower.class, Candidate.class),
+              Leader.class,
+              "this server holds the lock"),
+          new Rule("role", ANY, Restoring.class, "raled was restored or emptied"),
+          new Rule(
+              "role",
+              from(Follower.class, Candidate.class, Leader.class, Restoring.class),
+              Joining.class,
+              "the keys were replaced, or the name is in use"),
+          new Rule("role", ANY, Leaving.class, "rale-pg is stopping"),
+          new Rule(
+              "leader",
+              from(Leader.Starting.class),
+              Leader.Reserved.class,
+              "a timeline is reserved"),
+          new Rule(
+              "leader",
+              from(Leader.Reserved.class),
+              Leader.Promoting.class,
+              "the promotion is requested"),
+          new Rule(
+              "leader",
+              from(Leader.Starting.class, Leader.Reserved.class, Leader.Promoting.class),
+              Leader.Primary.class,
+              "PostgreSQL accepts writes"),
+          new Rule(
+              "leader",
+              from(Leader.Reserved.class, Leader.Promoting.class, Leader.Primary.class),
+              Leader.Starting.class,
+              "PostgreSQL has stopped"),
+          new Rule(
+              "leader",
+              from(Leader.Primary.class),
+              Leader.SwitchingOver.class,
+              "the switchover's target is ready"),
+          new Rule(
+              "leader",
+              from(Leader.SwitchingOver.class),
+              Leader.Starting.class,
+              "the switchover was canceled"),
+          new Rule("leader", ANY, Leader.Releasing.class, "the server cannot be the primary"),
+          new Rule(
+              "follower",
+              from(Follower.Connecting.class),
+              Follower.Confirming.class,
+              "the standby streams on the primary's timeline"),
+          new Rule(
+              "follower",
+              from(Follower.Confirming.class),
+              Follower.Streaming.class,
+              "the stream is steady"),
+          new Rule("follower", ANY, Follower.Connecting.class, "the standby has stopped streaming"),
+          new Rule(
+              "leaving",
+              from(Leaving.Stopping.class),
+              Leaving.AwaitingStandby.class,
+              "no standby has the end of the WAL yet"),
+          new Rule("leaving", ANY, Leaving.Exiting.class, "the primary has stopped"),
+          new Rule(
+              "failover",
+              ANY,
+              FastFailover.Challenged.class,
+              "a standby has challenged the primary"),
+          new Rule(
+              "failover",
+              from(FastFailover.Challenged.class),
+              FastFailover.Detached.class,
+              "the standby's position is final"),
+          new Rule("failover", ANY, FastFailover.Idle.class, "the challenge has ended"),
+          new Rule(
+              "sync",
+              ANY,
+              SyncStandby.Checkpointing.class,
+              "commits wait for other standbys than the store names"),
+          new Rule(
+              "sync",
+              from(SyncStandby.Checkpointing.class),
+              SyncStandby.CatchingUp.class,
+              "the standbys need the WAL of earlier commits"),
+          new Rule("sync", ANY, SyncStandby.Idle.class, "the change is complete or obsolete"),
+          new Rule(
+              "switchover",
+              from(Switchover.Idle.class),
+              Switchover.Checking.class,
+              "a switchover was requested"),
+          new Rule(
+              "switchover",
+              from(Switchover.Checking.class),
+              Switchover.Stopping.class,
+              "the target is ready"),
+          new Rule(
+              "switchover",
+              from(Switchover.Stopping.class),
+              Switchover.Confirming.class,
+              "PostgreSQL has stopped"),
+          new Rule(
+              "switchover",
+              from(Switchover.Confirming.class),
+              Switchover.HandingOver.class,
+              "the target has the shutdown record"),
+          new Rule(
+              "switchover",
+              from(Switchover.Idle.class, Switchover.Checking.class),
+              Switchover.Refusing.class,
+              "a check has failed"),
+          new Rule(
+              "switchover",
+              from(Switchover.Confirming.class),
+              Switchover.Canceling.class,
+              "the target or the archive may lack WAL"),
+          new Rule(
+              "switchover",
+              from(
+                  Switchover.Checking.class, Switchover.Refusing.class, Switchover.Canceling.class),
+              Switchover.Idle.class,
+              "the request has ended"),
+          new Rule(
+              "repair", ANY, Repair.Rewinding.class, "the server has WAL that the primary lacks"),
+          new Rule("repair", ANY, Repair.Cloning.class, "the server has no usable data"),
+          new Rule(
+              "repair", ANY, Repair.Idle.class, "the job has ended, or the primary has changed"),
+          new Rule(
+              "shutdown",
+              from(Shutdown.Idle.class),
+              Shutdown.Stopping.class,
+              "PostgreSQL is to shut down cleanly"),
+          new Rule("shutdown", ANY, Shutdown.Fencing.class, "PostgreSQL must stop immediately"),
+          new Rule("shutdown", ANY, Shutdown.Idle.class, "no process of PostgreSQL is left"),
+          new Rule(
+              "request",
+              from(Requests.Idle.class),
+              Requests.Reloading.class,
+              "a reload was requested"),
+          new Rule(
+              "request",
+              from(Requests.Reloading.class),
+              Requests.Answering.class,
+              "the configuration was read"),
+          new Rule(
+              "request",
+              from(Requests.Idle.class),
+              Requests.Checkpointing.class,
+              "a restart was requested"),
+          new Rule(
+              "request",
+              from(Requests.Checkpointing.class),
+              Requests.Recorded.class,
+              "the store has recorded the restart"),
+          new Rule(
+              "request",
+              from(Requests.Idle.class, Requests.Recorded.class),
+              Requests.Restarting.class,
+              "the restart has begun"),
+          new Rule("request", ANY, Requests.Idle.class, "the request has ended"));
+
+  private Transitions() {}
+
+  /**
+   * @throws IllegalStateException if the transition is not allowed
+   */
+  static Rule find(Class<?> from, Class<?> to) {
+    for (Rule rule : ALL) {
+      if (rule.to() == to && (rule.from().isEmpty() || rule.from().contains(from))) {
+        return rule;
+      }
+    }
+    throw new IllegalStateException(
+        "invalid transition from " + from.getName() + " to " + to.getName());
+  }
+
+  /** Returns "handing-over" for the state {@code HandingOver}. */
+  static String nameOf(Class<?> state) {
+    String type = state.getSimpleName();
+    StringBuilder name = new StringBuilder();
+    for (int index = 0; index < type.length(); index++) {
+      char letter = type.charAt(index);
+      name.append(index > 0 && Character.isUpperCase(letter) ? "-" : "")
+          .append(Character.toLowerCase(letter));
+    }
+    return name.toString();
+  }
+
+  private static List<Class<?>> from(Class<?>... states) {
+    return List.of(states);
+  }
+}

@@ -1,0 +1,45 @@
+package org.rale.pg.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+final class AgentScenarioTest {
+  static List<String> names() throws IOException {
+    try (Stream<Path> files = Files.list(Scenario.DIRECTORY)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.endsWith(".scenario"))
+          .map(name -> name.replace(".scenario", ""))
+          .sorted()
+          .toList();
+    }
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("names")
+  void holds(String name) {
+    Scenario.run(name);
+  }
+
+  @Test
+  void everySafetyRuleHasAScenario() throws IOException {
+    List<String> rules =
+        Pattern.compile("\\*\\*P-(\\d\\d) ")
+            .matcher(Files.readString(Path.of("../docs/SAFETY.md")))
+            .results()
+            .map(rule -> "p" + rule.group(1))
+            .toList();
+    assertThat(rules)
+        .isNotEmpty()
+        .isSubsetOf(names().stream().map(name -> name.split("-")[0]).toList());
+  }
+}

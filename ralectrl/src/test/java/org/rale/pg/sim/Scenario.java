@@ -1,0 +1,198 @@
+package org.rale.pg.sim;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+import org.rale.pg.rules.Policy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Update;
+import org.rale.sim.SimFailure;
+
+/**
+ * Plays a script from src/test/resources/scenarios in the simulator, with all judges watching. The
+ * README there describes the language.
+ */
+final class Scenario {
+  static final Path DIRECTORY = Path.of("src/test/resources/scenarios");
+
+  /** A script is played with several seeds, which vary only its latencies. */
+  private static final int SEEDS = Integer.getInteger("rale.scenario.seeds", 4);
+
+  private static final long DEFAULT_WAIT_MS = 60_000;
+  private static final long FOREVER_MS = 3_600_000;
+  private static final int SHOWN_EVENTS = 60;
+
+  private final World world;
+  private final ScenarioConditions conditions;
+
+  /** How many changes the backup of the store has. */
+  private int backup;
+
+  private Scenario(Plan plan, boolean traced) {
+    world = new World(plan, traced);
+    conditions = new ScenarioConditions(world);
+    world.clientsAreBusy = true;
+    world.commits.configured(plan.mode());
+    world.faults.beginScript();
+  }
+
+  /**
+   * @throws AssertionError with the line and the last events, if an expectation or a judge fails
+   */
+  static void run(String name) {
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      play(name, seed, false);
+    }
+  }
+
+  /** Returns the words of each line, without comments. */
+  private static List<List<String>> read(String name) {
+    try {
+      return Files.readAllLines(DIRECTORY.resolve(name + ".scenario")).stream()
+          .map(line -> line.replaceFirst("#.*", "").strip())
+          .filter(line -> !line.isEmpty())
+          .map(line -> List.of(line.split(" +")))
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void play(String name, long seed, boolean traced) {
+    List<List<String>> lines = read(name);
+    Scenario scenario = new Scenario(plan(lines.get(0), seed), traced);
+    for (List<String> line : lines) {
+      String text = String.join(" ", line);
+      try {
+        scenario.world.trace("script", text, "");
+        scenario.execute(line.get(0), line.subList(1, line.size()));
+      } catch (SimFailure e) {
+        if (!traced) {
+          // Only a repetition pays for the trace.
+          play(name, seed, true);
+        }
+        List<String> events = scenario.world.events;
+        throw new AssertionError(
+            "%s, seed %d, at \"%s\": %s\n%s"
+                .formatted(
+                    name,
+                    seed,
+                    text,
+                    e.getMessage(),
+                    String.join(
+                        "\n",
+                        events.subList(Math.max(0, events.size() - SHOWN_EVENTS), events.size()))),
+            e);
+      }
+    }
+  }
+
+  private static Plan plan(List<String> words, long seed) {
+    int servers = 0;
+    Policy.Mode mode = Policy.Mode.ON;
+    for (String word : words.subList(1, words.size())) {
+      if (word.equals(Character.toString('a' + servers))) {
+        servers++;
+      } else if (word.startsWith("mode=")) {
+        mode = constant(Policy.Mode.class, word.substring("mode=".length()));
+      } else if (!word.equals("fast") && !word.equals("archive")) {
+        throw new IllegalArgumentException("unknown option " + word);
+      }
+    }
+    return Plan.scripted(seed, servers, mode, words.contains("archive"), words.contains("fast"));
+  }
+
+  private void execute(String verb, List<String> words) {
+    switch (verb) {
+      case "machines" -> {}
+      case "cluster" -> createCluster();
+      case "expect" -> expect(words);
+      case "hold" -> hold(words);
+      case "wait" -> world.await(millis(words.get(0)), () -> false);
+      case "clients" -> world.clientsAreBusy = words.get(0).equals("write");
+      case "pause" -> world.operator.pause(FOREVER_MS);
+      case "resume" -> world.operator.resume();
+      case "back-up-store" -> backup = world.store.changes();
+      case "restore-store" -> world.restores.restore(backup, 0);
+      default -> execute(verb, conditions.machine(words.get(0)), words.subList(1, words.size()));
+    }
+  }
+
+  private void execute(String verb, Machine machine, List<String> words) {
+    switch (verb) {
+      case "start", "heal" -> machine.heal();
+      case "fault" ->
+          world.faults.strike(
+              constant(Fault.class, words.get(0)),
+              machine,
+              words.size() > 1 ? millis(words.get(1)) : FOREVER_MS);
+      case "drop" -> words.forEach(name -> machine.dropTo(conditions.machine(name), FOREVER_MS));
+      case "deliver" -> words.forEach(name -> machine.deliverTo(conditions.machine(name)));
+      case "write" ->
+          machine.postgres.write(Long.parseLong(words.get(0)) * Log.SEGMENT / Log.RECORD);
+      case "snapshot" -> world.faults.takeSnapshot(machine);
+      case "steal-name" ->
+          world.store.write(
+              Update.NONE.put(ClusterState.NODE + machine.name, "id=other conn=elsewhere:5432", 0));
+      case "switchover" -> world.operator.switchover(machine.name);
+      case "failover" -> world.operator.forceIfStuck(machine);
+      case "restart", "reload" -> world.operator.request(verb, machine);
+      default -> throw new IllegalArgumentException("unknown command " + verb);
+    }
+  }
+
+  /** Starts the servers in order, so that a is the primary and b its synchronous standby. */
+  private void createCluster() {
+    for (Machine machine : world.machines) {
+      machine.start();
+      expect(List.of(machine.name, machine.index == 0 ? "writable" : "streams"));
+      world.await(3000, () -> false);
+    }
+    new Trials(world).calmDown();
+    world.machines.forEach(machine -> machine.transitions.clear());
+  }
+
+  private void expect(List<String> words) {
+    int within = words.indexOf("within");
+    long limit = within < 0 ? DEFAULT_WAIT_MS : millis(words.get(within + 1));
+    if (!world.await(limit, conditions.parse(within < 0 ? words : words.subList(0, within)))) {
+      throw new SimFailure("that did not happen within " + limit + " ms");
+    }
+  }
+
+  private void hold(List<String> words) {
+    int split = Math.max(words.indexOf("for"), words.indexOf("until"));
+    BooleanSupplier condition = conditions.parse(words.subList(0, split));
+    List<String> rest = words.subList(split + 1, words.size());
+    boolean timed = words.get(split).equals("for");
+    BooleanSupplier end = timed ? () -> false : conditions.parse(rest);
+    boolean ended =
+        world.await(
+            timed ? millis(rest.get(0)) : DEFAULT_WAIT_MS,
+            () -> {
+              if (end.getAsBoolean()) {
+                return true;
+              }
+              if (!condition.getAsBoolean()) {
+                throw new SimFailure("that ceased to hold");
+              }
+              return false;
+            });
+    if (!timed && !ended) {
+      throw new SimFailure("the end did not come within " + DEFAULT_WAIT_MS + " ms");
+    }
+  }
+
+  private static long millis(String seconds) {
+    return Duration.parse("PT" + seconds).toMillis();
+  }
+
+  static <E extends Enum<E>> E constant(Class<E> type, String word) {
+    return Enum.valueOf(type, word.toUpperCase(Locale.ROOT).replace('-', '_'));
+  }
+}

@@ -1,0 +1,111 @@
+package org.rale.pg.sim;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Action;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
+
+/** What a {@link Scenario} can say after "expect" and "hold". */
+final class ScenarioConditions {
+  /** A server counts as committing for this long after its last acknowledgement. */
+  private static final long COMMIT_GAP_MS = 500;
+
+  private final World world;
+
+  ScenarioConditions(World world) {
+    this.world = world;
+  }
+
+  Machine machine(String name) {
+    return Objects.requireNonNull(world.machine(name), () -> "unknown server " + name);
+  }
+
+  BooleanSupplier parse(List<String> words) {
+    List<String> rest = words.subList(1, words.size());
+    return switch (words.get(0)) {
+      case "not" -> {
+        BooleanSupplier condition = parse(rest);
+        yield () -> !condition.getAsBoolean();
+      }
+      case "key" -> () -> state().has(Scenario.constant(Key.class, rest.get(0)));
+      case "synchronous" ->
+          () -> state().quorum().standbys().equals(rest.equals(List.of("none")) ? List.of() : rest);
+      case "seen" -> () -> world.coverage.of(Scenario.constant(Seen.class, rest.get(0))) > 0;
+      default -> parse(machine(words.get(0)), rest.get(0), rest.subList(1, rest.size()));
+    };
+  }
+
+  private BooleanSupplier parse(Machine machine, String verb, List<String> words) {
+    if (verb.endsWith(":")) {
+      List<String> states = words.stream().filter(word -> !word.equals("->")).toList();
+      return () -> consume(machine.transitions, verb.replace(":", ""), states);
+    }
+    Postgres before = machine.postgres;
+    return switch (verb) {
+      case "runs" -> () -> machine.postgres != null;
+      case "uninterrupted" -> () -> before != null && machine.postgres == before;
+      case "writable" -> machine::isWritable;
+      case "frozen" -> () -> machine.postgres != null && machine.postgres.frozen;
+      case "commits" ->
+          () ->
+              machine.isWritable()
+                  && world.now() - machine.postgres.lastAcknowledgedAt <= COMMIT_GAP_MS;
+      case "streams" ->
+          () ->
+              machine.postgres != null
+                  && world.primary() != null
+                  && machine.postgres.recovery.streamsFrom(world.primary());
+      case "has-source" -> () -> machine.postgres.recovery.source != null;
+      case "receives" -> () -> machine.postgres.recovery.isStreaming();
+      case "holds-lock" -> () -> state().holder().equals(machine.name);
+      case "timeline" -> () -> machine.disk.log.timeline() == Long.parseLong(words.get(0));
+      case "reports" -> {
+        ProblemCode code = Scenario.constant(ProblemCode.class, words.get(0));
+        yield () -> reports(state().member(machine.name), code);
+      }
+      default -> throw new IllegalArgumentException("unknown condition " + verb);
+    };
+  }
+
+  private static boolean reports(@Nullable Member member, ProblemCode code) {
+    return member != null
+        && Stream.concat(
+                Stream.ofNullable(member.agent().problem()), member.agent().warnings().stream())
+            .anyMatch(problem -> problem.code() == code);
+  }
+
+  /** Looks for these states in succession. If found, they can't satisfy a later expectation. */
+  private static boolean consume(List<Action.Transition> all, String subject, List<String> states) {
+    List<Action.Transition> own =
+        all.stream().filter(each -> each.subject().equals(subject)).toList();
+    int at =
+        Collections.indexOfSubList(
+            own.stream().map(each -> List.of(each.from(), each.to())).toList(), steps(states));
+    if (at >= 0) {
+      own.subList(0, at + states.size() - 1).forEach(all::remove);
+    }
+    return at >= 0;
+  }
+
+  /** Returns each state paired with the next. */
+  private static List<List<String>> steps(List<String> states) {
+    if (states.size() < 2) {
+      throw new IllegalArgumentException("a transition needs two states: " + states);
+    }
+    return IntStream.range(1, states.size())
+        .mapToObj(index -> states.subList(index - 1, index + 1))
+        .toList();
+  }
+
+  private ClusterState state() {
+    return world.store.state();
+  }
+}
