@@ -150,7 +150,7 @@ final class AgentLoop {
 
   private int loop() throws InterruptedException {
     Agent agent =
-        new Agent(settings.policy(), server.instance(), server.inheritance(), roster.read());
+        new Agent(settings.policy(), server.instance(), "", server.inheritance(), roster.read());
     store.start(() -> inbox.addOnce(new Input.StoreChanged()));
     boolean stopping = false;
     Input input = new Input.Tick();

@@ -59,6 +59,20 @@ public sealed interface Action {
    */
   record Fence() implements Action {}
 
+  /**
+   * Writes and syncs a new block on the file systems of the data and of the WAL, independently of
+   * polls; yields {@link Input.DiskProbed}, however long that takes. At most one is under way.
+   */
+  record ProbeDisk() implements Action {}
+
+  /**
+   * Asks raled on the other machines to connect to the PostgreSQL ports of the cluster's servers;
+   * yields {@link Input.Witnessed} within {@link #TIMEOUT_MS}. At most one is under way.
+   */
+  record AskWitnesses() implements Action {
+    public static final long TIMEOUT_MS = 600;
+  }
+
   /** Begins a job; yields {@link Input.JobEnded}. */
   record Run(Job job) implements Action {}
 

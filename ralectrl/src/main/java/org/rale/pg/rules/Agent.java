@@ -44,10 +44,17 @@ public final class Agent {
 
   /**
    * @param instance see {@link Member#instance}
+   * @param formerInstance the instance that these data had on this machine before its last boot,
+   *     and that is certainly dead; empty if unknown
    * @param inheritance null if no PostgreSQL runs
    * @param roster that of the last {@link Action.Remember}
    */
-  public Agent(Policy policy, String instance, @Nullable Inheritance inheritance, Roster roster) {
+  public Agent(
+      Policy policy,
+      String instance,
+      String formerInstance,
+      @Nullable Inheritance inheritance,
+      Roster roster) {
     Components parts = new Components(policy, inheritance, roster);
     polls = parts.polls;
     out = parts.out;
@@ -61,7 +68,7 @@ public final class Agent {
     requests = parts.requests;
     exchanges = new StoreExchanges(parts);
     roles = new Roles(parts);
-    seen = Observation.initial(policy, instance);
+    seen = Observation.initial(policy, new Observation.Identity(instance, formerInstance));
   }
 
   /**

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.Set;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 
@@ -37,6 +38,21 @@ public sealed interface Input {
   record ServerChanged() implements Input {}
 
   record JobEnded(Job.Result result) implements Input {}
+
+  /**
+   * @param error why the probe failed; empty if it succeeded
+   * @param freeBytes the space left on the fuller file system
+   */
+  record DiskProbed(String error, long freeBytes) implements Input {}
+
+  /**
+   * What other machines have found. None reports on its own server, and both sets are empty if none
+   * answered.
+   *
+   * @param reached the servers that some machine could connect to
+   * @param unreached the other servers that some machine tried
+   */
+  record Witnessed(Set<String> reached, Set<String> unreached) implements Input {}
 
   /**
    * The result of {@link Command.Reload}. It comes before the {@link Polled} of that poll.

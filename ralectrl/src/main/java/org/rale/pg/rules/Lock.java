@@ -65,7 +65,7 @@ final class Lock {
   boolean leftBehind(Observation seen) {
     LockOwner owner = seen.cluster().lock();
     return owner.node().equals(seen.node())
-        && owner.instance().equals(seen.instance())
+        && seen.identity().includes(owner.instance())
         && owner.lease() != lease;
   }
 

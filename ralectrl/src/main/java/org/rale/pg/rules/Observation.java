@@ -10,14 +10,13 @@ import org.rale.postgres.Update;
 /**
  * What an agent knows at one moment.
  *
- * @param instance see {@link Member#instance}
  * @param now see {@link Agent#step}
  * @param fresh whether the last exchange with the store succeeded, on a lease that is still valid
  * @param reportedAt when the poll that made the report began
  */
 record Observation(
     Policy policy,
-    String instance,
+    Identity identity,
     long now,
     long epochMs,
     ClusterState cluster,
@@ -27,34 +26,45 @@ record Observation(
   /** A time before any reading of the clock, from which differences don't overflow. */
   static final long LONG_AGO = Long.MIN_VALUE / 4;
 
-  static Observation initial(Policy policy, String instance) {
+  /** The values of {@link Member#instance} that stand for this agent; see {@link Agent#Agent}. */
+  record Identity(String current, String former) {
+    boolean includes(String instance) {
+      return instance.equals(current) || (!former.isEmpty() && instance.equals(former));
+    }
+  }
+
+  static Observation initial(Policy policy, Identity identity) {
     Report none = new Report(new Server.Empty(), Data.NONE, false, false, "", Report.Notes.NONE);
-    return new Observation(policy, instance, 0, 0, ClusterState.EMPTY, false, none, LONG_AGO);
+    return new Observation(policy, identity, 0, 0, ClusterState.EMPTY, false, none, LONG_AGO);
   }
 
   Observation at(long now, long epochMs) {
-    return new Observation(policy, instance, now, epochMs, cluster, fresh, report, reportedAt);
+    return new Observation(policy, identity, now, epochMs, cluster, fresh, report, reportedAt);
   }
 
   Observation withPolicy(Policy policy) {
-    return new Observation(policy, instance, now, epochMs, cluster, fresh, report, reportedAt);
+    return new Observation(policy, identity, now, epochMs, cluster, fresh, report, reportedAt);
   }
 
   Observation withCluster(ClusterState cluster) {
-    return new Observation(policy, instance, now, epochMs, cluster, true, report, reportedAt);
+    return new Observation(policy, identity, now, epochMs, cluster, true, report, reportedAt);
   }
 
   Observation withStaleCluster() {
-    return new Observation(policy, instance, now, epochMs, cluster, false, report, reportedAt);
+    return new Observation(policy, identity, now, epochMs, cluster, false, report, reportedAt);
   }
 
   Observation withReport(Report report, long reportedAt) {
-    return new Observation(policy, instance, now, epochMs, cluster, fresh, report, reportedAt);
+    return new Observation(policy, identity, now, epochMs, cluster, fresh, report, reportedAt);
   }
 
   /** Returns the milliseconds that have passed since this time. */
   long since(long time) {
     return now - time;
+  }
+
+  String instance() {
+    return identity.current();
   }
 
   String node() {
@@ -105,7 +115,7 @@ record Observation(
   /** Returns the report of another agent that uses this one's name, if there is one. */
   @Nullable Member namesake() {
     Member member = cluster.member(node());
-    return member == null || member.instance().isEmpty() || member.instance().equals(instance)
+    return member == null || member.instance().isEmpty() || identity.includes(member.instance())
         ? null
         : member;
   }

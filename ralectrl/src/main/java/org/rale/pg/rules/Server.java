@@ -89,6 +89,7 @@ public sealed interface Server {
    * @param replayed the end of the replayed WAL, in bytes
    * @param streaming whether its WAL receiver streams
    * @param sourceSilentMs the time since the WAL receiver's last message; 0 if there is no receiver
+   * @param delayed whether recovery_min_apply_delay is set
    */
   record Standby(
       Vitals vitals,
@@ -96,6 +97,7 @@ public sealed interface Server {
       boolean streaming,
       long sourceSilentMs,
       Replay replay,
+      boolean delayed,
       UpstreamLink upstream)
       implements Running {}
 

@@ -285,6 +285,7 @@ final class Monitor {
             streaming,
             row.number(7),
             replay,
+            false,
             upstream),
         new Position(0, Math.max(row.number(3), replayed)));
   }

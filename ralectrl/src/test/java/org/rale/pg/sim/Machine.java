@@ -201,7 +201,7 @@ final class Machine {
     }
     world.trace(this, "agent starts with", inheritance);
     policy = configured;
-    agent = new AgentProcess(this, new Agent(policy, instance(), inheritance, roster));
+    agent = new AgentProcess(this, new Agent(policy, instance(), "", inheritance, roster));
     agent.deliver(new Input.Tick());
   }
 

@@ -272,6 +272,7 @@ final class Startup {
         link != null,
         link == null ? 0 : link.idleMs(),
         replay,
+        false,
         new Server.UpstreamLink(
             postgres.grantor.term(), postgres.grantor.callSilentMs(), isDetached(replay)));
   }
