@@ -150,7 +150,12 @@ final class AgentLoop {
 
   private int loop() throws InterruptedException {
     Agent agent =
-        new Agent(settings.policy(), server.instance(), "", server.inheritance(), roster.read());
+        new Agent(
+            settings.policy(),
+            server.instance(),
+            server.formerInstance(),
+            server.inheritance(),
+            roster.read());
     store.start(() -> inbox.addOnce(new Input.StoreChanged()));
     boolean stopping = false;
     Input input = new Input.Tick();
@@ -229,6 +234,8 @@ final class AgentLoop {
       server.shortLease(lease);
     } else if (action instanceof Action.Fence) {
       server.fence();
+    } else if (action instanceof Action.ProbeDisk) {
+      server.probeDisk();
     } else if (action instanceof Action.Run run) {
       server.run(run.job());
     } else if (action instanceof Action.Cancel) {

@@ -41,6 +41,8 @@ public final class LocalServer implements AutoCloseable {
   private final Consumer<Input> inputs;
   private final Locks locks;
   private final String instance;
+  private final String formerInstance;
+  private final DiskProbe probe;
   private final RoleHooks hooks;
   private final Guard guard;
   private final Agent.@Nullable Inheritance inheritance;
@@ -49,9 +51,11 @@ public final class LocalServer implements AutoCloseable {
   private final ServerPoller poller;
   private final Executor polls = Executors.newSingleThreadExecutor(threads("poll"));
   private final Executor fences = Executors.newSingleThreadExecutor(threads("fence"));
+  private final Executor probes = Executors.newSingleThreadExecutor(threads("probe"));
   private final Executor jobs = Executors.newSingleThreadExecutor(threads("job"));
   private final Executor background = Executors.newCachedThreadPool(threads("background"));
   private volatile @Nullable JobRun job;
+  private volatile boolean replacingData;
   private ClusterState cluster = ClusterState.EMPTY;
   private long lease = -1;
 
@@ -69,6 +73,18 @@ public final class LocalServer implements AutoCloseable {
     this.replacement = new Replacement(host);
     replacement.recover();
     this.poller = new ServerPoller(host, guard, archive, replacement, background, inputs);
+    this.probe = new DiskProbe(host.data().path());
+    String recorded = inheritance == null ? instanceFile().read() : "";
+    boolean ended =
+        !recorded.isEmpty()
+            && !recorded.equals(instance)
+            && Processes.killPostgres(host.data().path());
+    this.formerInstance = ended ? recorded : "";
+    background.execute(() -> instanceFile().write(instance));
+  }
+
+  private InstanceFile instanceFile() {
+    return new InstanceFile(host, InstanceFile.machine(host.settings().address().host()));
   }
 
   /**
@@ -137,6 +153,11 @@ public final class LocalServer implements AutoCloseable {
   /** See {@link Member#instance}. */
   public String instance() {
     return instance;
+  }
+
+  /** Returns the instance from before a reboot, if it is certainly dead; otherwise empty. */
+  public String formerInstance() {
+    return formerInstance;
   }
 
   /** Returns what was taken over from the previous agent; null if no PostgreSQL was running. */
@@ -217,11 +238,17 @@ public final class LocalServer implements AutoCloseable {
         });
   }
 
+  /** See {@link Action.ProbeDisk}. */
+  public void probeDisk() {
+    probes.execute(() -> inputs.accept(probe.run(replacingData)));
+  }
+
   /** See {@link Action.Run}. */
   public void run(Job wanted) {
     JobRun run = new JobRun(host, replacement);
     job = run;
     boolean changesData = JobRun.changesData(wanted);
+    replacingData = changesData;
     long fencesSeen = guard.fences();
     // A job begins and ends on the poll thread, so that no poll sees half of its changes.
     polls.execute(
@@ -282,6 +309,7 @@ public final class LocalServer implements AutoCloseable {
     if (changedData) {
       poller.thaw();
     }
+    replacingData = false;
     job = null;
     inputs.accept(new Input.JobEnded(result));
   }

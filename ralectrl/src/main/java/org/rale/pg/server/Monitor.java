@@ -53,7 +53,7 @@ final class Monitor {
           (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint,
           a.wait_type, a.wait, current_setting('%2$s', true), a.receivers,
           (extract(epoch from clock_timestamp() - a.last_call) * 1000)::bigint,
-          a.first_call < %4$s, r.pid
+          a.first_call < %4$s, r.pid, current_setting('recovery_min_apply_delay') <> '0'
         from (select min(wait_event_type) filter (where backend_type = 'startup') as wait_type,
               min(wait_event) filter (where backend_type = 'startup') as wait,
               count(*) filter (where backend_type = 'walreceiver') as receivers,
@@ -285,7 +285,7 @@ final class Monitor {
             streaming,
             row.number(7),
             replay,
-            false,
+            row.isTrue(15),
             upstream),
         new Position(0, Math.max(row.number(3), replayed)));
   }

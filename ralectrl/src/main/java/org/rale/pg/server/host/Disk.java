@@ -205,8 +205,8 @@ public final class Disk {
     return String.valueOf(path.getFileName());
   }
 
-  /** The error of a write does not name the file. */
-  private static IOException naming(Path file, IOException e) {
+  /** Adds the name of the file, which the error of a write lacks. */
+  public static IOException naming(Path file, IOException e) {
     return e instanceof FileSystemException ? e : new IOException(file + ": " + e.getMessage(), e);
   }
 }
