@@ -38,6 +38,7 @@ final class Guard {
   private final RandomAccessFile wake;
   private final LeaseFiles leaseFiles;
   private volatile long deadline = Action.Deadline.NONE;
+  private volatile boolean deadlineWritten = true;
   private volatile boolean armed;
   private volatile long pid;
   private long started;
@@ -122,7 +123,7 @@ final class Guard {
     Settings settings = host.settings();
     Disk.overwrite(host.state("settings"), settings.fixed());
     write("armed", pad("starting") + " " + pad(Long.toString(Uptime.now())));
-    if (Disk.readNumber(host.state("deadline")) != deadline || !leaseFiles.isCurrent()) {
+    if (!deadlineWritten || !leaseFiles.isCurrent()) {
       throw unwritable();
     }
     leaseFiles.clearFrozen();
@@ -150,10 +151,12 @@ final class Guard {
     armed |= at != Action.Deadline.NONE;
     try {
       write("deadline", pad(at == Action.Deadline.NONE ? "none" : Long.toString(at)));
+      deadlineWritten = true;
       if (arming && pid != 0) {
         wake.write('\n');
       }
     } catch (IOException e) {
+      deadlineWritten = Disk.readNumber(host.state("deadline")) == at;
       host.log("could not renew the guard's deadline: " + OperationException.of(e).text());
     }
   }
@@ -191,7 +194,7 @@ final class Guard {
               .formatted(host.settings().watchdog(), Host.user()));
     }
     if (!confirmed.getAsBoolean() || !leaseFiles.isCurrent()) {
-      throw Disk.readNumber(host.state("deadline")) != deadline || !leaseFiles.isCurrent()
+      throw !deadlineWritten || !leaseFiles.isCurrent()
           ? unwritable()
           : new OperationException(
               "the guard has not confirmed the deadline: check the load of this machine");

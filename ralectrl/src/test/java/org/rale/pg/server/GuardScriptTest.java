@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rale.pg.rules.Action;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
@@ -32,7 +31,7 @@ class GuardScriptTest {
   private Path state;
   private Path data;
   private Process guard;
-  private long ttlMs = 1000;
+  private long ttlMs = 2500;
   private final Map<String, String> environment = new HashMap<>();
 
   @BeforeEach
@@ -165,15 +164,29 @@ class GuardScriptTest {
     lease(0, 1, "-");
 
     assertKilled(family.get(0), "the short lease was not renewed");
-    assertThat(Uptime.now() - expired).isGreaterThanOrEqualTo(Action.ShortLease.FROZEN_MS);
+    assertThat(Uptime.now() - expired).isGreaterThanOrEqualTo(ttlMs);
     assertThat(Processes.status(family.get(1)).alive()).isFalse();
     assertThat(root.resolve("ran")).doesNotExist();
     assertThat(state.resolve("frozen")).hasContent("0");
   }
 
   @Test
-  void startsNoPrimaryAfterTheShortLease() throws Exception {
+  void waitsForTheShortLeaseBeforeItStarts() throws Exception {
     write("deadline", far());
+    lease(1, 1, "-");
+    start("true");
+    awaitCheck();
+    awaitCheck();
+    assertThat(state.resolve("postmaster")).doesNotExist();
+
+    lease(far(), 1, "-");
+
+    assertThat(exitCode()).isZero();
+  }
+
+  @Test
+  void waitsForTheShortLeaseOnlyUntilTheDeadline() throws Exception {
+    write("deadline", Uptime.now() + 300);
     lease(1, 1, "-");
     start("true");
 
@@ -194,7 +207,7 @@ class GuardScriptTest {
     awaitQuestion("b", Uptime.now());
 
     lease(0, 2, "a:1,b:1,c:1");
-    awaitQuestion("c", Uptime.now() + Action.ShortLease.FROZEN_MS + 1000);
+    awaitQuestion("c", Uptime.now() + ttlMs + 1000);
     awaitFrozen(family, false);
     write("answer.b", 6);
     awaitFrozen(family, true);
@@ -251,8 +264,7 @@ class GuardScriptTest {
     write("deadline", near);
     await(() -> Disk.read(state.resolve("armed")).startsWith(near + " "));
     String fed = Disk.read(watchdog);
-    String report = Disk.read(state.resolve("armed"));
-    await(() -> !Disk.read(state.resolve("armed")).equals(report));
+    awaitCheck();
     write("deadline", 1);
 
     assertKilled(postmaster, "the lock was not renewed in time");
@@ -299,6 +311,11 @@ class GuardScriptTest {
     await(() -> Processes.children(Disk.readNumber(state.resolve("postmaster"))).size() == 1);
     long postmaster = Disk.readNumber(state.resolve("postmaster"));
     return List.of(postmaster, Processes.children(postmaster).get(0));
+  }
+
+  private void awaitCheck() {
+    String report = Disk.read(state.resolve("armed"));
+    await(() -> !Disk.read(state.resolve("armed")).equals(report));
   }
 
   private void awaitFrozen(List<Long> pids, boolean frozen) {
