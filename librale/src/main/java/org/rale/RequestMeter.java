@@ -45,6 +45,7 @@ final class RequestMeter {
           command(Request.Add.class, "ADD"),
           command(Request.Remove.class, "REMOVE"),
           command(Request.Transfer.class, "TRANSFER"),
+          command(Request.Probe.class, "PROBE"),
           command(Request.Stop.class, "STOP"),
           command(StoreCommand.Put.class, "PUT"),
           command(StoreCommand.CompareAndSet.class, "CAS"),

@@ -62,6 +62,9 @@ public sealed interface Need {
       return keys(Kind.READ, watch.range());
     } else if (request instanceof Request.Read read) {
       return of(read.txn());
+    } else if (request instanceof Request.Probe probe) {
+      KeyRange cluster = KeyRange.startingWith(Bytes.utf8(probe.prefix()));
+      return keys(List.of(new Part(Kind.READ, cluster), new Part(Kind.WRITE, cluster)));
     } else if (request instanceof Request.Status || request instanceof Request.ListNodes) {
       return new State();
     } else if (request instanceof Request.WatchLeader

@@ -192,6 +192,14 @@ record Arguments(int maxValueBytes) {
     return bare;
   }
 
+  static Request probe(String cluster) throws RefusedException {
+    if (!cluster.matches("[A-Za-z0-9_-]{1,40}")) {
+      throw RefusedException.badRequest(
+          "invalid name of a PostgreSQL cluster", "use the setting cluster of rale-pg.conf");
+    }
+    return new Request.Probe(cluster);
+  }
+
   private static boolean isAlphanumeric(char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
   }

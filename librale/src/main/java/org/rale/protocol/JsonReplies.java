@@ -70,6 +70,8 @@ final class JsonReplies {
       backup(line, begun);
     } else if (response instanceof Response.BackupPart part) {
       backup(line, part);
+    } else if (response instanceof Response.Probed probed) {
+      probed(line, probed);
     } else if (response instanceof Response.Added added) {
       line.field("node_id", added.id()).field("already_member", added.already());
       if (added.founded()) {
@@ -91,6 +93,12 @@ final class JsonReplies {
       throw new IllegalStateException("no JSON for " + response);
     }
     return line.close('}').pieces();
+  }
+
+  static void probed(JsonLine line, Response.Probed probed) {
+    line.strings("reached", probed.reached())
+        .strings("unreached", probed.unreached())
+        .strings("skipped", probed.skipped());
   }
 
   /** Returns a reply without any content. */

@@ -171,6 +171,7 @@ final class JsonRequests {
               fields.has(JsonMember.NODE_ID) ? (int) fields.requiredNumber(JsonMember.NODE_ID) : 0);
       case WATCH_LEADER -> watchLeader(fields);
       case BACKUP -> backup(fields);
+      case PROBE -> Arguments.probe(fields.requiredText(JsonMember.NAME));
       case STOP -> new Request.Stop();
       case TXN -> new Request.Change(transactions.parse(origin(fields), fields));
       case LEASE_GRANT ->

@@ -123,6 +123,9 @@ public final class ReplyParser {
       return new Response.Removed((int) fields.number("node_id"));
     } else if (request instanceof Request.Transfer) {
       return new Response.Transferred((int) fields.number("leader_id"));
+    } else if (request instanceof Request.Probe) {
+      return new Response.Probed(
+          fields.texts("reached"), fields.texts("unreached"), fields.texts("skipped"));
     } else if (request instanceof Request.Ping) {
       return new Response.Pong();
     } else if (request instanceof Request.Stop) {

@@ -46,6 +46,8 @@ public final class RequestWriter {
       }
     } else if (request instanceof Request.Wait wait) {
       line.shortField("key", wait.key()).field("revision", wait.revision());
+    } else if (request instanceof Request.Probe probe) {
+      line.field("name", probe.cluster());
     } else if (request instanceof Request.Add add) {
       line.field("node_id", add.id()).field("name", add.name()).field("ip", add.host());
       line.field("rale_port", add.ralePort()).field("dstore_port", add.dstorePort());

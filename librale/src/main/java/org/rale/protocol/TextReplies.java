@@ -35,6 +35,8 @@ final class TextReplies {
       return json(line -> JsonReplies.range(line, read));
     } else if (response instanceof Response.LeaseList leases) {
       return json(line -> JsonReplies.leases(line, leases));
+    } else if (response instanceof Response.Probed probed) {
+      return json(line -> JsonReplies.probed(line, probed));
     } else if (response instanceof Response.BackupBegun begun) {
       return json(line -> JsonReplies.backup(line, begun));
     } else if (response instanceof Response.BackupPart part) {

@@ -98,6 +98,7 @@ final class TextRequests {
       case REMOVE -> remove(words);
       case TRANSFER -> transfer(words);
       case BACKUP -> backup(words);
+      case PROBE -> probe(words);
       case STOP -> withoutArguments(verb, words, new Request.Stop());
       case LEASE_GRANT -> leaseGrant(words);
       case LEASE_KEEPALIVE -> new Request.LeaseKeepAlive(lease(verb, words));
@@ -241,6 +242,12 @@ final class TextRequests {
     String ttl = required(Verb.LEASE_GRANT, "a ttl in seconds", words);
     end(Verb.LEASE_GRANT, words);
     return new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, Arguments.ttlMs(ttl)));
+  }
+
+  private static Request probe(Words words) throws RefusedException {
+    String cluster = required(Verb.PROBE, "the name of a PostgreSQL cluster", words);
+    end(Verb.PROBE, words);
+    return Arguments.probe(cluster);
   }
 
   private static Request compact(Words words) throws RefusedException {

@@ -117,7 +117,8 @@ enum Verb {
   STOP("STOP"),
   KEEP_ALIVE("KEEP_ALIVE"),
   HELP("HELP"),
-  QUIT("QUIT");
+  QUIT("QUIT"),
+  PROBE("PROBE name", NAME);
 
   private static final String USER_WORD = "USER";
   private static final String ROLE_WORD = "ROLE";

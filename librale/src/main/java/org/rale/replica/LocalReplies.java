@@ -67,6 +67,9 @@ final class LocalReplies {
       return Failed.of(
           ErrorCode.FORBIDDEN, "STOP is only taken over the control socket", "use that");
     }
+    if (request instanceof Request.Probe) {
+      return Failed.of(ErrorCode.NOT_SUPPORTED, "the library does not serve PROBE", "ask raled");
+    }
     if (context.isLeaving()) {
       return Failures.shuttingDown(context.nodeId());
     }

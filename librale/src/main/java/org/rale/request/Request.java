@@ -46,6 +46,7 @@ public sealed interface Request {
         || (this instanceof Change change
             && change.command() instanceof StoreCommand.Txn txn
             && !txn.mayChange())
+        || this instanceof Probe
         || this instanceof Backup
         || this instanceof BackupPiece
         || awaitsNews();
@@ -250,6 +251,23 @@ public sealed interface Request {
    * @param id the node that should lead, or 0 for the one that is most up to date
    */
   record Transfer(int id) implements Request {}
+
+  /**
+   * Makes raled try to connect to the PostgreSQL servers of a cluster of rale-pg.
+   *
+   * @param caller the client's IP address, which raled takes from the connection; empty if none
+   */
+  record Probe(String cluster, String caller) implements Request {
+    /** Creates the request as a client sends it. */
+    public Probe(String cluster) {
+      this(cluster, "");
+    }
+
+    /** Returns the beginning of the cluster's keys. */
+    public String prefix() {
+      return "pg/" + cluster + "/";
+    }
+  }
 
   /** Ends the daemon. Allowed only on the control socket. */
   record Stop() implements Request {}

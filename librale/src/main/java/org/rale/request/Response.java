@@ -15,6 +15,14 @@ public sealed interface Response {
   /** The reply to a {@link Request.Ping}. */
   record Pong() implements Response {}
 
+  /**
+   * The reply to a {@link Request.Probe}, with the names of the servers.
+   *
+   * @param skipped those that the node did not try
+   */
+  record Probed(List<String> reached, List<String> unreached, List<String> skipped)
+      implements Response {}
+
   /** The reply to a {@link Request.Stop}. */
   record Stopping() implements Response {}
 

@@ -59,6 +59,10 @@ final class NeedTest {
     decided.put(new Request.Transfer(1), new Need.Admin());
     decided.put(new Request.Backup(true), new Need.Admin());
     decided.put(new Request.BackupPiece(1, 0), new Need.Admin());
+    KeyRange cluster = KeyRange.startingWith(Bytes.utf8("pg/main/"));
+    decided.put(
+        new Request.Probe("main"),
+        keys(new Part(Kind.READ, cluster), new Part(Kind.WRITE, cluster)));
     decided.put(new Request.Stop(), new Need.Admin());
     decided.put(change(new StoreCommand.Put(Origin.NONE, K, L)), keys(WRITE_K));
     decided.put(change(new StoreCommand.CompareAndSet(Origin.NONE, K, 1, L)), keys(WRITE_K));

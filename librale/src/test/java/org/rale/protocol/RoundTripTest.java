@@ -120,6 +120,7 @@ class RoundTripTest {
         new Request.Backup(true),
         new Request.BackupPiece(Long.MAX_VALUE, 0),
         new Request.BackupPiece(1, Integer.MAX_VALUE),
+        new Request.Probe("main"),
         new Request.Stop());
   }
 
@@ -167,6 +168,9 @@ class RoundTripTest {
     Request delete = new Request.Change(new Delete(Origin.NONE, BINARY));
     return Map.ofEntries(
         Map.entry(new Response.Pong(), new Request.Ping()),
+        Map.entry(
+            new Response.Probed(List.of("a", "b"), List.of("c"), List.of()),
+            new Request.Probe("main")),
         Map.entry(new Response.Stopping(), new Request.Stop()),
         Map.entry(new Response.Value(bytes("a\nb"), 3, 2, 1), get),
         Map.entry(new Response.Value(BINARY, Long.MAX_VALUE, 2, 1), get),

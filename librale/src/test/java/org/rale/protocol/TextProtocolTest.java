@@ -90,6 +90,7 @@ class TextProtocolTest {
         arguments("BACKUP", new Request.Backup(false)),
         arguments("backup local", new Request.Backup(true)),
         arguments("BACKUP 9007199254740991 12", new Request.BackupPiece(9007199254740991L, 12)),
+        arguments("PROBE main", new Request.Probe("main")),
         arguments("STOP", new Request.Stop()));
   }
 

@@ -226,6 +226,8 @@ final class AgentLoop {
   private void perform(Action action) {
     if (action instanceof Action.Exchange exchange) {
       store.exchange(exchange, settings.policy().ttlMs(), inbox.queue::add);
+    } else if (action instanceof Action.AskWitnesses) {
+      store.askWitnesses(inbox.queue::add);
     } else if (action instanceof Action.Poll poll) {
       server.poll(poll.commands(), this::reload);
     } else if (action instanceof Action.Deadline deadline) {

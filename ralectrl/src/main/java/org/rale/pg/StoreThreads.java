@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
@@ -13,6 +14,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.StoreSettings;
 import org.rale.pg.rules.Action;
@@ -21,14 +23,17 @@ import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
+import org.rale.pg.store.Witnesses;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
+import org.rale.request.Response;
 
 /**
  * The agent's threads that talk to raled: one makes the exchanges, one watches the keys, two try
- * the endpoints that are not in use, and one follows raled's members. No method waits for raled,
- * except {@link #revoke}.
+ * the endpoints that are not in use, one asks the witnesses, and one follows raled's members. No
+ * method waits for raled, except {@link #revoke}.
  */
 final class StoreThreads {
   private static final Duration WATCH = Duration.ofSeconds(5);
@@ -41,12 +46,17 @@ final class StoreThreads {
   private static final long MEMBERS_MS = 3000;
   private static final long REVOKE_MS = 5000;
 
+  /** Leaves time to deliver the answer. */
+  private static final Duration WITNESSES = Duration.ofMillis(Action.AskWitnesses.TIMEOUT_MS - 50);
+
   private final String cluster;
   private final Consumer<String> log;
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Work> questions = new LinkedBlockingQueue<>();
   private final Semaphore reconfigured = new Semaphore(0);
   private volatile Settings settings;
   private volatile StoreChannel channel;
+  private volatile @Nullable Witnesses witnesses;
   private volatile List<Problem> warnings = List.of();
 
   /** Only the thread of the exchanges uses this. */
@@ -71,6 +81,8 @@ final class StoreThreads {
    */
   void start(Runnable changed) {
     StoreWatch watch = new StoreWatch(() -> channel, cluster);
+    witnesses = new Witnesses(channel, cluster);
+    repeat("witnesses", () -> questions.take().run());
     repeat("store", () -> tasks.take().run());
     repeat(
         "watch",
@@ -141,6 +153,17 @@ final class StoreThreads {
     }
   }
 
+  /** Begins {@link Action.AskWitnesses}. The result is passed on in another thread. */
+  void askWitnesses(Consumer<Input> result) {
+    Deadline deadline = Deadline.in(WITNESSES);
+    questions.add(
+        () -> {
+          Response.Probed view = Objects.requireNonNull(witnesses).ask(settings.node(), deadline);
+          result.accept(
+              new Input.Witnessed(Set.copyOf(view.reached()), Set.copyOf(view.unreached())));
+        });
+  }
+
   /** Uses these endpoints and credentials from the next exchange on. */
   void configure(Settings reloaded) {
     settings = reloaded;
@@ -154,6 +177,8 @@ final class StoreThreads {
         () -> {
           channel.close();
           channel = new StoreChannel(current, log);
+          Objects.requireNonNull(witnesses).close();
+          witnesses = new Witnesses(channel, cluster);
           reconfigured.release();
         });
   }

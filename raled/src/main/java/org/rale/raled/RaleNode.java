@@ -33,6 +33,7 @@ import org.rale.raled.listen.Network;
 import org.rale.raled.members.MemberAddress;
 import org.rale.raled.monitoring.StartupRoutes;
 import org.rale.raled.peer.NetConfig;
+import org.rale.raled.postgres.Witness;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 import org.rale.raled.process.Warmup;
@@ -94,6 +95,7 @@ public final class RaleNode implements Node {
   private volatile boolean graceful = true;
   private volatile boolean failed;
   private volatile @Nullable Network network;
+  private volatile @Nullable Witness witness;
   private volatile @Nullable Rale rale;
   private volatile @Nullable HttpServices http;
 
@@ -140,6 +142,7 @@ public final class RaleNode implements Node {
       Rale node = Rale.init(config.raleConfig(), net.transport(), progress);
       node.govern(sessions);
       statusFields.start();
+      witness = new Witness(config.nodeId(), handler(0), net.loops(), System::nanoTime);
       rale = node;
       log.info("{}", describeFile(node.view().self()));
       MemberListCheck.warningOfOwnEntry(ownEntry(), node.view().membership()).ifPresent(log::warn);
@@ -300,6 +303,9 @@ public final class RaleNode implements Node {
     } else if (node == null) {
       reply.accept(
           request instanceof Request.Status ? withProcess(progress.status()) : progress.refusal());
+    } else if (request instanceof Request.Probe probe) {
+      Objects.requireNonNull(witness)
+          .submit(probe, node.view().membership().members(), timeoutMs, reply);
     } else if (request instanceof Request.Status) {
       node.submit(request, timeoutMs, status -> reply.accept(withProcess(status)));
     } else {
@@ -433,6 +439,7 @@ public final class RaleNode implements Node {
     } finally {
       net.close();
       access.close();
+      Objects.requireNonNull(witness).close();
       joins.close();
       renewal.close();
       statusFields.close();

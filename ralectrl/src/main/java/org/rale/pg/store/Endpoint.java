@@ -3,6 +3,7 @@ package org.rale.pg.store;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.config.StoreSettings;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.client.ServerAddress;
@@ -79,6 +81,16 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     return name;
   }
 
+  /** Returns whether this raled runs on this machine. */
+  boolean isLocal() throws Unusable {
+    try {
+      return !(address instanceof ServerAddress.Tcp tcp)
+          || NetworkInterface.getByInetAddress(resolve(tcp.host())[0]) != null;
+    } catch (IOException e) {
+      throw unusable(e, /* uncertain= */ false);
+    }
+  }
+
   /** Sends the request once. The reply is an error only if every raled would give that error. */
   Response ask(Request request, Duration timeout) throws Unusable {
     try {
@@ -110,17 +122,24 @@ final class Endpoint implements ConnectionSecurity, Closeable {
   }
 
   /** A lookup has no time limit, so it runs in a thread. Java then has its result in a cache. */
-  private void resolve(String host) throws IOException {
+  private InetAddress[] resolve(String host) throws IOException {
+    if (host.contains(":") || Text.number(host.replace(".", "")) != Text.UNKNOWN) {
+      return InetAddress.getAllByName(host);
+    }
     FutureTask<InetAddress[]> task = lookup;
     if (task == null || task.isDone()) {
       task = new FutureTask<>(() -> InetAddress.getAllByName(host));
-      lookup = task;
       Thread thread = new Thread(task, "lookup");
       thread.setDaemon(true);
-      thread.start();
+      try {
+        thread.start();
+      } catch (OutOfMemoryError e) {
+        throw new IOException("could not start a thread to resolve the host name", e);
+      }
+      lookup = task;
     }
     try {
-      task.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      return task.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       throw new UnknownHostException(host);
     } catch (TimeoutException | InterruptedException e) {

@@ -28,17 +28,17 @@ public final class HostResolver implements AutoCloseable {
     record Unknown(String reason) implements Answer {}
   }
 
-  private final GuardedLoop peerLoop;
+  private final GuardedLoop loop;
   private final ThreadPoolExecutor lookups;
 
-  public HostResolver(GuardedLoop peerLoop) {
-    this.peerLoop = peerLoop;
+  public HostResolver(GuardedLoop loop) {
+    this.loop = loop;
     this.lookups = Workers.pool("rale-resolver", THREADS, MAX_WAITING);
   }
 
   /**
-   * Resolves the host and calls {@code answer} on the peer event loop; for a numeric address,
-   * before this method returns. Must be called on the peer event loop.
+   * Resolves the host and calls {@code answer} on the event loop; for a numeric address, before
+   * this method returns. Must be called on the event loop.
    */
   public void resolve(String host, Consumer<Answer> answer) {
     InetAddress numeric = NetUtil.createInetAddressFromIpAddressString(host);
@@ -53,7 +53,7 @@ public final class HostResolver implements AutoCloseable {
       lookups.execute(
           () -> {
             Answer found = lookUp(host);
-            peerLoop.execute(() -> answer.accept(found));
+            loop.execute(() -> answer.accept(found));
           });
     } catch (RejectedExecutionException e) {
       answer.accept(new Answer.Unknown("too many lookups are waiting for the name server"));

@@ -3,6 +3,7 @@ package org.rale.raled.session;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.Queue;
@@ -164,7 +165,14 @@ public final class ClientSession {
         || request instanceof Request.ListNodes)) {
       noteIfWithoutLogin(caller);
     }
-    new NodeRequest(this, caller, request, timeoutMs, reply).submit();
+    new NodeRequest(this, caller, withAddress(request), timeoutMs, reply).submit();
+  }
+
+  private Request withAddress(Request request) {
+    return request instanceof Request.Probe probe
+            && channel.remoteAddress() instanceof InetSocketAddress client
+        ? new Request.Probe(probe.cluster(), client.getAddress().getHostAddress())
+        : request;
   }
 
   /**
