@@ -103,7 +103,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- For ralectrl's tests: the history checker, canaries and simulator utilities. -->
+      <!-- For ralectrl's tests: the history checker, canaries, fixtures and simulator utilities. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -119,6 +119,7 @@
               <includes>
                 <include>org/rale/history/**</include>
                 <include>org/rale/canary/**</include>
+                <include>org/rale/postgres/States*</include>
                 <include>org/rale/sim/Coverage*</include>
                 <include>org/rale/sim/Dice*</include>
                 <include>org/rale/sim/Schedule*</include>
