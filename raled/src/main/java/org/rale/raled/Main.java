@@ -126,7 +126,10 @@ public record Main(
     if (options.daemon && options.foreground) {
       return "--daemon and --foreground cannot be used together";
     }
-    if (options.daemon && !options.check && !Boolean.getBoolean(DETACHED_PROPERTY)) {
+    if (options.daemon
+        && !options.check
+        && !options.validate
+        && !Boolean.getBoolean(DETACHED_PROPERTY)) {
       return "--daemon needs the launcher: start scripts/raled, not the jar";
     }
     long modes =
@@ -136,8 +139,9 @@ public record Main(
     if (modes > 1) {
       return "--rejoin, --restore and --force-new-cluster cannot be used together";
     }
-    if (options.check && modes > 0) {
-      return "--check changes nothing: it can't be combined with --rejoin, --restore or"
+    if ((options.check || options.validate) && modes > 0) {
+      return (options.check ? "--check" : "--validate")
+          + " changes nothing: it can't be combined with --rejoin, --restore or"
           + " --force-new-cluster";
     }
     if (options.exitWhenDone && (modes == 0 || options.daemon)) {
@@ -175,6 +179,10 @@ public record Main(
       return ExitCode.USAGE;
     }
     NodeConfig config = loaded.config().get();
+    if (options.validate && !options.check) {
+      out.println("ok      configuration " + file.get());
+      return ExitCode.OK;
+    }
     Path pidFile =
         Optional.ofNullable(options.pidFile)
             .orElseGet(() -> PidFile.defaultPath(config.ralePort()));

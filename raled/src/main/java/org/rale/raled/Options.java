@@ -38,6 +38,11 @@ final class Options {
   boolean check;
 
   @Option(
+      names = {"--validate", "--check-config"},
+      description = "Check only the configuration, and exit.")
+  boolean validate;
+
+  @Option(
       names = {"-v", "--verbose"},
       description = "Log at level debug, overriding the configuration.")
   boolean verbose;

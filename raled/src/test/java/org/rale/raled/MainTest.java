@@ -357,4 +357,12 @@ class MainTest {
     assertThat(run("-c", config(""), "-p", pidFile.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(err()).startsWith("raled: could not open log file " + dir + "/log/raled1.log: ");
   }
+
+  @Test
+  void validateChecksTheFileButNotTheMachine() throws IOException {
+    Files.createFile(dir.resolve("data"));
+    assertThat(run("-c", config(""), "--validate")).isZero();
+    assertThat(out()).startsWith("ok      configuration").hasLineCount(1);
+    assertThat(run("-c", config("node_id = x\n"), "--check-config")).isEqualTo(ExitCode.USAGE);
+  }
 }

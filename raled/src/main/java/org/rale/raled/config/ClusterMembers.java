@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.rale.RaleConfig.Founder;
 import org.rale.raft.Membership;
 import org.rale.request.Limits;
@@ -13,11 +14,14 @@ import org.rale.settings.Kinds;
 
 /** Parses {@code cluster_members}: the nodes that found the cluster together. */
 final class ClusterMembers {
-  private static final String FORM = "id:name:ip:rale_port:dstore_port";
+  static final String FORM = "id:name:ip:rale_port:dstore_port";
 
   /** Matches one member. Its host is an IPv6 address in brackets, or has no colon. */
   private static final Pattern MEMBER =
       Pattern.compile("([^:]*):([^:]*):(\\[[^\\]]*]|[^:\\[\\]]*):([^:]*):([^:]*)");
+
+  private static final Pattern SHORT_MEMBER =
+      Pattern.compile("[^:]+:(\\[[^\\]]+]|[^:\\[\\]]+):[0-9]+");
 
   static final Kind<List<Founder>> KIND =
       new Kind<>(
@@ -30,9 +34,18 @@ final class ClusterMembers {
 
   private ClusterMembers() {}
 
+  /**
+   * Whether the list has the C project's form, name:ip:port, which is too little to found a
+   * cluster.
+   */
+  static boolean isShortForm(String text) {
+    return Stream.of(text.split(",", -1))
+        .allMatch(member -> SHORT_MEMBER.matcher(member.strip()).matches());
+  }
+
   private static List<Founder> parse(String text) throws BadValueException {
     List<Founder> founders = new ArrayList<>();
-    if (!text.isBlank()) {
+    if (!text.isBlank() && !isShortForm(text)) {
       for (String member : text.split(",", -1)) {
         Founder founder = member(member.strip());
         for (Founder earlier : founders) {

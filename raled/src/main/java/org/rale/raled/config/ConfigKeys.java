@@ -24,8 +24,8 @@ import org.rale.settings.Kinds;
  * docs/CONFIGURATION.md with it.
  */
 final class ConfigKeys {
-  /** The longest value of a command, and of a key that has no effect yet. */
-  private static final int MAX_TEXT_CHARS = 1024;
+  /** The longest value of a command, and of a key that has no effect. */
+  static final int MAX_TEXT_CHARS = 1024;
 
   private static final Map<String, List<String>> ALIASES =
       Map.of(
@@ -36,7 +36,13 @@ final class ConfigKeys {
           "raled_log_file",
           List.of("log_file"),
           "raled_log_level",
-          List.of("log_level"));
+          List.of("log_level"),
+          "log_directory",
+          List.of("log_dir"),
+          "dstore_log_level",
+          List.of("log_level_dstore"),
+          "comm_log_level",
+          List.of("log_level_network"));
 
   private static final Section NODE = new Section("Node");
   private static final Section CLUSTER = new Section("Cluster");
@@ -350,24 +356,7 @@ final class ConfigKeys {
           RELOADABLE);
 
   static {
-    ignoredText("external_ip", "Use node_ip.");
-    ignoredText("advertise_rale_port", "Peers use rale_port: translated ports are not supported.");
-    ignoredText(
-        "advertise_dstore_port", "Peers use dstore_port: translated ports are not supported.");
-    ignoredText("join_cluster", "Use ralectrl ADD on a member.");
-    ignoredText("bootstrap_nodes", "Use cluster_members.");
-    ignoredText("bootstrap_cluster", "Use cluster_members.");
-    ignored(
-        "max_log_entries_per_request",
-        Kinds.number(1, 1_000_000, ""),
-        "100",
-        "Batches are limited by size in bytes.");
-    ignored("leadership_priority", Kinds.number(1, 10, ""), "1", "Use node_priority.");
-    ignored("auto_stepdown", Kinds.BOOL, "true", "A leader without a majority always steps down.");
-    ignoredText("max_message_size", "Messages have fixed size limits.");
-    ignored(
-        "log_format", Kinds.word("structured", "plain", "compact"), "plain", "All logs are plain.");
-    ignored("enable_metrics", Kinds.BOOL, "false", "Use http_port, which serves the metrics.");
+    IgnoredKeys.define(NO_EFFECT);
   }
 
   /** All keys by topic, in the order of the documentation. */
@@ -410,14 +399,6 @@ final class ConfigKeys {
   /** The names and aliases of all keys. */
   static Iterable<String> names() {
     return BY_NAME.keySet();
-  }
-
-  private static void ignored(String name, Kind<?> kind, String defaultText, String help) {
-    NO_EFFECT.define(name, kind, defaultText, help, IGNORED);
-  }
-
-  private static void ignoredText(String name, String help) {
-    ignored(name, Kinds.text(MAX_TEXT_CHARS), "", help);
   }
 
   private static Map<String, ConfigKey<?>> byName() {

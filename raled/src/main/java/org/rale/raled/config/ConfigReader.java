@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.config.ConfigKey.Trait;
@@ -94,6 +95,23 @@ public final class ConfigReader {
       }
     }
     problems.sort(Comparator.comparing(Problem::place));
+    warnAboutIgnoredVariables(source, text);
+  }
+
+  /** A variable does have an effect if the file expands it, or if it led to this file. */
+  private void warnAboutIgnoredVariables(String source, String text) {
+    new TreeMap<>(IgnoredKeys.VARIABLES)
+        .forEach(
+            (variable, advice) -> {
+              String value = environment.getOrDefault(variable, "");
+              if (!value.isEmpty()
+                  && !text.contains("${" + variable)
+                  && !source.startsWith(value)) {
+                problems.add(
+                    Problem.warning(
+                        Place.variable(variable), "this variable has no effect", advice));
+              }
+            });
   }
 
   private void readLine(ConfigKey<?> key, Line line) {

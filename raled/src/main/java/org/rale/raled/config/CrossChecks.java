@@ -97,7 +97,12 @@ record CrossChecks(Settings settings, List<Problem> problems) {
   }
 
   private void members() {
-
+    if (ClusterMembers.isShortForm(settings.text(CLUSTER_MEMBERS))) {
+      warn(
+          "cluster_members has no effect without node IDs and DStore ports",
+          "Use " + ClusterMembers.FORM + " for each member, or add the nodes with ralectrl ADD.",
+          CLUSTER_MEMBERS);
+    }
     List<Founder> founders = settings.get(CLUSTER_MEMBERS);
     if (founders.isEmpty()) {
       return;

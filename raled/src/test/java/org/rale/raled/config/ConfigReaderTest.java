@@ -426,9 +426,9 @@ class ConfigReaderTest {
 
   @Test
   void eachMemberIsChecked() {
-    assertThat(memberProblem("node1:127.0.0.1:7400"))
+    assertThat(memberProblem("1:node1:127.0.0.1:7400"))
         .isEqualTo(
-            "The member \"node1:127.0.0.1:7400\" is not of the form"
+            "The member \"1:node1:127.0.0.1:7400\" is not of the form"
                 + " id:name:ip:rale_port:dstore_port; IPv6 needs brackets.");
     assertThat(memberProblem("1:a:::1:1:2"))
         .isEqualTo(

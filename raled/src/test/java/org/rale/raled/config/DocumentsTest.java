@@ -43,7 +43,9 @@ class DocumentsTest {
     String tables = KeyDocuments.tables();
     assertContent(BOOK, book.substring(0, mark) + KeyDocuments.MARK + tables);
     for (ConfigKey<?> key : ConfigKeys.ALL) {
-      assertThat(tables).contains("`" + key.name() + "`");
+      if (!key.is(ConfigKey.Trait.IGNORED)) {
+        assertThat(tables).contains("`" + key.name() + "`");
+      }
     }
   }
 

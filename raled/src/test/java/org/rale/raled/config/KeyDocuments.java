@@ -32,8 +32,11 @@ final class KeyDocuments {
             # and ${NAME:default} inserts a variable into a value. See docs/CONFIGURATION.md.
             """);
     for (Section section : ConfigKeys.SECTIONS) {
+      if (effective(section).isEmpty()) {
+        continue;
+      }
       text.append("\n# ---- ").append(section.title()).append(" ----\n");
-      for (ConfigKey<?> key : section.keys()) {
+      for (ConfigKey<?> key : effective(section)) {
         text.append('\n');
         wrap(String.join(" ", notes(key))).forEach(l -> text.append("# ").append(l).append('\n'));
         String value = key.is(Trait.DERIVED) ? "" : key.defaultText();
@@ -58,12 +61,11 @@ final class KeyDocuments {
     return notes;
   }
 
-  /** Keys with the same help share a row. Keys without effect are only listed by name. */
+  /** Keys with the same help share a row. */
   static String tables() {
     StringBuilder text = new StringBuilder();
     for (Section section : ConfigKeys.SECTIONS) {
-      List<ConfigKey<?>> keys =
-          section.keys().stream().filter(key -> !key.is(Trait.IGNORED)).toList();
+      List<ConfigKey<?>> keys = effective(section);
       if (!keys.isEmpty()) {
         text.append("\n### ").append(section.title()).append("\n\n");
         text.append("| key | default | range | meaning |\n|---|---|---|---|\n");
@@ -75,18 +77,11 @@ final class KeyDocuments {
         }
       }
     }
-    text.append("\n### Keys without effect\n\n");
-    String named =
-        "raled accepts these with a warning that names the alternative: " + withoutEffect() + ".";
-    wrap(named).forEach(line -> text.append(line).append('\n'));
     return text.toString().replace("|  |", "| |");
   }
 
-  private static String withoutEffect() {
-    return ConfigKeys.ALL.stream()
-        .filter(key -> key.is(Trait.IGNORED))
-        .map(KeyDocuments::names)
-        .collect(Collectors.joining(", "));
+  private static List<ConfigKey<?>> effective(Section section) {
+    return section.keys().stream().filter(key -> !key.is(Trait.IGNORED)).toList();
   }
 
   private static Collection<List<ConfigKey<?>>> rows(List<ConfigKey<?>> keys) {
