@@ -102,13 +102,16 @@ public final class Ralectrl {
     Subcommand command = Catalog.find(name);
     if (command == null) {
       throw Failure.usage(
-          "unknown command \"%s\"".formatted(name), "Commands: " + Catalog.names() + ".");
+          "unknown command \"%s\"".formatted(name),
+          name.equalsIgnoreCase("CONFIG") ? Usage.SETTINGS : "Commands: " + Catalog.names() + ".");
     }
     return Invocation.of(
         before,
         command,
         ArgumentReader.command(
-            GlobalOptions.PROGRAM, command.syntax(), rest.subList(1, rest.size())));
+            GlobalOptions.PROGRAM,
+            command.syntax(),
+            command.expandShortOptions(rest.subList(1, rest.size()))));
   }
 
   private int execute(Invocation invocation) throws Failure, IOException {

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.ralectrl.commands.Catalog;
 
 /** Help, and what is said of a command line that is wrong. */
 class UsageTest {
@@ -204,5 +205,22 @@ class UsageTest {
       assertThat(in).as(name).isNotNull();
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LIST, -p, --pretty",
+    "LIST, -p -p 7411, --pretty -p 7411",
+    "START, -o out -o JSON, --stdout out -o JSON",
+    "START, -oout -o=text, --stdout=out -o=text"
+  })
+  void theValueDecidesWhatAShortOptionMeans(String command, String typed, String meant) {
+    assertThat(Catalog.find(command).expandShortOptions(List.of(typed.split(" "))))
+        .containsExactly(meant.split(" "));
+  }
+
+  @Test
+  void configPointsToTheFile() {
+    assertThat(new Program().run("CONFIG").err()).contains("raled.conf");
   }
 }

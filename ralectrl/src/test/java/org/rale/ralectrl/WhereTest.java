@@ -211,7 +211,8 @@ class WhereTest {
         "a:0|the port must be a number from 1 to 65535",
         "a:65536|the port must be a number from 1 to 65535",
         ":7401|the host is missing",
-        "http://a:7401|a scheme or path is not allowed"
+        "https://a:7401|use --tls-ca-file instead of https://",
+        "http://a:7401/v1|a scheme or path is not allowed"
       })
   void whatIsNoServerIsToldSo(String server, String why) {
     new Program()
@@ -255,5 +256,15 @@ class WhereTest {
             ralectrl: detail: Expected: key = value, or a comment after '#'.
             """
                 .formatted(config));
+  }
+
+  @Test
+  void aUrlNamesTheDstorePort() throws IOException {
+    try (FakeServer server =
+        FakeServer.tcp(FakeServer.replying("{\"status\":\"ok\",\"message\":\"PONG\"}"))) {
+      new Program().run("-s", "http://" + server.address() + "/", "PING").printed("PONG\n");
+    }
+    assertThat(new Program().run("-s", "http://" + FakeServer.closedAddress(), "PING").err())
+        .contains("dstore_port");
   }
 }

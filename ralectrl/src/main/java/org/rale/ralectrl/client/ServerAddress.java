@@ -46,7 +46,7 @@ public sealed interface ServerAddress {
     List<String> items = ValueSyntax.list(text);
     for (String item : items.isEmpty() ? List.of("") : items) {
       try {
-        addresses.add(parse(item));
+        addresses.add(parse(withoutScheme(item)));
       } catch (BadValueException e) {
         throw Failure.usage(
             "%s: \"%s\" is not a valid server address: %s".formatted(source, item, e.reason()),
@@ -54,6 +54,17 @@ public sealed interface ServerAddress {
       }
     }
     return List.copyOf(addresses);
+  }
+
+  /** The C project names its servers by URL. */
+  private static String withoutScheme(String text) throws BadValueException {
+    if (!text.contains("://")) {
+      return text;
+    }
+    if (text.matches("(?i)https:.*")) {
+      throw new BadValueException("use --tls-ca-file instead of https://");
+    }
+    return text.replaceFirst("(?i)^http://([^/]*)/?$", "$1");
   }
 
   /** Parses one item of {@link #parseList}. The reason of a refusal is a clause in lower case. */

@@ -2,11 +2,13 @@ package org.rale.ralectrl.commands;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -50,13 +52,31 @@ final class AddCommand implements Subcommand {
             new CommandValues.Value(NODE_IP, arguments),
             new CommandValues.Value(RALE_PORT, arguments),
             new CommandValues.Value(DSTORE_PORT, arguments));
-    Request request =
+    Request.Add request =
         new Request.Add(
             ValueParser.nodeId("--node-id", values.get(0)),
             ValueParser.notEmpty("--node-name", values.get(1)),
             ValueParser.notEmpty("--node-ip", values.get(2)),
             ValueParser.port("--rale-port", values.get(3)),
             ValueParser.port("--dstore-port", values.get(4)));
+    try {
+      add(request, context);
+    } catch (Failure e) {
+      if (e.code() != ErrorCode.NOT_MEMBER || !context.terminal()) {
+        throw e;
+      }
+      // The server's own hint also serves clients other than ralectrl, so it names no option.
+      throw Failure.replied(
+          e.code(),
+          e.text(),
+          Stream.concat(e.details().stream(), Stream.ofNullable(e.hint())).toList(),
+          "Send the command to a current member: ralectrl --server HOST:PORT ADD "
+              + String.join(" ", values),
+          e.json());
+    }
+  }
+
+  private static void add(Request.Add request, CommandContext context) throws Failure, IOException {
     context.show(
         context.membersFirst(),
         request,

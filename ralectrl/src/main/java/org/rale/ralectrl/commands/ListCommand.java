@@ -1,6 +1,7 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.Option;
@@ -18,10 +19,22 @@ final class ListCommand implements Subcommand {
     return new Syntax(
         "LIST",
         "list the members of the cluster",
-        List.of("ralectrl [GLOBAL OPTIONS] LIST [--pretty]"),
+        List.of("ralectrl [GLOBAL OPTIONS] LIST [-p|--pretty]"),
         List.of("Prints the members of the cluster, as the server sees them."),
         null,
         List.of(PRETTY));
+  }
+
+  @Override
+  public List<String> expandShortOptions(List<String> words) {
+    List<String> expanded = new ArrayList<>(words);
+    for (int i = 0; i < words.size(); i++) {
+      if (words.get(i).equals("-p")
+          && (i + 1 == words.size() || words.get(i + 1).startsWith("-"))) {
+        expanded.set(i, PRETTY.name());
+      }
+    }
+    return expanded;
   }
 
   @Override
@@ -29,12 +42,18 @@ final class ListCommand implements Subcommand {
     context.show(
         new Request.ListNodes(),
         Response.Nodes.class,
-        reply ->
+        reply -> {
+          context
+              .output()
+              .line(
+                  arguments.has(PRETTY)
+                      ? ListTable.boxed(reply.nodes())
+                      : ListTable.plain(reply.nodes()));
+          if (reply.nodes().isEmpty() && context.terminal()) {
             context
                 .output()
-                .line(
-                    arguments.has(PRETTY)
-                        ? ListTable.boxed(reply.nodes())
-                        : ListTable.plain(reply.nodes())));
+                .note("this node is in no cluster yet; ralectrl HELP ADD explains how to add it");
+          }
+        });
   }
 }

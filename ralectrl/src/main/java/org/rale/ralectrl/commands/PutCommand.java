@@ -19,6 +19,9 @@ final class PutCommand implements Subcommand {
   private static final Option LEASE =
       Option.text("LEASE", "Delete the key when this lease ends.", "--lease");
 
+  /** Matches the likely names of settings, which the C project's manual changes with SET --key. */
+  private static final String SETTING = "(log|raled?|dstore|election|heartbeat)_[a-z_]+";
+
   @Override
   public Syntax syntax() {
     return new Syntax(
@@ -53,6 +56,9 @@ final class PutCommand implements Subcommand {
             ValueParser.optionalLease(arguments.text(LEASE)));
     context.show(
         new Request.Change(put), Response.Stored.class, reply -> context.output().line("OK"));
+    if (context.terminal() && arguments.text(KEY, "").matches(SETTING)) {
+      context.output().note("this stored a key, and changed no setting. " + Usage.SETTINGS);
+    }
   }
 
   /** Splits {@code KEY=VALUE}, which the text protocol also allows. */

@@ -8,6 +8,7 @@ import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.config.ClientDefaults;
 import org.rale.ralectrl.config.DefaultNode;
 import org.rale.ralectrl.config.NodeAddresses;
+import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.request.ErrorCode;
@@ -60,6 +61,14 @@ final class ServerSelection {
   /** If the user named no server and none was reachable, adds how the server was chosen. */
   static Failure explained(Failure failure, GlobalOptions options, Map<String, String> environment)
       throws Failure {
+    String server = options.server();
+    if (server != null
+        && server.contains("://")
+        && failure.json() == null
+        && failure.exitCode() != ExitCode.USAGE) {
+      return failure.with(
+          List.of("A URL in --server must name the node's dstore_port, not its http_port."));
+    }
     boolean unreached =
         failure.code() == ErrorCode.NODE_UNREACHABLE || failure.code() == ErrorCode.TIMEOUT;
     return unreached && failure.json() == null && !isNamed(options, environment)

@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Root;
@@ -29,12 +30,27 @@ final class StartCommand implements Subcommand {
     return new Syntax(
         "START",
         "start a node on this machine",
-        List.of("ralectrl [GLOBAL OPTIONS] START --config FILE [--stdout FILE]"),
+        List.of("ralectrl [GLOBAL OPTIONS] START --config FILE [-o|--stdout FILE]"),
         List.of(
             "Starts raled --daemon with the given configuration and waits until the node is"
                 + " ready. If raled fails, ralectrl exits with the same code."),
         null,
         List.of(STDOUT));
+  }
+
+  @Override
+  public List<String> expandShortOptions(List<String> words) {
+    List<String> expanded = new ArrayList<>(words);
+    for (int i = 0; i < words.size(); i++) {
+      if (words.get(i).startsWith("-o")) {
+        String attached = words.get(i).replaceFirst("-o=?", "");
+        String value = attached.isEmpty() && i + 1 < words.size() ? words.get(i + 1) : attached;
+        if (!value.strip().matches("(?i)text|json")) {
+          expanded.set(i, STDOUT.name() + (attached.isEmpty() ? "" : "=" + attached));
+        }
+      }
+    }
+    return expanded;
   }
 
   @Override

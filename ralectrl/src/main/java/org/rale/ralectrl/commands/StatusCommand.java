@@ -11,7 +11,11 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 final class StatusCommand implements Subcommand {
-  private static final Option PRETTY = Option.flag("Print one field per line.", "--pretty");
+  private static final Option PRETTY =
+      Option.flag("Print one field per line, as on a terminal.", "--pretty");
+
+  /** Set by scripts/ralectrl if standard output is a terminal. */
+  private static final String TERMINAL_OUTPUT = "rale.terminal.output";
 
   @Override
   public Syntax syntax() {
@@ -28,10 +32,12 @@ final class StatusCommand implements Subcommand {
 
   @Override
   public void run(ParsedArguments arguments, CommandContext context) throws Failure, IOException {
+    boolean pretty =
+        arguments.has(PRETTY) || (context.terminal() && Boolean.getBoolean(TERMINAL_OUTPUT));
     context.show(
         new Request.Status(),
         Response.StatusReport.class,
-        reply -> context.output().line(arguments.has(PRETTY) ? lines(reply) : line(reply)));
+        reply -> context.output().line(pretty ? lines(reply) : line(reply)));
   }
 
   /**

@@ -1,6 +1,7 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
+import java.util.List;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ParsedArguments;
@@ -26,5 +27,10 @@ public interface Subcommand {
    */
   default int exitCode() {
     return ExitCode.DONE;
+  }
+
+  /** Replaces short options that only their value distinguishes from a global option. */
+  default List<String> expandShortOptions(List<String> words) {
+    return words;
   }
 }

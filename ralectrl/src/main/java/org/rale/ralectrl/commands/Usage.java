@@ -8,6 +8,10 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Writes the help texts. */
 public final class Usage {
+  /** For users of the C project, whose manual changes settings with ralectrl. */
+  public static final String SETTINGS =
+      "The settings are in raled.conf: edit that file, and send raled SIGHUP or restart it.";
+
   private static final String EXIT_CODES =
       """
       Exit codes:
