@@ -166,7 +166,7 @@ final class Roles {
       out.report(
           ProblemCode.CONNECTION_REFUSED,
           "PostgreSQL refuses rale-pg's connection: " + refusing.detail(),
-          "check pg_hba.conf and the connection limits");
+          "check pg_hba.conf and the connection limits, the load and pg_locks");
     }
     return out.hasActed();
   }

@@ -77,7 +77,7 @@ public sealed interface Server {
     STOPPING,
     /** Its shutdown is complete, except that WAL segments are still being archived. */
     ARCHIVING,
-    /** It serves other clients, but refuses the agent both a session and a WAL sender. */
+    /** It serves other clients, but refuses the agent, is overloaded, or has a catalog locked. */
     REFUSING,
     /** A query or a connection attempt timed out, or failed with an internal error. */
     SILENT

@@ -30,22 +30,30 @@ final class Archive {
   private final Path script;
   private final AtomicInteger scans = new AtomicInteger();
   private final AtomicLong highest = new AtomicLong();
-  private volatile String limit = "";
+  private String limit = "";
+  private volatile long clusterTimeline = -1;
+  private volatile boolean standbyData;
   private volatile boolean off;
 
   Archive(Host host, Path script) {
     this.host = host;
     this.script = script;
     this.off = Files.exists(host.state("restore-off"));
-    setLimit("0");
+    updateLimit();
   }
 
   /** Hides history files above the cluster's timeline from recovery. */
   void observe(ClusterState cluster) {
-    long timeline = cluster.position().timeline();
-    // Before the first primary, only a restored backup has more to find in the archive.
-    boolean restored = timeline == 0 && host.data().role(false) == Data.Role.STANDBY;
-    setLimit(restored ? "none" : Long.toString(timeline));
+    clusterTimeline = cluster.position().timeline();
+    updateLimit();
+  }
+
+  /** The part of {@link #observe} that reads the data disk, which the main thread must not. */
+  void observeData() {
+    if (clusterTimeline <= 0) {
+      standbyData = host.data().role(false) == Data.Role.STANDBY;
+      updateLimit();
+    }
   }
 
   /** Records the configured restore_command; empty for none. */
@@ -141,7 +149,10 @@ final class Archive {
     }
   }
 
-  private void setLimit(String value) {
+  private synchronized void updateLimit() {
+    // Before the first primary, only a restored backup has more to find in the archive.
+    String value =
+        clusterTimeline == 0 && standbyData ? "none" : Long.toString(Math.max(0, clusterTimeline));
     if (!value.equals(limit)) {
       try {
         Disk.overwrite(host.state("restore-limit"), value + " ".repeat(19 - value.length()) + "\n");

@@ -76,7 +76,7 @@ record Durability(List<Risk> risks) {
             commitRisk("server", server.text(1), "this server", alterSystem("synchronous_commit")));
       }
       if (primary) {
-        session.queryCatalogs(OF_OBJECTS).forEach(row -> risks.add(riskOf(row)));
+        session.query(OF_OBJECTS).forEach(row -> risks.add(riskOf(row)));
       }
     }
     return new Durability(List.copyOf(risks));

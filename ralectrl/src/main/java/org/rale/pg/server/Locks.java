@@ -71,7 +71,11 @@ final class Locks {
     } catch (UncheckedIOException e) {
       throw new IOException("could not lock " + file + ": " + e.getMessage(), e);
     }
-    Disk.overwrite(channel, ProcessHandle.current().pid() + "\n");
+    try {
+      Disk.overwrite(channel, ProcessHandle.current().pid() + "\n");
+    } catch (IOException e) {
+      // The disk may be full. The lock holds without the ID, which only serves a message.
+    }
   }
 
   private static boolean tryLock(FileChannel channel, Path file) {

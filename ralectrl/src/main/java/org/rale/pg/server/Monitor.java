@@ -44,6 +44,7 @@ final class Monitor {
   private static final String END_CALLERS =
       "select pg_terminate_backend(pid) from pg_stat_get_activity(null) where " + IS_CALLER;
 
+  /** They use no view or table: see {@link PollSession}. */
   private static final String PREPARE =
       """
       prepare standby as select pg_is_in_recovery(), %1$s, current_setting('primary_conninfo'),
@@ -53,36 +54,39 @@ final class Monitor {
           (extract(epoch from clock_timestamp() - r.last_msg_receipt_time) * 1000)::bigint,
           a.wait_type, a.wait, current_setting('%2$s', true), a.receivers,
           (extract(epoch from clock_timestamp() - a.last_call) * 1000)::bigint,
-          a.first_call < %4$s, r.pid, current_setting('recovery_min_apply_delay') <> '0'
+          a.lost_caller, r.pid, current_setting('recovery_min_apply_delay') <> '0'
         from (select min(wait_event_type) filter (where backend_type = 'startup') as wait_type,
               min(wait_event) filter (where backend_type = 'startup') as wait,
               count(*) filter (where backend_type = 'walreceiver') as receivers,
               max(state_change) filter (where %3$s) as last_call,
-              min(state_change) filter (where %3$s) as first_call
+              min(pid) filter (where %3$s and state_change < %4$s) as lost_caller
             from pg_stat_get_activity(null)) a
-          left join pg_stat_wal_receiver r on true;
+          left join pg_stat_get_wal_receiver() r on true;
       prepare leader as select pg_walfile_name(lsn), %1$s, current_setting('primary_conninfo'),
           lsn - '0/0', (pg_control_checkpoint()).timeline_id,
           current_setting('synchronous_standby_names'),
           (select string_agg(concat_ws(' ', application_name, coalesce(flush_lsn - '0/0', 0),
-              coalesce(replay_lsn - '0/0', 0), sync_priority, state, pid,
+              coalesce(replay_lsn - '0/0', 0), sync_priority, s.state, s.pid,
               coalesce(host(client_addr), 'localhost'), coalesce(client_port, 0)),
               ',' order by flush_lsn desc nulls last)
-            from pg_stat_replication
-            where state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_-]+$')
+            from pg_stat_get_wal_senders() s, pg_stat_get_activity(s.pid) a
+            where s.state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_-]+$')
         from pg_current_wal_flush_lsn() lsn;
-      select current_setting('cluster_name')
       """
           .formatted(Configuration.LOADED_AT, ServerCommands.GRANT, IS_CALLER, CALLER_GONE);
+
+  private static final String SENDER_NAMES =
+      "select pid, application_name from pg_stat_get_activity(null) where backend_type ="
+          + " 'walsender'";
 
   private final Host host;
   private final Guard guard;
   private final WalDirectory wal;
   private final Archive archive;
   private final Postmaster postmaster;
-  private final Interval regularRetry = new Interval(30_000);
+  private final PollSession session;
+  private final Interval configurationRetry = new Interval(2000);
   private Map<Long, String> senderNames = Map.of();
-  private @Nullable SqlSession session;
   private @Nullable Configuration configuration;
   private boolean promoted;
   private long deferredUntil;
@@ -102,6 +106,8 @@ final class Monitor {
     this.wal = wal;
     this.archive = archive;
     this.postmaster = new Postmaster(host, guard.pid());
+    this.session =
+        new PollSession(host, postmaster, PREPARE, () -> postmaster.findChildren(!promoted));
   }
 
   Postmaster postmaster() {
@@ -122,45 +128,8 @@ final class Monitor {
     return deferredUntil != 0 && Uptime.now() < deferredUntil;
   }
 
-  boolean hasSession() {
-    return session != null;
-  }
-
-  /** Returns the persistent session, and opens it if necessary. */
-  SqlSession session() throws SQLException {
-    if (session == null) {
-      return adopt(SqlSession.open(host));
-    }
-    // A standby may need the slot of the WAL sender.
-    if (session.isWalSender() && regularRetry.due()) {
-      try {
-        return adopt(SqlSession.openRegular(host));
-      } catch (SQLException e) {
-        // The connection slots are still taken.
-      }
-    }
-    return Objects.requireNonNull(session);
-  }
-
-  /** Runs statements. They are repeated once in a new session if the persistent one has ended. */
-  List<SqlSession.Row> query(String sql) throws SQLException {
-    for (boolean mayRetry = session != null; ; mayRetry = false) {
-      try {
-        return session().query(sql);
-      } catch (SQLException e) {
-        disconnect();
-        if (!mayRetry || SqlSession.isTimeout(e)) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  void disconnect() {
-    if (session != null) {
-      session.close();
-      session = null;
-    }
+  PollSession session() {
+    return session;
   }
 
   Sample poll() {
@@ -169,41 +138,50 @@ final class Monitor {
     char state = postmaster.state();
     if (postmaster.isStopping()) {
       // A smart shutdown would wait for the session.
-      disconnect();
+      session.close();
       return unavailable(isOnlyArchiving() ? Server.Cause.ARCHIVING : Server.Cause.STOPPING, "");
     }
     if (postmaster.isStarting()) {
       return unavailable(state == 'T' ? Server.Cause.SILENT : Server.Cause.STARTING, "");
     }
-    // The session outlives a postmaster that no longer accepts connections.
-    if (session != null && state != 'S' && !SqlSession.postmasterAnswers(host.settings())) {
+    // The session, or a login that waits for a lock, outlives a postmaster that hangs.
+    if (state != 'S' && state != 'R' && !SqlSession.postmasterAnswers(host)) {
       return unavailable(Server.Cause.SILENT, "the postmaster does not accept connections");
     }
     try {
       if (!promoted) {
-        SqlSession.Row row = query("execute standby").get(0);
+        SqlSession.Row row = session.query("execute standby").get(0);
         if (row.isTrue(0)) {
           return standby(row);
         }
         promoted = true;
-        query(END_CALLERS);
+        session.query(END_CALLERS);
       }
-      return primary(query("execute leader").get(0));
+      return primary(session.query("execute leader").get(0));
     } catch (SQLException e) {
-      disconnect();
       postmaster.refresh();
-      return unavailable(cause(e), SqlSession.describe(e));
+      if (SqlSession.isLocked(e)) {
+        return unavailable(Server.Cause.REFUSING, "a system catalog is locked");
+      }
+      session.close();
+      return SqlSession.isTimeout(e) && postmaster.isOverloaded()
+          ? unavailable(Server.Cause.REFUSING, "it is overloaded")
+          : unavailable(cause(e), SqlSession.describe(e));
+    } finally {
+      if (promoted) {
+        session.leaveSubstitute();
+      }
     }
   }
 
   /** Records the names of the WAL senders, which can't be asked for during a shutdown. */
   void rememberSenders() {
-    if (session == null) {
+    if (!session.isOpen()) {
       return;
     }
     try {
       Map<Long, String> names = new HashMap<>();
-      for (SqlSession.Row row : query("select pid, application_name from pg_stat_replication")) {
+      for (SqlSession.Row row : session.query(SENDER_NAMES)) {
         names.put(row.number(0), row.text(1));
       }
       senderNames = names;
@@ -219,27 +197,6 @@ final class Monitor {
     List<Long> senders = postmaster.walSenders();
     senders.removeIf(pid -> except.contains(senderNames.getOrDefault(pid, "")));
     Processes.signal("TERM", senders);
-  }
-
-  private SqlSession adopt(SqlSession opened) throws SQLException {
-    try {
-      String name = opened.row(PREPARE).text(0);
-      if (!name.equals(host.settings().node())) {
-        throw new SQLException(
-            ("another PostgreSQL, %s, answers in socket_directory at this port: "
-                    + "stop it, or correct %s")
-                .formatted(name, host.settings().file()));
-      }
-    } catch (SQLException e) {
-      opened.close();
-      throw e;
-    }
-    disconnect();
-    session = opened;
-    regularRetry.reset();
-    regularRetry.due();
-    postmaster.findChildren(!promoted);
-    return opened;
   }
 
   private Sample standby(SqlSession.Row row) throws SQLException {
@@ -268,9 +225,7 @@ final class Monitor {
     } else {
       replay = Server.Replay.BUSY;
     }
-    if (row.isTrue(13)) {
-      query(END_CALLERS + " and state_change < " + CALLER_GONE);
-    }
+    postmaster.terminate(row.number(13));
     Server.UpstreamLink upstream =
         new Server.UpstreamLink(
             row.number(10),
@@ -291,7 +246,8 @@ final class Monitor {
   }
 
   private Sample primary(SqlSession.Row row) throws SQLException {
-    boolean archives = readConfiguration(row.text(1)).archives();
+    readConfiguration(row.text(1));
+    boolean archives = configuration != null && configuration.archives();
     List<Server.Sender> senders = new ArrayList<>();
     for (String sender : row.text(6).split(",")) {
       SqlSession.Row fields = new SqlSession.Row(List.of(sender.split(" ")));
@@ -370,17 +326,25 @@ final class Monitor {
         : Server.Cause.SILENT;
   }
 
-  private Configuration readConfiguration(String loadedAt) throws SQLException {
-    if (configuration == null
-        || !(configuration.loadedAt().equals(loadedAt) || isMaintenanceDeferred())) {
-      configuration = Configuration.read(session());
-      try {
-        archive.setCommand(configuration.restoreCommand());
-      } catch (IOException e) {
-        host.log("could not use the new restore_command: " + OperationException.of(e).text());
+  /** While a catalog is locked, the poll goes on with the earlier configuration. */
+  private void readConfiguration(String loadedAt) throws SQLException {
+    if ((configuration != null
+            && (configuration.loadedAt().equals(loadedAt) || isMaintenanceDeferred()))
+        || !configurationRetry.due()) {
+      return;
+    }
+    try {
+      configuration = Configuration.read(session.get());
+      configurationRetry.reset();
+      archive.setCommand(configuration.restoreCommand());
+    } catch (IOException e) {
+      host.log("could not use the new restore_command: " + OperationException.of(e).text());
+    } catch (SQLException e) {
+      if (!SqlSession.isLocked(e)) {
+        configurationRetry.reset();
+        throw e;
       }
     }
-    return configuration;
   }
 
   /** Returns whether the primary has a higher value of a setting that replay depends on. */
@@ -392,7 +356,7 @@ final class Monitor {
           .required()
           .forEach(
               (name, least) -> sql.append(" or current_setting('" + name + "')::int < " + least));
-      return session().row(sql.toString()).isTrue(0);
+      return session.query(sql.toString()).get(0).isTrue(0);
     } catch (IOException | OperationException e) {
       return false;
     }

@@ -48,7 +48,7 @@ final class Observer {
   /** Returns the monitor of the running server; null if it is stopped. */
   @Nullable Monitor monitor() {
     if (monitor != null && !guard.isRunning()) {
-      monitor.disconnect();
+      monitor.session().close();
       Configuration configuration = monitor.configuration();
       archives = configuration == null ? null : configuration.archives();
       diagnosis = guard.postmasterFailed() ? log.diagnose() : null;

@@ -1,5 +1,6 @@
 package org.rale.pg.server;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +13,7 @@ import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.Text;
 
@@ -75,6 +77,46 @@ final class Postmaster {
   void stop() {
     stopWanted = true;
     refresh();
+  }
+
+  /** Requests a promotion as pg_ctl does, without SQL. Returns false if no signal was sent. */
+  boolean promote() throws IOException {
+    Disk.overwrite(host.data().file("promote"), "");
+    return Processes.status(pid).parent() == guard && signal("USR1");
+  }
+
+  /** Does what pg_terminate_backend does, if the process is a child of this postmaster. */
+  void terminate(long child) {
+    if (child != 0 && Processes.status(child).parent() == pid) {
+      ProcessHandle.of(child).ifPresent(ProcessHandle::destroy);
+    }
+  }
+
+  /** Returns whether a login to this database is waiting for the lock on a catalog. */
+  boolean hasLockedLogin(String database) {
+    String starting = host.settings().superuser() + " " + database + " [local] startup waiting";
+    return Processes.children(pid).stream()
+        .map(this::title)
+        .anyMatch(title -> title.endsWith(starting) || title.endsWith(" authentication waiting"));
+  }
+
+  /**
+   * Returns whether a lack of processor time explains a late answer: the postmaster or the agent's
+   * backend is ready to run, or more backends are than there are processors.
+   */
+  boolean isOverloaded() {
+    char state = state();
+    if (state != 'S') {
+      return state == 'R';
+    }
+    String own = host.settings().superuser() + " " + SqlSession.DATABASE + " [local] ";
+    List<Long> runnable = new ArrayList<>(Processes.children(pid));
+    runnable.removeIf(child -> Processes.status(child).state() != 'R');
+    // A new backend has no title yet.
+    return runnable.size() > Runtime.getRuntime().availableProcessors()
+        || runnable.stream()
+            .map(this::title)
+            .anyMatch(title -> title.isEmpty() || title.startsWith(own));
   }
 
   boolean isStarting() {

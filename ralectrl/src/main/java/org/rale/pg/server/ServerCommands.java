@@ -27,7 +27,7 @@ final class ServerCommands {
 
   void stop() {
     monitor.rememberSenders();
-    monitor.disconnect();
+    monitor.session().close();
     monitor.postmaster().stop();
   }
 
@@ -75,53 +75,58 @@ final class ServerCommands {
     monitor.setMaintenanceDeferred(false);
     Configuration before = monitor.configuration();
     monitor.postmaster().reload();
-    if (before == null || !monitor.hasSession()) {
+    if (before == null || !monitor.session().isOpen()) {
       return ReloadOutcome.UNKNOWN;
     }
     await(Configuration.LOADED_AT + "::text <> " + SqlSession.literal(before.loadedAt()));
     try {
-      return ReloadOutcome.read(host, monitor.session());
+      return ReloadOutcome.read(host, monitor.session().get());
     } catch (SQLException e) {
-      monitor.disconnect();
+      if (!SqlSession.isLocked(e)) {
+        monitor.session().close();
+      }
       return ReloadOutcome.UNKNOWN;
     }
   }
 
-  void disconnect(Server.Client client) throws SQLException {
-    monitor.query(
-        "select pg_terminate_backend(pid) from pg_stat_replication where pid = " + client.pid());
+  void disconnect(Server.Client client) {
+    if (monitor.postmaster().walSenders().contains(client.pid())) {
+      monitor.postmaster().terminate(client.pid());
+    }
   }
 
   /** An idle session holds neither a snapshot nor a lock that replay waits for. */
   void endReaders() throws SQLException {
-    monitor.query(
-        """
-        select pg_terminate_backend(pid) from pg_stat_activity
-          where backend_type = 'client backend' and pid <> pg_backend_pid() and pg_is_in_recovery()
-            and (state <> 'idle' or backend_xmin is not null)
-        """);
+    monitor
+        .session()
+        .query(
+            """
+            select pg_terminate_backend(pid) from pg_stat_get_activity(null)
+              where backend_type = 'client backend' and pid <> pg_backend_pid() and pg_is_in_recovery()
+                and (state <> 'idle' or backend_xmin is not null)
+            """);
   }
 
   void promote(long timeline, WalDirectory wal, Guard guard, long fencesSeen)
-      throws IOException, SQLException, OperationException {
+      throws IOException, OperationException {
     wal.reserve(wal.timeline(host.data().control()), timeline);
     // After a crash during the promotion, the control file would still be a standby's.
     host.data().markPrimary();
     guard.awaitArmed(fencesSeen);
-    // Unlike a signal, a query that is delayed can't reach a later postmaster.
-    if (!monitor.query("select pg_promote(false)").get(0).isTrue(0)) {
+    if (!monitor.postmaster().promote()) {
       throw new OperationException("PostgreSQL did not accept the promotion: see its log");
     }
   }
 
   /** Waits briefly until the session sees a condition, so that the next poll does too. */
   private void await(String condition) {
-    Processes.await(RELOAD_MS, 2, () -> holds(condition) || !monitor.hasSession());
+    Processes.await(RELOAD_MS, 2, () -> holds(condition) || !monitor.session().isOpen());
   }
 
   private boolean holds(String condition) {
     try {
-      return monitor.hasSession() && monitor.query("select " + condition).get(0).isTrue(0);
+      return monitor.session().isOpen()
+          && monitor.session().query("select " + condition).get(0).isTrue(0);
     } catch (SQLException e) {
       return false;
     }

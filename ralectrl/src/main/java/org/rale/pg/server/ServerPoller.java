@@ -74,6 +74,7 @@ final class ServerPoller {
       ClusterState cluster) {
     // A fence that was requested earlier comes first, even if its thread is late.
     guard.fence(fencesSeen);
+    archive.observeData();
     String failure = "";
     for (Command command : commands) {
       // The rules wait for the result of a reload even if an earlier command has failed.
@@ -134,7 +135,7 @@ final class ServerPoller {
   void disconnect() {
     Monitor monitor = observer.monitor();
     if (monitor != null) {
-      monitor.disconnect();
+      monitor.session().close();
     }
   }
 

@@ -113,7 +113,7 @@ final class Slots {
   void endSynchronization(SqlSession session) throws SQLException {
     if (hasSynchronized) {
       session.query(
-          "select pg_terminate_backend(pid) from pg_stat_activity"
+          "select pg_terminate_backend(pid) from pg_stat_get_activity(null)"
               + " where backend_type = 'slotsync worker'");
     }
   }
@@ -132,7 +132,7 @@ final class Slots {
 
   void maintain(Monitor monitor, Report report, ClusterState cluster, Configuration configuration)
       throws IOException, SQLException {
-    SqlSession session = monitor.session();
+    SqlSession session = monitor.session().get();
     boolean primary = report.server() instanceof Server.Primary;
     settings.read(session, configuration.loadedAt());
     SqlSession.Row facts = session.row(FACTS);
@@ -313,7 +313,7 @@ final class Slots {
                 "raise max_replication_slots, or set slot_size to 0");
       }
     } catch (SQLException e) {
-      if (SqlMaintenance.endsSession(e)) {
+      if (SqlMaintenance.endsSession(e) || SqlSession.isLocked(e)) {
         throw e;
       }
       // A standby may have connected since the slots were listed.

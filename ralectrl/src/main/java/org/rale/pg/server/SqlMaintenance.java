@@ -233,7 +233,7 @@ final class SqlMaintenance {
       throws IOException, SQLException {
     List<String> missing = new ArrayList<>();
     for (SqlSession.Row row :
-        session.queryCatalogs("select oid, spcname from pg_tablespace where oid >= 16384")) {
+        session.query("select oid, spcname from pg_tablespace where oid >= 16384")) {
       if (!host.data().layout().hasTablespace(row.text(0))) {
         missing.add(row.text(1));
       }
@@ -288,18 +288,18 @@ final class SqlMaintenance {
    * task that meets a lock keeps its earlier result.
    */
   private void attempt(String purpose, Task task) {
-    if (!monitor.hasSession()) {
+    if (!monitor.session().isOpen()) {
       return;
     }
     try {
-      task.run(monitor.session());
+      task.run(monitor.session().get());
       warnings.remove(purpose);
     } catch (IOException e) {
       warn(purpose, taskFailed(purpose, OperationException.of(e).text()));
     } catch (SQLException e) {
       if (endsSession(e)) {
-        monitor.disconnect();
-      } else if (!SqlSession.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+        monitor.session().close();
+      } else if (!SqlSession.isLocked(e)) {
         warn(purpose, taskFailed(purpose, SqlSession.describe(e)));
       }
     }

@@ -102,11 +102,7 @@ final class Starter {
     }
     new UserFiles(data.path()).putBack();
     ControlFile control = requireStartable();
-    // After a reboot another process may have the ID in this file, and PostgreSQL would not start.
-    // Otherwise the file stays, since PostgreSQL uses it to check for old shared memory.
-    if (Processes.status(Disk.readNumber(data.file("postmaster.pid"))).state() != 'X') {
-      Files.delete(data.file("postmaster.pid"));
-    }
+    data.removeLockFiles();
     Files.deleteIfExists(data.file("recovery.signal"));
     Files.deleteIfExists(data.file(DataDirectory.REPLACED_MARK));
     // A promotion request that the last postmaster did not act on.

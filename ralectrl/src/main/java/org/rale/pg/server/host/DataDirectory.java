@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -69,11 +70,16 @@ public final class DataDirectory {
 
   /** Fails if the directory has no database, but is not empty or can't be read. */
   public void requireDatabaseOrEmpty() throws OperationException {
-    if (hasDatabase() || !Disk.exists(path)) {
+    if (hasDatabase() || Files.notExists(path, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
     String[] names = path.toFile().list();
-    if (names == null || !Set.of(REPLACED_MARK).containsAll(List.of(names))) {
+    if (names == null) {
+      throw new OperationException(
+          "could not read the directory %s: check the disk, the permissions, and data_directory in %s"
+              .formatted(path, host.settings().file()));
+    }
+    if (!Set.of(REPLACED_MARK).containsAll(List.of(names))) {
       throw new OperationException(
           "%s is not empty, but contains no database: correct data_directory in %s, or empty the directory"
               .formatted(path, host.settings().file()));
@@ -214,6 +220,21 @@ public final class DataDirectory {
   public void leaveStandbySignal() throws IOException {
     if (hasDatabase()) {
       Disk.mark(file("standby.signal"));
+    }
+  }
+
+  /**
+   * Removes the lock files that a crash has left. PostgreSQL would not start if one is torn, or if
+   * another process now has the ID in it. No process of this directory may be left; PostgreSQL
+   * checks that again by its shared memory.
+   */
+  public void removeLockFiles() throws IOException {
+    Files.deleteIfExists(file("postmaster.pid"));
+    Path socketLock = Disk.withSuffix(host.socket(), ".lock");
+    String[] lines = Disk.read(socketLock).split("\n", 3);
+    // The second line is the data directory, which may be that of another server.
+    if (Files.isReadable(socketLock) && (lines.length < 3 || lines[1].equals(path.toString()))) {
+      Files.deleteIfExists(socketLock);
     }
   }
 

@@ -70,6 +70,11 @@ public final class Host {
     return settings.stateDirectory().resolve(name);
   }
 
+  /** Returns the path of PostgreSQL's Unix socket. */
+  public Path socket() {
+    return settings.socketDirectory().resolve(".s.PGSQL." + settings.address().port());
+  }
+
   /** Returns the path of one of PostgreSQL's programs. */
   public String program(String name) {
     return settings.binDirectory().resolve(name).toString();

@@ -78,7 +78,7 @@ public final class JobRun {
   }
 
   private Job.Result checkpoint(int count) {
-    try (SqlSession session = SqlSession.open(host)) {
+    try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
       runner.onCancel(session::abort);
       session.setTimeout(CHECKPOINT_TIMEOUT_MS);
       for (int done = 0; done < count; done++) {

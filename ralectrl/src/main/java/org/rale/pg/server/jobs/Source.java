@@ -55,7 +55,9 @@ public final class Source {
         "dbname=postgres application_name="
             + applicationName(host.settings().node())
             + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
-            + " tcp_user_timeout=10000");
+            + " tcp_user_timeout=10000"
+            // A login trigger that writes would wait for the standby that is being repaired.
+            + " options=-csynchronous_commit=local");
   }
 
   /** Logs in as pg_rewind and a standby do, and fails unless the server accepts writes. */

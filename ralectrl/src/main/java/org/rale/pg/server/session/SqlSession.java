@@ -3,7 +3,6 @@ package org.rale.pg.server.session;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -21,14 +20,17 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Host;
 import org.rale.postgres.Text;
 
-/** A superuser's session with the local server. Only {@link #abort} is thread-safe. */
+/**
+ * A superuser's session with the local server. A statement fails rather than wait for a lock: see
+ * {@link #isLocked}. Only {@link #abort} is thread-safe.
+ */
 public final class SqlSession implements AutoCloseable {
   /** How long to wait for each answer, unless another limit is set. */
   public static final int TIMEOUT_MS = 2000;
 
   public static final String LOCK_NOT_AVAILABLE = "55P03";
 
-  static final String DATABASE = "postgres";
+  public static final String DATABASE = "postgres";
 
   private static final String TOO_MANY_CONNECTIONS = "53300";
   private static final int SSL_REQUEST = 80877103;
@@ -42,6 +44,7 @@ public final class SqlSession implements AutoCloseable {
 
   private final Connection connection;
   private final Map<String, String> overrides = new LinkedHashMap<>();
+  private final String database;
   private final boolean walSender;
 
   /** A row of a result. A null is empty as text, and 0 as a number. */
@@ -59,14 +62,15 @@ public final class SqlSession implements AutoCloseable {
     }
   }
 
-  private SqlSession(Host host, boolean walSender) throws SQLException {
+  private SqlSession(Host host, String database, boolean walSender) throws SQLException {
+    this.database = database;
     this.walSender = walSender;
     Settings settings = host.settings();
     Properties properties = new Properties();
     properties.setProperty("user", settings.superuser());
     properties.setProperty("password", Passfile.password(settings));
     properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
-    properties.setProperty("socketFactoryArg", socket(settings).toString());
+    properties.setProperty("socketFactoryArg", host.socket().toString());
     properties.setProperty("sslmode", "disable");
     properties.setProperty("gssEncMode", "disable");
     properties.setProperty("preferQueryMode", "simple");
@@ -74,16 +78,18 @@ public final class SqlSession implements AutoCloseable {
     properties.setProperty("socketTimeout", Integer.toString(TIMEOUT_MS / 1000));
     // No node can have this name, so a WAL sender is never mistaken for a standby.
     properties.setProperty("ApplicationName", "rale-pg agent");
-    properties.setProperty("options", OPTIONS);
+    // A login trigger may fail, or wait for a standby that only the agent can name.
+    properties.setProperty(
+        "options", OPTIONS + (host.version() >= 17 ? " -c event_triggers=off" : ""));
     if (walSender) {
       properties.setProperty("replication", "database");
     }
-    String url = "jdbc:postgresql://localhost/" + DATABASE;
+    String url = "jdbc:postgresql://localhost/" + database;
     connection = Objects.requireNonNull(new Driver().connect(url, properties));
 
     // The session must not depend on the settings of the server, a database or a role.
     overrides.put("statement_timeout", "0");
-    overrides.put("lock_timeout", "0");
+    overrides.put("jit", "off");
     overrides.put("idle_in_transaction_session_timeout", "0");
     overrides.put("idle_session_timeout", "0");
     overrides.put("client_min_messages", "warning");
@@ -93,7 +99,7 @@ public final class SqlSession implements AutoCloseable {
     if (host.version() >= 17) {
       overrides.put("transaction_timeout", "0");
     }
-    StringBuilder sql = new StringBuilder();
+    StringBuilder sql = new StringBuilder("set lock_timeout = 20;");
     overrides.forEach((name, value) -> sql.append("set " + name + " = " + value + ";"));
     try {
       query(sql + "set search_path = pg_catalog");
@@ -107,30 +113,34 @@ public final class SqlSession implements AutoCloseable {
    * Opens a session. If all connection slots are taken, it connects as a WAL sender, which can run
    * SQL and does not count against max_connections.
    */
-  public static SqlSession open(Host host) throws SQLException {
+  public static SqlSession open(Host host, String database) throws SQLException {
     try {
-      return openRegular(host);
+      return new SqlSession(host, database, false);
     } catch (SQLException e) {
       if (!TOO_MANY_CONNECTIONS.equals(e.getSQLState())) {
         throw e;
       }
-      return new SqlSession(host, true);
+      return new SqlSession(host, database, true);
     }
   }
 
   /** Opens a session that takes a regular connection slot. */
   public static SqlSession openRegular(Host host) throws SQLException {
-    return new SqlSession(host, false);
+    return new SqlSession(host, DATABASE, false);
   }
 
   /** Returns whether the postmaster still answers new connections. It takes no slot. */
-  public static boolean postmasterAnswers(Settings settings) {
-    try (UnixSocket socket = UnixSocket.open(socket(settings))) {
+  public static boolean postmasterAnswers(Host host) {
+    try (UnixSocket socket = UnixSocket.open(host.socket())) {
       socket.getOutputStream().write(ByteBuffer.allocate(8).putInt(8).putInt(SSL_REQUEST).array());
       return socket.getInputStream().read() >= 0;
     } catch (IOException e) {
       return !isTimeout(e);
     }
+  }
+
+  public String database() {
+    return database;
   }
 
   public boolean isWalSender() {
@@ -153,13 +163,6 @@ public final class SqlSession implements AutoCloseable {
     return rows;
   }
 
-  /**
-   * Like {@link #query}, but fails with {@link #LOCK_NOT_AVAILABLE} rather than wait for a lock.
-   */
-  public List<Row> queryCatalogs(String sql) throws SQLException {
-    return query("set local lock_timeout = 20;" + sql);
-  }
-
   /** Runs a query that returns exactly one row. */
   public Row row(String sql) throws SQLException {
     List<Row> rows = query(sql);
@@ -169,7 +172,10 @@ public final class SqlSession implements AutoCloseable {
     return rows.get(0);
   }
 
-  /** Like {@link #row}, but pg_settings shows what this session's own settings otherwise hide. */
+  /**
+   * Like {@link #row}, but pg_settings shows what this session's own settings otherwise hide,
+   * except for lock_timeout.
+   */
   public Row rowWithServerSettings(String sql) throws SQLException {
     StringBuilder reset = new StringBuilder();
     overrides.keySet().forEach(name -> reset.append("set local " + name + " to default;"));
@@ -204,6 +210,11 @@ public final class SqlSession implements AutoCloseable {
     return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
   }
 
+  /** Returns whether a statement gave up on a lock. The session remains usable. */
+  public static boolean isLocked(SQLException e) {
+    return LOCK_NOT_AVAILABLE.equals(e.getSQLState());
+  }
+
   /** Returns whether the server failed to answer in time, or to accept the connection at all. */
   public static boolean isTimeout(Throwable error) {
     Throwable cause = error.getCause();
@@ -230,9 +241,5 @@ public final class SqlSession implements AutoCloseable {
       rows.add(new Row(columns));
     }
     return rows;
-  }
-
-  private static Path socket(Settings settings) {
-    return settings.socketDirectory().resolve(".s.PGSQL." + settings.address().port());
   }
 }
