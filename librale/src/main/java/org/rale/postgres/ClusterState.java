@@ -268,6 +268,11 @@ public final class ClusterState {
     return get(Key.SUSPECT).value();
   }
 
+  /** Returns whether the holder of the lock has challenged itself, so that a standby takes over. */
+  public boolean hasResigned() {
+    return has(Key.SUSPECT) && challenger().equals(holder());
+  }
+
   /** Returns the primary that {@link Key#SYNC} names; empty if the key is absent. */
   public String syncPrimary() {
     return get(Key.SYNC).word(0);

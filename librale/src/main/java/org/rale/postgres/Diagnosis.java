@@ -67,6 +67,27 @@ public record Diagnosis(List<Problem> problems) {
 
   private static List<Problem> problemsOf(Member member, ClusterState state) {
     List<Problem> problems = new ArrayList<>();
+    switch (member.disk()) {
+      case SLOW ->
+          problems.add(
+              Problem.of(
+                  ProblemCode.DISK_SLOW,
+                  "its disk is very slow",
+                  "check the storage of its data and WAL"));
+      case HUNG ->
+          problems.add(
+              Problem.of(
+                  ProblemCode.DISK_HUNG,
+                  "its disk does not respond",
+                  "check the storage of its data and WAL"));
+      case FAILING ->
+          problems.add(
+              Problem.of(
+                  ProblemCode.DISK_FAILING,
+                  "its disk is full or failing",
+                  "free some space, or see the error in its agent's log"));
+      default -> {}
+    }
     if (member.agent().problem() != null) {
       problems.add(member.agent().problem());
     }

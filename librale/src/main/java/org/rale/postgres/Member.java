@@ -24,6 +24,7 @@ import org.rale.protocol.MessageWord;
  * @param revoked the revision of {@link Key#SUSPECT} or {@link Key#RESTORED} for which the standby
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
+ * @param delayed whether the standby has recovery_min_apply_delay
  * @param durabilityRisks where synchronous_commit or fsync lets commits be lost, whether intended
  *     or not; empty if nowhere
  */
@@ -45,6 +46,8 @@ public record Member(
     boolean yields,
     boolean fast,
     long revoked,
+    DiskState disk,
+    boolean delayed,
     AgentStatus agent,
     String durabilityRisks,
     KeptSlots slots) {
@@ -131,6 +134,8 @@ public record Member(
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
+        Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
+        "1".equals(fields.get("delayed")),
         known != null ? known : Details.status(details, legacyStatus(fields)),
         MessageWord.decode(fields.getOrDefault("risks", "")),
         KeptSlots.parse(fields));
@@ -181,6 +186,12 @@ public record Member(
     if (revoked != 0) {
       text.append(" revoked=").append(revoked);
     }
+    if (disk != DiskState.UNKNOWN) {
+      text.append(" disk=").append(disk.word());
+    }
+    if (delayed) {
+      text.append(" delayed=1");
+    }
     text.append(slots.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
@@ -195,6 +206,37 @@ public record Member(
           .append(LegacyMessages.encode(agent.warnings().get(index)));
     }
     return text.toString();
+  }
+
+  public Member withDisk(DiskState disk) {
+    return new Member(
+        name,
+        instance,
+        address,
+        state,
+        timeline,
+        lsn,
+        after,
+        streaming,
+        receiverPort,
+        replayed,
+        pause,
+        pendingRestart,
+        lagSeconds,
+        mayLead,
+        yields,
+        fast,
+        revoked,
+        disk,
+        delayed,
+        agent,
+        durabilityRisks,
+        slots);
+  }
+
+  /** Returns false if another server with the same WAL would make a better primary. */
+  public boolean isFit() {
+    return !delayed && !disk.isFaulty();
   }
 
   public Position position() {

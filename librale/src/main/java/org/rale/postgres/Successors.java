@@ -40,6 +40,8 @@ public final class Successors {
   }
 
   private static boolean isEligible(ClusterState cluster, Member member) {
-    return member.state() == Member.State.REPLICA && cluster.syncAllows(member.name());
+    return member.state() == Member.State.REPLICA
+        && !member.disk().isUnusable()
+        && cluster.syncAllows(member.name());
   }
 }

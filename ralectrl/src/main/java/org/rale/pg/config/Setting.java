@@ -48,6 +48,8 @@ public record Setting<T>(String name, Kind<T> kind) {
       define("fence_margin", Kinds.amount(500, 100_000, Unit.MILLISECONDS), "1500");
   static final Setting<Long> HEALTH_TIMEOUT =
       define("health_timeout", Kinds.amount(2000, 300_000, Unit.SECONDS), "");
+  static final Setting<Long> STALL_TIMEOUT =
+      define("stall_timeout", Kinds.amount(600, 300_000, Unit.MILLISECONDS), "1500");
   static final Setting<Long> PRIMARY_START_TIMEOUT =
       define("primary_start_timeout", Kinds.amount(5000, 3_600_000, Unit.SECONDS), "30");
   static final Setting<Policy.Mode> SYNCHRONOUS_MODE = define("synchronous_mode", MODE, "off");

@@ -157,6 +157,7 @@ public record Settings(
         marginMs,
         mode,
         Objects.requireNonNullElse(file.optional(Setting.HEALTH_TIMEOUT), ttl / 2 * 1000),
+        file.get(Setting.STALL_TIMEOUT),
         file.get(Setting.PRIMARY_START_TIMEOUT),
         file.get(Setting.MAXIMUM_LAG),
         file.get(Setting.MAY_LEAD),

@@ -40,14 +40,13 @@ public sealed interface Action {
    * <p>The lease lasts until {@code until}, or for {@link #LENGTH_MS} after the guard sent the
    * questions that {@code required} of the grantors answered with {@code term}, whichever is later.
    * The guard asks each ten times a second. While the lease has run out, it keeps all processes of
-   * PostgreSQL frozen, and after {@link #FROZEN_MS} of that it kills them.
+   * PostgreSQL frozen, and after {@link Policy#ttlMs} of that it kills them.
    *
    * @param until by the clock of {@link Agent#step}
    * @param grantors the standbys to ask; answers of any other count for nothing from now on
    */
   record ShortLease(long until, long term, List<Address> grantors, int required) implements Action {
     public static final long LENGTH_MS = 400;
-    public static final long FROZEN_MS = 2000;
 
     /** Makes the deadline apply again. */
     public static final ShortLease NONE = new ShortLease(-1, 0, List.of(), 0);

@@ -12,7 +12,8 @@ import org.rale.postgres.Roster;
  *
  * <p>An agent turns its inputs into an {@link Observation}, from which its {@link Role} works out
  * what to do next. After it has written to the store or given the server a command, it decides
- * nothing more until it has seen the effect. Only {@link #protect} never waits.
+ * nothing more until it has seen the effect. Only {@link #protect} never waits, and the response to
+ * a faulty disk waits for no poll.
  */
 public final class Agent {
   /** A change of one of these keys is likely to be followed by others. */
@@ -30,6 +31,8 @@ public final class Agent {
 
   private final PollSchedule polls;
   private final Outbox out;
+  private final Witnesses witnesses;
+  private final DiskHealth disk;
   private final Lock lock;
   private final ShortLease shortLease;
   private final JobSlot jobs;
@@ -58,6 +61,8 @@ public final class Agent {
     Components parts = new Components(policy, inheritance, roster);
     polls = parts.polls;
     out = parts.out;
+    witnesses = parts.witnesses;
+    disk = parts.disk;
     lock = parts.lock;
     shortLease = parts.shortLease;
     jobs = parts.jobs;
@@ -83,8 +88,12 @@ public final class Agent {
     }
     seen = seen.at(now, epochMs);
     polls.advanceTo(now);
+    disk.step(seen);
     accept(input);
     protect();
+    if (seen.fresh() && !exchanges.isWriting() && !out.hasWrite() && !out.hasExited()) {
+      roles.decideWithoutPoll(seen);
+    }
     if (!polls.isPolling() && !exchanges.isWriting() && !out.hasActed()) {
       out.beginDecision();
       if (!exchanges.backOff(seen)) {
@@ -103,7 +112,7 @@ public final class Agent {
 
   /** Returns when the next {@link Input.Tick} is due. It may change with each step. */
   public long wakeAt() {
-    long at = Math.min(seen.now() + PollSchedule.INTERVAL_MS, nextPoll());
+    long at = Math.min(seen.now() + PollSchedule.INTERVAL_MS, Math.min(nextPoll(), disk.dueAt()));
     if (lock.held() && lock.validUntil() > seen.now()) {
       at = Math.min(at, lock.validUntil());
     }
@@ -158,6 +167,10 @@ public final class Agent {
       polled(polled.report());
     } else if (input instanceof Input.ServerChanged) {
       polls.serverChanged();
+    } else if (input instanceof Input.DiskProbed probed) {
+      disk.probed(seen, probed);
+    } else if (input instanceof Input.Witnessed view) {
+      witnesses.answered(seen, view);
     } else if (input instanceof Input.JobEnded ended) {
       polls.invalidateReport();
       jobs.ended(seen, ended.result());

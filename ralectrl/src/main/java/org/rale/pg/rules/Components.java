@@ -25,6 +25,9 @@ final class Components {
   final Receivers receivers;
   final PromotionHistory history;
   final RosterKeeper roster;
+  final DiskHealth disk;
+  final Witnesses witnesses;
+  final Resignation resignation;
 
   Components(Policy policy, Agent.@Nullable Inheritance inheritance, Roster keptRoster) {
     polls = new PollSchedule();
@@ -32,9 +35,9 @@ final class Components {
     lock = new Lock(out, inheritance);
     shortLease = new ShortLease(out, lock, inheritance != null && inheritance.shortLease());
     jobs = new JobSlot(out);
-    health = new ServerHealth(polls, out, lock);
+    health = new ServerHealth(polls, out, lock, shortLease);
     shutdown = new Shutdown(out, health);
-    recovery = new Recovery(out, health, shutdown);
+    recovery = new Recovery(out, jobs, health, shutdown);
     eligibility = new Eligibility();
     election = new Election(out, lock);
     grant = new Grant(out, policy.fast());
@@ -44,5 +47,8 @@ final class Components {
     receivers = new Receivers(out);
     history = new PromotionHistory(out, lock);
     roster = new RosterKeeper(out, keptRoster);
+    disk = new DiskHealth(out);
+    witnesses = new Witnesses(out);
+    resignation = new Resignation(disk, witnesses);
   }
 }

@@ -106,8 +106,7 @@ final class Election {
         continue;
       }
       int order = member.position().compareTo(own);
-      if ((order > 0 || (order == 0 && member.name().compareTo(seen.node()) < 0))
-          && waited < PRECEDENCE_MS) {
+      if ((order > 0 || (order == 0 && winsTie(seen, member))) && waited < PRECEDENCE_MS) {
         out.report(
             ProblemCode.WAITING_FOR_OTHER_SERVER,
             member.name() + " has at least as much WAL, and takes precedence");
@@ -115,6 +114,12 @@ final class Election {
       }
     }
     return true;
+  }
+
+  private static boolean winsTie(Observation seen, Member rival) {
+    Member self = seen.cluster().member(seen.node());
+    boolean differ = self != null && self.isFit() != rival.isFit();
+    return differ ? rival.isFit() : rival.name().compareTo(seen.node()) < 0;
   }
 
   void acquire(Observation seen) {

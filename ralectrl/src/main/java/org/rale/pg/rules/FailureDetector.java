@@ -12,6 +12,17 @@ final class FailureDetector {
   /** A pause lengthens the silence that counts. Its effect halves in this time. */
   private static final long MEMORY_MS = 15_000;
 
+  /** How long the primary's guard has to call a standby that has just begun to listen. */
+  private static final long FIRST_CALL_MS = 700;
+
+  /** An election in raled takes less time than this. A longer wait points to the network. */
+  private static final long OUTAGE_MS = 600;
+
+  private static final long LONGEST_GRACE_MS = 2500;
+
+  private long listeningSince = Long.MAX_VALUE;
+  private long graceEndsAt = LONG_AGO;
+
   /** When the primary was last heard; {@link Observation#LONG_AGO} until its guard has called. */
   private long heardAt = LONG_AGO;
 
@@ -23,7 +34,9 @@ final class FailureDetector {
 
   /** Notes that the local server can't listen, because it is not a running standby. */
   void loseContact() {
+    listeningSince = Long.MAX_VALUE;
     heardAt = LONG_AGO;
+    silenceMs = 0;
   }
 
   /** Starts afresh if the term has changed, or if the primary is not expected to be heard. */
@@ -31,13 +44,23 @@ final class FailureDetector {
     if (!expected || term != seen.cluster().term()) {
       loseContact();
       term = seen.cluster().term();
-      silenceMs = 0;
     }
   }
 
   /** Notes that the primary has survived a challenge. */
   void primaryObjected(Observation seen) {
     objectedAt = seen.now();
+  }
+
+  /** After an outage of the whole network, the primary needs time to reconnect too. */
+  void storeAnswered(Observation seen, long waitedMs) {
+    if (waitedMs >= OUTAGE_MS) {
+      graceEndsAt = seen.now() + Math.min(LONGEST_GRACE_MS, 2 * waitedMs);
+    }
+  }
+
+  boolean isInGrace(Observation seen) {
+    return seen.now() < graceEndsAt;
   }
 
   boolean hasContact() {
@@ -54,8 +77,17 @@ final class FailureDetector {
 
   void listen(Observation seen, Server.Standby standby) {
     long call = standby.upstream().callSilentMs();
+    listeningSince = Math.min(listeningSince, seen.now());
     if (!hasContact() && (call < 0 || call >= SHORTEST_SILENCE_MS)) {
+      // The primary may have failed while this standby or its agent was restarting.
+      boolean absent =
+          (call >= 0 || !standby.streaming())
+              && seen.reportedAt() - listeningSince >= FIRST_CALL_MS;
+      silenceMs = absent ? seen.reportedAt() - listeningSince : 0;
       return;
+    }
+    if (!hasContact()) {
+      silenceMs = 0;
     }
     if (call >= 0) {
       heardAt = Math.max(heardAt, seen.reportedAt() - call);
@@ -77,6 +109,6 @@ final class FailureDetector {
 
   boolean isPrimarySilent(Observation seen) {
     long limit = Math.max(SHORTEST_SILENCE_MS, Math.min(LONGEST_SILENCE_MS, 2 * recentPause(seen)));
-    return hasContact() && silenceMs >= limit && seen.since(objectedAt) >= LONGEST_SILENCE_MS;
+    return silenceMs >= limit && seen.since(objectedAt) >= LONGEST_SILENCE_MS;
   }
 }

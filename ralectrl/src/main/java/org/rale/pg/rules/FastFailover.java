@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rale.postgres.DiskState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
@@ -82,7 +83,10 @@ final class FastFailover {
     grant.observe(seen, standby);
     // A primary that is being restarted is silent for a known reason.
     Member leader = seen.cluster().leader();
-    boolean expected = isTermOpen(seen) && leader != null && leader.acceptsWrites();
+    boolean expected =
+        isTermOpen(seen)
+            && leader != null
+            && (leader.acceptsWrites() || leader.state() == Member.State.BUSY);
     detector.expect(seen, expected);
     if (isTermOpen(seen)) {
       out.pollAt(seen.reportedAt() + detector.pollIntervalMs());
@@ -90,6 +94,11 @@ final class FastFailover {
     if (expected) {
       detector.listen(seen, standby);
     }
+  }
+
+  /** Notes how long the store took to answer, including any failed attempts. */
+  void storeAnswered(Observation seen, long waitedMs) {
+    detector.storeAnswered(seen, waitedMs);
   }
 
   private void observeChallenge(Observation seen) {
@@ -125,6 +134,11 @@ final class FastFailover {
       return false;
     }
     recovery.scanArchive(seen);
+    if (detector.isInGrace(seen)
+        && seen.cluster().has(Key.PRIMARY)
+        && !seen.cluster().hasResigned()) {
+      return false;
+    }
     if (!hasWithdrawn(seen, standby)
         || !(isReleased(seen) || hasWaited(seen, challenge.seenAt()))) {
       return false;
@@ -137,7 +151,23 @@ final class FastFailover {
       return false;
     }
     phase.enter(new Detached(challenge));
-    return isMostAdvanced(seen, challenge);
+    return isMostAdvanced(seen, challenge) && !yieldsToFitter(seen, challenge);
+  }
+
+  /** Returns whether a healthier standby has as much WAL, and has not had its time yet. */
+  private static boolean yieldsToFitter(Observation seen, Challenge challenge) {
+    Member self = seen.cluster().member(seen.node());
+    long own = seen.data().wal().endOn(seen.cluster().position().timeline());
+    return self != null
+        && self.disk() != DiskState.OK
+        && seen.since(challenge.seenAt()) < seen.policy().ttlMs()
+        && seen.cluster().members().stream()
+            .anyMatch(
+                other ->
+                    other.disk() == DiskState.OK
+                        && other.mayLead()
+                        && other.revoked() == challenge.revision()
+                        && other.lsn() >= own);
   }
 
   private boolean suspectsPrimary(Observation seen) {
@@ -146,7 +176,9 @@ final class FastFailover {
         seen.cluster().has(Key.SUSPECT)
             && !seen.cluster().challenger().equals(seen.node())
             && !detector.hasContact();
-    boolean silent = isTermOpen(seen) && (detector.isPrimarySilent(seen) || concurs);
+    boolean silent =
+        isTermOpen(seen)
+            && (detector.isPrimarySilent(seen) || concurs || seen.cluster().hasResigned());
     return applies(seen) && !seen.paused() && (silent || !seen.cluster().has(Key.PRIMARY));
   }
 

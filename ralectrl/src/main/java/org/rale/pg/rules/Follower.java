@@ -81,6 +81,9 @@ final class Follower implements Role {
     } else if (seen.cluster().has(Key.SUSPECT) && seen.token() == seen.cluster().term()) {
       // Another standby may rely on this one's position until the challenge ends.
       out.pollSoon();
+      if (seen.server() instanceof Server.Stopped && failover.applies(seen)) {
+        recovery.startWithoutSource(seen);
+      }
     } else if (!out.hasActed()) {
       followLeader(seen);
     }

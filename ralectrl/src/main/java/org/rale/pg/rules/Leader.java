@@ -43,6 +43,8 @@ final class Leader implements Role {
   record Releasing(String reason) implements Phase {}
 
   private final Outbox out;
+  private final Resignation resignation;
+  private final ShortLease shortLease;
   private final Lock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
@@ -52,6 +54,7 @@ final class Leader implements Role {
   private final Election election;
   private final PromotionHistory history;
   private final Switchover switchover;
+  private final StandbyProgress progress;
   private final PrimaryDuties duties;
   private final long token;
   private final long heldSince;
@@ -64,6 +67,8 @@ final class Leader implements Role {
 
   Leader(Components parts, Observation seen) {
     out = parts.out;
+    resignation = parts.resignation;
+    shortLease = parts.shortLease;
     lock = parts.lock;
     jobs = parts.jobs;
     health = parts.health;
@@ -73,7 +78,8 @@ final class Leader implements Role {
     election = parts.election;
     history = parts.history;
     switchover = new Switchover(parts);
-    duties = new PrimaryDuties(parts, switchover);
+    progress = new StandbyProgress(parts);
+    duties = new PrimaryDuties(parts, switchover, progress);
     token = seen.token();
     heldSince = seen.now();
     phase = new StateMachine<>(out, new Starting());
@@ -102,7 +108,32 @@ final class Leader implements Role {
     }
     if (ended) {
       phase.enter(new Starting());
+    } else if (current instanceof Releasing releasing) {
+      report(releasing);
     }
+  }
+
+  /**
+   * A process that waits for a hung disk can't be killed, so the lock can't be released. The leader
+   * challenges itself instead, and a standby takes the lock once the short lease has run out.
+   */
+  void resignIfFaulty(Observation seen) {
+    if (!lock.held() || seen.token() != token || phase.get() instanceof Releasing) {
+      return;
+    }
+    resignation
+        .decide(seen, heldSince, progress)
+        .ifPresent(
+            reason -> {
+              phase.enter(new Releasing(reason), reason);
+              shortLease.surrender(token);
+              election.noteFailure(seen);
+              shutdown.fence(seen, "a standby is to take over");
+            });
+  }
+
+  private void report(Releasing releasing) {
+    out.report(ProblemCode.RELEASING_LOCK, "releasing the lock: " + releasing.reason());
   }
 
   @Override
@@ -341,8 +372,9 @@ final class Leader implements Role {
 
   /** Releases the lock, but only when no process of PostgreSQL is left. */
   private void release(Observation seen, String reason) {
-    phase.enter(new Releasing(reason));
-    out.report(ProblemCode.RELEASING_LOCK, "releasing the lock: " + reason);
+    Releasing releasing = new Releasing(reason);
+    phase.enter(releasing);
+    report(releasing);
     if (seen.running()) {
       shutdown.fence(seen, "the lock is being released");
       return;

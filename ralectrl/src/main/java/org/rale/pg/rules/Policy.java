@@ -16,10 +16,16 @@ public record Policy(
     long fenceMarginMs,
     Mode mode,
     long healthTimeoutMs,
+    long stallTimeoutMs,
     long startTimeoutMs,
     long maximumLag,
     boolean mayLead,
     boolean fast) {
+
+  /** Returns from when on a sync or a confirmation counts as slow. */
+  long slowMs() {
+    return stallTimeoutMs / 3;
+  }
 
   /** The values of synchronous_mode. */
   public enum Mode {

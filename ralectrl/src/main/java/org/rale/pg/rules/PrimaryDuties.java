@@ -22,11 +22,12 @@ final class PrimaryDuties {
   private final Receivers receivers;
   private final PromotionHistory history;
   private final Switchover switchover;
+  private final StandbyProgress progress;
   private final SyncStandby syncStandby;
 
   private long checkpointAt;
 
-  PrimaryDuties(Components parts, Switchover switchover) {
+  PrimaryDuties(Components parts, Switchover switchover, StandbyProgress progress) {
     out = parts.out;
     jobs = parts.jobs;
     health = parts.health;
@@ -34,7 +35,8 @@ final class PrimaryDuties {
     receivers = parts.receivers;
     history = parts.history;
     this.switchover = switchover;
-    syncStandby = new SyncStandby(parts);
+    this.progress = progress;
+    syncStandby = new SyncStandby(parts, progress);
   }
 
   void step(Observation seen, Server.Primary primary) {
@@ -49,6 +51,7 @@ final class PrimaryDuties {
           ProblemCode.MAY_LEAD_OFF, "may_lead is off on the primary", "run rale-pg switchover");
     }
     receivers.step(seen, primary);
+    progress.step(seen, primary);
     if (!syncStandby.step(seen, primary)) {
       checkpointAt = seen.now() + CHECKPOINT_DELAY_MS;
       return;

@@ -18,13 +18,15 @@ final class PromotionHistory {
    * The last server that held the lock before this one took it.
    *
    * @param preempted whether its lock was taken before it had expired
+   * @param fault what it reported if it resigned; otherwise empty
    */
-  private record Predecessor(String name, long token, boolean handedOver, boolean preempted) {}
+  private record Predecessor(
+      String name, long token, boolean handedOver, boolean preempted, String fault) {}
 
   private final Outbox out;
   private final Lock lock;
 
-  private Predecessor predecessor = new Predecessor("", 0, false, false);
+  private Predecessor predecessor = new Predecessor("", 0, false, false, "");
 
   /** When a primary was last known to serve, and when this standby last heard from it. */
   private long servedAt = LONG_AGO;
@@ -69,8 +71,15 @@ final class PromotionHistory {
               cluster.lastHolder(),
               cluster.get(Key.LAST).revision(),
               cluster.has(Key.HANDOVER),
-              cluster.has(Key.PRIMARY));
+              cluster.has(Key.PRIMARY),
+              leader != null && cluster.hasResigned() ? faultOf(leader) : "");
     }
+  }
+
+  private static String faultOf(Member resigned) {
+    return resigned.disk().isFaulty()
+        ? "its disk was " + resigned.disk().word()
+        : "it could not serve clients";
   }
 
   /** Notes the circumstances of a promotion while the store still shows them. */
@@ -93,6 +102,9 @@ final class PromotionHistory {
           ChangeCause.Code.FORCED_FAILOVER, "failover forced by an administrator");
     } else if (released != null) {
       return released;
+    } else if (!predecessor.fault().isEmpty()) {
+      return new ChangeCause(
+          ChangeCause.Code.PRIMARY_FAILED, predecessor.name() + " failed: " + predecessor.fault());
     } else if (predecessor.handedOver()) {
       return ChangeCause.SWITCHOVER;
     }

@@ -7,6 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.AgentStatus;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.DiskState;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
@@ -20,6 +21,7 @@ final class Publisher {
   private static final long POSITIONS_MS = 500;
 
   private final Outbox out;
+  private final DiskHealth disk;
   private final Lock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
@@ -29,6 +31,7 @@ final class Publisher {
 
   private long lease;
   private long publishedAt = LONG_AGO;
+  private long diskPublishedAt = LONG_AGO;
   private String settings = "";
 
   /** The position of the primary that this standby has yet to replay, and since when. */
@@ -39,6 +42,7 @@ final class Publisher {
 
   Publisher(Components parts) {
     out = parts.out;
+    disk = parts.disk;
     lock = parts.lock;
     jobs = parts.jobs;
     health = parts.health;
@@ -84,6 +88,23 @@ final class Publisher {
           later -> settings = next);
     } else {
       register(seen);
+    }
+  }
+
+  /** Corrects only the state of the disk in the last report. */
+  void publishDisk(Observation seen) {
+    Member stored = seen.cluster().member(seen.node());
+    DiskState state = disk.state(seen);
+    if (stored != null
+        && stored.disk() != state
+        && stored.instance().equals(seen.instance())
+        && seen.since(diskPublishedAt) >= POSITIONS_MS) {
+      diskPublishedAt = seen.now();
+      out.write(
+          seen,
+          Update.NONE
+              .ifUnchanged(seen.cluster(), stored.path())
+              .put(stored.withDisk(state), lock.lease()));
     }
   }
 
@@ -186,6 +207,8 @@ final class Publisher {
         election.yields(seen),
         seen.policy().fast(),
         revoked,
+        disk.state(seen),
+        standby != null && standby.delayed(),
         new AgentStatus(stateName, out.problem(), warnings),
         seen.report().notes().durabilityRisks(),
         seen.report().notes().slots());

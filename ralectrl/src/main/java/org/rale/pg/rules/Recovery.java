@@ -23,6 +23,7 @@ final class Recovery {
   private record Scan(long from, long beganAt) {}
 
   private final Outbox out;
+  private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
 
@@ -40,8 +41,9 @@ final class Recovery {
   /** When a remedy for a stall was last tried. Each vacancy of the lock gets one attempt. */
   private long remediedAt = LONG_AGO;
 
-  Recovery(Outbox out, ServerHealth health, Shutdown shutdown) {
+  Recovery(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
     this.out = out;
+    this.jobs = jobs;
     this.health = health;
     this.shutdown = shutdown;
   }
@@ -74,6 +76,18 @@ final class Recovery {
     health.start(seen, new Command.Start(source, syncNames));
     archiveUsed = true;
     return true;
+  }
+
+  /** Starts a stopped standby whose data need no inspection, without letting it stream. */
+  void startWithoutSource(Observation seen) {
+    if (!seen.paused()
+        && !jobs.isReplacingData()
+        && seen.data().role() == Data.Role.STANDBY
+        && seen.server() instanceof Server.Stopped stopped
+        && stopped.ending() == Server.Ending.IN_RECOVERY
+        && !seen.isOtherSystem()) {
+      start(seen, null);
+    }
   }
 
   /**

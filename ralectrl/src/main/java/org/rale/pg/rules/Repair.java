@@ -57,6 +57,7 @@ final class Repair {
     long notBefore = LONG_AGO;
     int failures;
     @Nullable Problem problem;
+    @Nullable Job refused;
 
     Findings(@Nullable Address source, long timeline) {
       this.source = source;
@@ -189,7 +190,7 @@ final class Repair {
     reportWaiting();
     Address from = availableSource(seen);
     if (from != null) {
-      phase.enter(new Cloning(new Job.Clone(from, null, keep)));
+      plan("the server has no usable data", new Job.Clone(from, null, keep));
     }
   }
 
@@ -309,16 +310,20 @@ final class Repair {
   }
 
   private void plan(String reason, Job job) {
-    phase.enter(
+    phase.enterAttempt(
         job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job),
-        reason);
+        reason,
+        job.equals(findings.refused));
     findings.notBefore = LONG_AGO;
   }
 
   private void ended(Observation seen, Job job, Job.Result result) {
-    phase.enter(
+    boolean refused = result instanceof Job.Result.Refused;
+    phase.enterAttempt(
         new Idle(),
-        result instanceof Job.Result.Done ? "the job has succeeded" : "the job has failed");
+        result instanceof Job.Result.Done ? "the job has succeeded" : "the job has failed",
+        refused && job.equals(findings.refused));
+    findings.refused = refused ? job : null;
     findings.cleared = false;
     findings.reachableSince = LONG_AGO;
     ProblemCode code =

@@ -11,6 +11,8 @@ import org.rale.postgres.ProblemCode;
 final class Roles {
   private final Components parts;
   private final Outbox out;
+  private final Witnesses witnesses;
+  private final DiskHealth disk;
   private final Lock lock;
   private final JobSlot jobs;
   private final ServerHealth health;
@@ -28,6 +30,8 @@ final class Roles {
   Roles(Components parts) {
     this.parts = parts;
     out = parts.out;
+    witnesses = parts.witnesses;
+    disk = parts.disk;
     lock = parts.lock;
     jobs = parts.jobs;
     health = parts.health;
@@ -53,7 +57,19 @@ final class Roles {
     return role.get() instanceof Leaving;
   }
 
+  /** Decides what cannot wait for a poll, because that may hang with the disk. */
+  void decideWithoutPoll(Observation seen) {
+    if (role.get() instanceof Leader leader) {
+      leader.resignIfFaulty(seen);
+    }
+    publisher.publishDisk(seen);
+  }
+
   void decide(Observation seen, boolean storeUnreachable) {
+    disk.observe(seen);
+    if (!seen.fresh() || !(seen.server() instanceof Server.Primary)) {
+      witnesses.dismiss();
+    }
     if (seen.fresh()) {
       history.observe(seen);
       election.observe(seen);
@@ -71,7 +87,8 @@ final class Roles {
     } else if (seen.fresh()) {
       act(seen);
     } else if (storeUnreachable) {
-      serveReads(seen);
+      // A standby can't follow anyone now, but it can answer queries.
+      recovery.startWithoutSource(seen);
     }
     if (seen.fresh() && !out.hasActed() && seen.namesake() == null) {
       publisher.step(seen, stateName(), revoked(seen));
@@ -169,18 +186,6 @@ final class Roles {
           "check pg_hba.conf and the connection limits, the load and pg_locks");
     }
     return out.hasActed();
-  }
-
-  /** Without the store a standby can't follow anyone, but it can answer queries. */
-  private void serveReads(Observation seen) {
-    if (!seen.paused()
-        && !jobs.isReplacingData()
-        && seen.data().role() == Data.Role.STANDBY
-        && seen.server() instanceof Server.Stopped stopped
-        && stopped.ending() == Server.Ending.IN_RECOVERY
-        && !seen.isOtherSystem()) {
-      recovery.start(seen, null);
-    }
   }
 
   private String stateName() {

@@ -42,6 +42,7 @@ final class ServerHealth {
   private final PollSchedule polls;
   private final Outbox out;
   private final Lock lock;
+  private final ShortLease shortLease;
 
   private Run run = new Run(0, Status.ENDED, 0);
   private long startedAt = LONG_AGO;
@@ -50,10 +51,11 @@ final class ServerHealth {
   private int failures;
   private String startProblem = "";
 
-  ServerHealth(PollSchedule polls, Outbox out, Lock lock) {
+  ServerHealth(PollSchedule polls, Outbox out, Lock lock, ShortLease shortLease) {
     this.polls = polls;
     this.out = out;
     this.lock = lock;
+    this.shortLease = shortLease;
   }
 
   /**
@@ -95,7 +97,8 @@ final class ServerHealth {
     }
     boolean answered = !(server instanceof Server.Unavailable);
     run.hasAnswered |= answered;
-    if (!seen.isUnavailable(Server.Cause.SILENT)) {
+    // A frozen server is silent for a known reason, and keeps its sessions if it thaws.
+    if (!seen.isUnavailable(Server.Cause.SILENT) || shortLease.mayHaveLapsed(seen)) {
       run.answeredAt = seen.now();
     }
     long replayed = server instanceof Server.Standby standby ? standby.replayed() : run.replayed;

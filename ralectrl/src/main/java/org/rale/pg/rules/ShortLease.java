@@ -23,6 +23,10 @@ final class ShortLease {
 
   private final Outbox out;
   private final Lock lock;
+
+  /** The token that this agent has resigned. */
+  private long surrendered = -1;
+
   private boolean active;
   private long confirmedUntil = LONG_AGO;
 
@@ -49,7 +53,31 @@ final class ShortLease {
 
   /** Returns whether a standby suspects this primary, which must object before it is replaced. */
   boolean isChallenged(Observation seen) {
-    return lock.held() && seen.fresh() && seen.cluster().has(Key.SUSPECT);
+    return lock.held()
+        && seen.fresh()
+        && seen.cluster().has(Key.SUSPECT)
+        && seen.token() != surrendered;
+  }
+
+  /** Stops objecting to challenges of this token. */
+  void surrender(long token) {
+    surrendered = token;
+  }
+
+  /** Returns whether this primary has resigned, and no challenge tells the standbys so. */
+  boolean needsChallenge(Observation seen) {
+    return lock.held()
+        && seen.fresh()
+        && seen.token() == surrendered
+        && !seen.cluster().has(Key.SUSPECT);
+  }
+
+  /**
+   * Returns whether the store has not renewed the lease, so that the guard may have frozen the
+   * server.
+   */
+  boolean mayHaveLapsed(Observation seen) {
+    return active && seen.now() >= confirmedUntil;
   }
 
   /**

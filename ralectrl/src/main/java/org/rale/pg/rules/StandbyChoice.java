@@ -2,6 +2,7 @@ package org.rale.pg.rules;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.Quorum;
@@ -30,13 +31,14 @@ final class StandbyChoice {
   }
 
   /**
-   * With fast failover all standbys take part. Otherwise one does: a switchover's target, the
-   * present one, or else the most advanced.
+   * With fast failover all healthy standbys take part. Otherwise one does: a switchover's target,
+   * the present one, or else the most advanced.
    */
   static Quorum pick(
       Observation seen,
       Server.Primary primary,
       Receivers receivers,
+      StandbyProgress progress,
       Quorum recorded,
       boolean fast) {
     List<String> standbys = standbys(seen.cluster(), primary);
@@ -47,11 +49,17 @@ final class StandbyChoice {
         name ->
             receivers.isDisputed(seen, name)
                 && (hasUndisputed || !receivers.isConnected(seen, name)));
+    // Mode strict keeps a stalled standby if there is no other.
+    boolean mayGoAlone = fast && seen.policy().mode() == Policy.Mode.ON;
+    if (mayGoAlone || (fast && !standbys.stream().allMatch(progress::isStalled))) {
+      standbys.removeIf(progress::isStalled);
+    }
     if (standbys.isEmpty()) {
       // A standby whose agent is silent still gives a second copy.
       for (String name : recorded.standbys()) {
         Member member = seen.cluster().member(name);
         if (primary.sender(name) != null
+            && !(mayGoAlone && progress.isStalled(name))
             && receivers.isConnected(seen, name)
             && (member == null || member.mayLead())) {
           return Quorum.of(List.of(name));
@@ -59,15 +67,26 @@ final class StandbyChoice {
       }
       return Quorum.NONE;
     }
-    if (fast) {
-      return Quorum.of(standbys);
-    }
     String target = seen.cluster().switchoverTarget();
+    List<String> preferred = new ArrayList<>(standbys);
+    preferred.removeIf(
+        name -> !name.equals(target) && wouldDelayFailover(seen.cluster().member(name), fast));
+    if (!preferred.isEmpty()) {
+      if (fast) {
+        return Quorum.of(preferred);
+      }
+      standbys.retainAll(preferred);
+    }
     String present = primary.syncNames();
     return Quorum.of(
         List.of(
             standbys.contains(target)
                 ? target
                 : standbys.contains(present) ? present : standbys.get(0)));
+  }
+
+  /** A fast failover waits until the standbys of the quorum have replayed all their WAL. */
+  private static boolean wouldDelayFailover(@Nullable Member member, boolean fast) {
+    return member == null || !member.isFit() || (fast && member.pause() != Member.Pause.NONE);
   }
 }

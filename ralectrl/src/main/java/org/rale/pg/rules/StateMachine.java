@@ -48,4 +48,17 @@ final class StateMachine<S> {
     }
     state = next;
   }
+
+  /**
+   * Like {@link #enter}, but a repeated attempt is not logged: it would bury the cause of the
+   * failure.
+   */
+  void enterAttempt(S next, String reason, boolean repeated) {
+    if (!repeated || next.getClass() == state.getClass()) {
+      enter(next, reason);
+      return;
+    }
+    Transitions.find(state.getClass(), next.getClass());
+    state = next;
+  }
 }

@@ -13,6 +13,7 @@ final class StoreExchanges {
 
   private final PollSchedule polls;
   private final Outbox out;
+  private final FastFailover failover;
   private final Lock lock;
   private final ShortLease shortLease;
 
@@ -20,6 +21,9 @@ final class StoreExchanges {
   private Outbox.@Nullable Write sent;
   private long sentAt = LONG_AGO;
   private boolean notified;
+
+  /** When the first exchange was sent that the store has not answered. */
+  private long waitingSince;
 
   /** Why the last exchange failed; empty if it did not. */
   private String failure = "";
@@ -30,6 +34,7 @@ final class StoreExchanges {
   StoreExchanges(Components parts) {
     polls = parts.polls;
     out = parts.out;
+    failover = parts.failover;
     lock = parts.lock;
     shortLease = parts.shortLease;
   }
@@ -57,6 +62,7 @@ final class StoreExchanges {
   void succeeded(Observation seen, Input.Exchanged reply) {
     lock.renewed(seen, reply, sentAt);
     shortLease.renewed(seen, sentAt);
+    failover.storeAnswered(seen, seen.since(waitingSince));
     if (!reply.writeError().isEmpty()) {
       writeError = reply.writeError();
       writeErrorAt = seen.now();
@@ -104,6 +110,15 @@ final class StoreExchanges {
       out.log(
           seen.cluster().challenger() + " does not hear this primary, which objects to a failover");
       out.write(seen, seen.asHolder().ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
+    } else if (!out.hasWrite() && shortLease.needsChallenge(seen)) {
+      out.write(
+          seen,
+          seen.asHolder()
+              .ifUnchanged(seen.cluster(), Key.SUSPECT)
+              .put(Key.SUSPECT.path(), seen.node(), lock.lease()));
+    }
+    if (!isUnreachable()) {
+      waitingSince = seen.now();
     }
     exchanging = true;
     notified = false;

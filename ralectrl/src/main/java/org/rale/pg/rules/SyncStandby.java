@@ -48,10 +48,12 @@ final class SyncStandby {
   record CatchingUp(Goal goal, long barrier) implements Phase {}
 
   private final Outbox out;
+  private final Witnesses witnesses;
   private final ShortLease shortLease;
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Receivers receivers;
+  private final StandbyProgress progress;
   private final StateMachine<Phase> phase;
 
   /**
@@ -68,8 +70,10 @@ final class SyncStandby {
 
   private long barrierFailedAt = LONG_AGO;
 
-  SyncStandby(Components parts) {
+  SyncStandby(Components parts, StandbyProgress progress) {
+    this.progress = progress;
     out = parts.out;
+    witnesses = parts.witnesses;
     shortLease = parts.shortLease;
     jobs = parts.jobs;
     health = parts.health;
@@ -91,7 +95,14 @@ final class SyncStandby {
         (names.equals(Command.NOBODY) || Quorum.parseNames(names).implies(recorded))
             && recorded.standbys().stream().noneMatch(name -> receivers.isDisputed(seen, name));
     boolean fast = isFast(seen);
-    Quorum wanted = StandbyChoice.pick(seen, primary, receivers, recorded, fast);
+    Quorum wanted = StandbyChoice.pick(seen, primary, receivers, progress, recorded, fast);
+    // A primary that has gone on alone can't be replaced, so the fault is located first.
+    if (enforced
+        && !wanted.equals(recorded)
+        && witnesses.mayBlamePrimary()
+        && Resignation.hasSuccessor(seen, name -> true)) {
+      return false;
+    }
     if (enforced
         && (wanted.isEmpty() || !(fast || wanted.equals(recorded)))
         && isReconnecting(seen, recorded)) {
@@ -294,16 +305,21 @@ final class SyncStandby {
    */
   private void raiseBarrier(Observation seen, Goal goal, boolean stricter) {
     if (jobs.isFree() && seen.since(barrierFailedAt) >= BARRIER_AGAIN_MS) {
-      phase.enter(new Checkpointing(goal), "making " + goal.quorum() + " synchronous");
+      phase.enterAttempt(
+          new Checkpointing(goal), "making " + goal.quorum() + " synchronous", isRetry(seen));
       jobs.run(
           new Job.Checkpoint(stricter ? 2 : 0),
           (later, result) -> checkpointEnded(later, goal, result));
     }
   }
 
+  private boolean isRetry(Observation seen) {
+    return seen.since(barrierFailedAt) < 5 * BARRIER_AGAIN_MS;
+  }
+
   private void checkpointEnded(Observation seen, Goal goal, Job.Result result) {
     if (!(result instanceof Job.Result.Checkpointed done)) {
-      phase.enter(new Idle(), "the checkpoint has failed");
+      phase.enterAttempt(new Idle(), "the checkpoint has failed", isRetry(seen));
       barrierFailedAt = seen.now();
       out.report(
           ProblemCode.SYNC_STANDBY_FAILED,

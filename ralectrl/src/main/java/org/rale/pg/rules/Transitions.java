@@ -99,6 +99,26 @@ final class Transitions {
               "the standby's position is final"),
           new Rule("failover", ANY, FastFailover.Idle.class, "the challenge has ended"),
           new Rule(
+              "witnesses",
+              from(Witnesses.Idle.class),
+              Witnesses.Asking.class,
+              "no standby confirms WAL"),
+          new Rule(
+              "witnesses",
+              from(Witnesses.Asking.class, Witnesses.Unreachable.class),
+              Witnesses.Cleared.class,
+              "nothing points to the primary"),
+          new Rule(
+              "witnesses",
+              from(Witnesses.Asking.class, Witnesses.Cleared.class),
+              Witnesses.Unreachable.class,
+              "other machines reach a standby, but not the primary"),
+          new Rule(
+              "witnesses",
+              ANY,
+              Witnesses.Idle.class,
+              "a standby confirms, or the question is obsolete"),
+          new Rule(
               "sync",
               ANY,
               SyncStandby.Checkpointing.class,

@@ -50,6 +50,7 @@ class SettingsTest {
                 1500,
                 Policy.Mode.OFF,
                 5000,
+                1500,
                 30_000,
                 1 << 20,
                 true,

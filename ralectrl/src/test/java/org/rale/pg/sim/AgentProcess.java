@@ -120,6 +120,10 @@ final class AgentProcess {
       new Exchange(this, exchange);
     } else if (action instanceof Action.Poll poll) {
       polls.begin(poll.commands());
+    } else if (action instanceof Action.ProbeDisk) {
+      Probes.probeDisk(this);
+    } else if (action instanceof Action.AskWitnesses) {
+      Probes.askWitnesses(this);
     } else if (action instanceof Action.Deadline deadline) {
       machine.deadline = deadline.at();
     } else if (action instanceof Action.ShortLease lease) {

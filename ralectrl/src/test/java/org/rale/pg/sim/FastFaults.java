@@ -30,6 +30,13 @@ final class FastFaults {
       }
       case STORE_PAUSED -> world.store.pause(pauseMs);
       case ONE_WAY_CUT, PARTIAL_CUT -> cut(machine, fault == Fault.PARTIAL_CUT, forMs);
+      case NETWORK_OUTAGE -> {
+        world.store.fail(forMs);
+        for (Machine each : world.machines) {
+          world.faults.strike(
+              Fault.ISOLATION, each, forMs + (each == machine ? Math.min(1000, forMs / 2) : 0));
+        }
+      }
       case UNHEARD -> silence(forMs + 3000);
       case CLOCK_WRONG -> spoilClock(machine, dice.pick(List.of(0.01, 0.2, 3.0, 6.0)));
       case FAST_CHANGED -> changeFailover(machine, forMs);

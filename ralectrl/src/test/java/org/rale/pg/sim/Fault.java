@@ -66,6 +66,12 @@ enum Fault {
   JITTER(Trouble.JITTER),
   SLOW_SIGNALS(Trouble.SLOW_SIGNALS),
   SLOW_DISK(Trouble.SLOW_CHECKPOINT, Trouble.SLOW_REPLAY, Trouble.SLOW_LINK, Trouble.POLLS_HANG),
+  DISK_HANGS(Trouble.DISK_HANGS, Trouble.POLLS_HANG),
+  DISK_FULL(Trouble.DISK_FULL),
+  DISK_CRAWLS(Trouble.DISK_CRAWLS),
+  APPLY_DELAYED(Trouble.APPLY_DELAYED),
+  /** No machine reaches any other. The one that it strikes reconnects last. */
+  NETWORK_OUTAGE,
   CLOCK_WRONG,
   FAST_CHANGED,
   /** The store is restored from a backup, forced from a node that lags, or emptied. */
@@ -79,7 +85,8 @@ enum Fault {
   static final Set<Fault> FAST = EnumSet.range(SUSPENDED, FAST_CHANGED);
 
   /** The faults that affect every server. */
-  static final Set<Fault> OF_STORE = EnumSet.of(STORE_OUTAGE, STORE_PAUSED, STORE_RESTORED);
+  static final Set<Fault> OF_STORE =
+      EnumSet.of(STORE_OUTAGE, STORE_PAUSED, STORE_RESTORED, NETWORK_OUTAGE);
 
   /** The faults that are no reason to stop a promotion. */
   static final Set<Fault> HARMLESS =

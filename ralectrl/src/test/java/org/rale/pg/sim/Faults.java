@@ -99,7 +99,7 @@ final class Faults {
           world.machine(after.get(Key.SYNC).value().concat(" ").split(" ", -1)[dice.below(2)]));
     }
     if (changed(before, after, Key.SUSPECT) && after.has(Key.SUSPECT)) {
-      world.saw(Seen.CHALLENGED);
+      world.saw(after.hasResigned() ? Seen.RESIGNED : Seen.CHALLENGED);
       aim(Moment.CHALLENGED, dice.pick(world.machines));
     } else if (changed(before, after, Key.SUSPECT) && before.has(Key.PRIMARY)) {
       world.saw(changed(before, after, Key.PRIMARY) ? Seen.PREEMPTED : Seen.OBJECTED);

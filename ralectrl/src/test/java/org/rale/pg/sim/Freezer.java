@@ -44,7 +44,7 @@ final class Freezer {
       world.saw(Seen.FROZEN);
       postgres.frozen = true;
       frozenAt = clock;
-    } else if (clock - frozenAt >= Action.ShortLease.FROZEN_MS && !postgres.isDying()) {
+    } else if (clock - frozenAt >= world.plan.ttlMs() && !postgres.isDying()) {
       world.trace(machine, "is killed while frozen", "");
       world.saw(Seen.KILLED_FROZEN);
       postgres.kill();

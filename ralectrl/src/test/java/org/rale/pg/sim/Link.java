@@ -82,7 +82,7 @@ final class Link {
     }
     if (received < source.disk.oldest || !offered.contains(disk.log.complete())) {
       close();
-    } else if (offered.end() > received) {
+    } else if (offered.end() > received && standby.syncs()) {
       // A message that does not reach the end of the WAL ends on a page boundary.
       long limit = received + (standby.has(Trouble.SLOW_LINK) ? 1 : 64) * Log.PAGE;
       if (!standby.has(Trouble.SLOW_LINK) || standby.world.dice.chance(0.2)) {

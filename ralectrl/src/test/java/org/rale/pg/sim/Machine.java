@@ -67,6 +67,8 @@ final class Machine {
   private double clockRate;
   private long clockOffset;
   private int boots;
+  private String formerInstance = "";
+  private boolean diskReplaced;
 
   Machine(World world, int index) {
     this.world = world;
@@ -111,6 +113,13 @@ final class Machine {
         Math.max(troubledUntil[trouble.ordinal()], world.now() + forMs);
   }
 
+  /** Returns whether a sync of the data disk can end in this tick. */
+  boolean syncs() {
+    return !has(Trouble.DISK_HANGS)
+        && !has(Trouble.DISK_FULL)
+        && (!has(Trouble.DISK_CRAWLS) || world.now() % Probes.CRAWL_MS < World.TICK_MS);
+  }
+
   boolean reaches(Machine other) {
     return other.up && sendsTo(other) && other.sendsTo(this);
   }
@@ -120,7 +129,7 @@ final class Machine {
     return isConnected() && other.isConnected() && world.now() >= dropsUntil[other.index];
   }
 
-  private boolean isConnected() {
+  boolean isConnected() {
     return up && !has(Trouble.NETWORK_CUT) && !has(Trouble.SUSPENDED);
   }
 
@@ -182,6 +191,8 @@ final class Machine {
     }
     if (!up) {
       up = true;
+      formerInstance = diskReplaced ? "" : instance();
+      diskReplaced = false;
       boots++;
       clockOffset = world.dice.between(2_000, 100_000) - (long) (world.now() * clockRate);
     }
@@ -201,7 +212,8 @@ final class Machine {
     }
     world.trace(this, "agent starts with", inheritance);
     policy = configured;
-    agent = new AgentProcess(this, new Agent(policy, instance(), "", inheritance, roster));
+    agent =
+        new AgentProcess(this, new Agent(policy, instance(), formerInstance, inheritance, roster));
     agent.deliver(new Input.Tick());
   }
 
@@ -228,6 +240,7 @@ final class Machine {
   /** Replaces the data while the machine is down. */
   void replaceDisk(@Nullable Disk other, long downMs) {
     losePower(downMs);
+    diskReplaced = true;
     Disk before = disk;
     disk = other;
     reinit = false;

@@ -33,6 +33,7 @@ record Plan(
     boolean fast,
     int slowServer) {
   static final long HEALTH_TIMEOUT_MS = 10_000;
+  static final long STALL_TIMEOUT_MS = 1500;
   static final long START_TIMEOUT_MS = 15_000;
 
   /** A few kinds of faults at a high rate reach states that all kinds together never reach. */
@@ -107,6 +108,7 @@ record Plan(
         marginMs,
         ownMode,
         HEALTH_TIMEOUT_MS,
+        STALL_TIMEOUT_MS,
         START_TIMEOUT_MS,
         maximumLag,
         mayLead,

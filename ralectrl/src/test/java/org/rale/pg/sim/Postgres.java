@@ -103,7 +103,12 @@ final class Postgres {
   void tick() {
     long now = world.now();
     if (now >= deadAt) {
-      end();
+      if (machine.has(Trouble.DISK_HANGS)) {
+        world.saw(Seen.UNKILLABLE);
+        frozen = true;
+      } else {
+        end();
+      }
       return;
     }
     if (isStalled() || now < readyAt) {
@@ -134,7 +139,7 @@ final class Postgres {
 
   private void serve() {
 
-    if (world.clientsAreBusy || world.dice.chance(world.plan.writeChance())) {
+    if (machine.syncs() && (world.clientsAreBusy || world.dice.chance(world.plan.writeChance()))) {
       write(world.dice.between(1, 200));
       if (world.dice.chance(0.9)) {
         stint.commit();

@@ -51,7 +51,9 @@ enum Seen implements Coverage.Situation {
   KEPT_BY_STANDBYS("ticks in which only standbys renewed a short lease"),
   FROZEN("primaries frozen"),
   THAWED("primaries thawed"),
-  KILLED_FROZEN("primaries killed after 2 s of freeze"),
+  KILLED_FROZEN("primaries killed after a freeze of ttl"),
+  RESIGNED("primaries that challenged themselves"),
+  UNKILLABLE("ticks in which a hung disk kept killed processes from ending"),
   CLOCK_WRONG("clocks that were wildly wrong"),
   STORE_RESTORED("stores restored from a backup"),
   STORE_EMPTIED("stores emptied"),
@@ -63,6 +65,7 @@ enum Seen implements Coverage.Situation {
   TRIAL_LONG_OUTAGE("long outages of the store that had to stop no write"),
   TRIAL_STANDBY_LOST("losses of a standby that had to stop no write"),
   TRIAL_FAST_FAILOVER("failovers that had to end within 2 s"),
+  TRIAL_SINGLE_FAULT("single faults after which commits had to resume in time"),
   TRIAL_RESTART("restarts that had to keep unlogged tables"),
   TRIAL_FAILOVER("failovers that had to end in time");
 

@@ -163,7 +163,8 @@ final class Startup {
   }
 
   private void replay() {
-    if (needsRestart || world.now() < Math.max(pausedUntil, blockedUntil)) {
+    boolean delayed = machine.has(Trouble.APPLY_DELAYED) && isConsistent() && promoteTo == 0;
+    if (delayed || needsRestart || world.now() < Math.max(pausedUntil, blockedUntil)) {
       return;
     }
     long records = machine.has(Trouble.SLOW_REPLAY) ? SLOW_RECORDS : 8192;
@@ -272,7 +273,7 @@ final class Startup {
         link != null,
         link == null ? 0 : link.idleMs(),
         replay,
-        false,
+        machine.has(Trouble.APPLY_DELAYED),
         new Server.UpstreamLink(
             postgres.grantor.term(), postgres.grantor.callSilentMs(), isDetached(replay)));
   }

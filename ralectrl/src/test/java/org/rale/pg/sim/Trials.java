@@ -117,6 +117,9 @@ final class Trials {
       fast.disturb(calmDown(), choice - 3);
       return;
     }
+    if (choice >= 7 && fast.isWanted()) {
+      new SingleFaults(world).judge(calmDown());
+    }
     if (choice > 3) {
       return;
     }

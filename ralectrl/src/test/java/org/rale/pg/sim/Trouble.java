@@ -31,6 +31,13 @@ enum Trouble {
   JITTER,
   /** A reload, or the end of a WAL receiver, takes up to a second. */
   SLOW_SIGNALS,
+  /** No write returns, and the processes that wait for one can't end. */
+  DISK_HANGS,
+  DISK_FULL,
+  /** Each sync takes two seconds. */
+  DISK_CRAWLS,
+  /** recovery_min_apply_delay holds up replay until a promotion. */
+  APPLY_DELAYED,
   /** No process runs, but the clock does. */
   SUSPENDED;
 

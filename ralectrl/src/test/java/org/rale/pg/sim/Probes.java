@@ -1,0 +1,46 @@
+package org.rale.pg.sim;
+
+import java.util.Set;
+import java.util.TreeSet;
+import org.rale.pg.rules.Action;
+import org.rale.pg.rules.Input;
+
+/** Answers an agent's probes of its disk, and of the servers' ports. */
+final class Probes {
+  static final long CRAWL_MS = 2000;
+
+  private Probes() {}
+
+  static void probeDisk(AgentProcess agent) {
+    Machine machine = agent.machine;
+    long ms =
+        machine.has(Trouble.DISK_CRAWLS) ? CRAWL_MS : machine.has(Trouble.DISK_HANGS) ? 200 : 2;
+    agent.after(
+        ms,
+        () -> {
+          if (machine.has(Trouble.DISK_HANGS)) {
+            probeDisk(agent);
+          } else {
+            agent.deliver(
+                machine.has(Trouble.DISK_FULL)
+                    ? new Input.DiskProbed("no space", 0)
+                    : new Input.DiskProbed("", Long.MAX_VALUE));
+          }
+        });
+  }
+
+  /** The witness is a further machine, which cuts between two servers don't affect. */
+  static void askWitnesses(AgentProcess agent) {
+    World world = agent.machine.world;
+    Set<String> reached = new TreeSet<>();
+    Set<String> unreached = new TreeSet<>();
+    if (!agent.machine.has(Trouble.STORE_CUT) && !world.store.isDown()) {
+      for (Machine machine : world.machines) {
+        (machine.isConnected() && machine.postgres != null ? reached : unreached).add(machine.name);
+      }
+    }
+    agent.after(
+        world.dice.between(5, Action.AskWitnesses.TIMEOUT_MS),
+        () -> agent.deliver(new Input.Witnessed(reached, unreached)));
+  }
+}

@@ -1,0 +1,100 @@
+package org.rale.pg.sim;
+
+import java.util.List;
+import org.rale.pg.rules.Policy;
+import org.rale.sim.SimFailure;
+
+/**
+ * Demands that commits resume in time after one lasting fault, and that a healthy primary stays.
+ */
+final class SingleFaults {
+  /** Commits have resumed once they have flowed for this long. */
+  private static final long STEADY_MS = 500;
+
+  private enum Victim {
+    PRIMARY,
+    STANDBY,
+    ALL
+  }
+
+  /**
+   * @param ms the longest time without commits; for all servers, how long the fault lasts
+   */
+  private record Case(Victim victim, Fault fault, long ms) {}
+
+  private static final List<Case> CASES =
+      List.of(
+          new Case(Victim.STANDBY, Fault.POWER_LOST, 3000),
+          new Case(Victim.STANDBY, Fault.ISOLATION, 3000),
+          new Case(Victim.STANDBY, Fault.DISK_HANGS, 3000),
+          new Case(Victim.STANDBY, Fault.DISK_CRAWLS, 12_000),
+          new Case(Victim.PRIMARY, Fault.DISK_HANGS, 10_000),
+          new Case(Victim.PRIMARY, Fault.DISK_FULL, 10_000),
+          new Case(Victim.PRIMARY, Fault.NETWORK_CUT, 10_000),
+          new Case(Victim.PRIMARY, Fault.DISK_CRAWLS, 20_000),
+          new Case(Victim.ALL, Fault.DISK_CRAWLS, 12_000),
+          new Case(Victim.ALL, Fault.DISK_FULL, 6000),
+          new Case(Victim.ALL, Fault.NETWORK_OUTAGE, 2000));
+
+  private final World world;
+
+  SingleFaults(World world) {
+    this.world = world;
+  }
+
+  void judge(Machine primary) {
+    Case tried = world.dice.pick(CASES);
+    world.trace("trial", "of", tried);
+    world.clientsAreBusy = true;
+    // A disk counts as strained for a while after an earlier fault.
+    world.await(3000, () -> false);
+    Postgres before = primary.postgres;
+    long limitMs = tried.ms();
+    if (tried.victim() == Victim.ALL) {
+      for (Machine machine :
+          tried.fault() == Fault.NETWORK_OUTAGE ? List.of(primary) : world.machines) {
+        world.faults.strike(tried.fault(), machine, tried.ms());
+      }
+      world.await(tried.ms(), () -> false);
+      limitMs = 4000;
+    } else {
+      int offset = tried.victim() == Victim.PRIMARY ? 0 : 1;
+      world.faults.strike(
+          tried.fault(),
+          world.machines.get((primary.index + offset) % world.machines.size()),
+          limitMs + 1000);
+    }
+    boolean mustWait =
+        primary.policy.mode() == Policy.Mode.STRICT
+            && tried.victim() != Victim.ALL
+            && world.machines.size() == 2;
+    if (!commitsResume(limitMs) && !mustWait) {
+      throw new SimFailure("commits do not resume in time after " + tried);
+    }
+    if (tried.victim() != Victim.PRIMARY
+        && (world.primary() != primary || primary.postgres != before)) {
+      throw new SimFailure("a healthy primary is replaced after " + tried);
+    }
+    world.saw(Seen.TRIAL_SINGLE_FAULT);
+    world.clientsAreBusy = false;
+    world.machines.forEach(Machine::heal);
+  }
+
+  private boolean commitsResume(long limitMs) {
+    long end = world.now() + limitMs;
+    long stalledAt = world.now();
+    while (world.now() - stalledAt < STEADY_MS) {
+      world.tick();
+      Machine primary = world.primary();
+      if (primary == null
+          || !primary.isConnected()
+          || world.now() - primary.postgres.lastAcknowledgedAt > STEADY_MS / 2) {
+        stalledAt = world.now();
+      }
+      if (stalledAt > end) {
+        return false;
+      }
+    }
+    return true;
+  }
+}
