@@ -27,8 +27,8 @@ public final class FairShare {
   private static final int RANGE_WEIGHT = 16;
 
   /**
-   * The most that a light connection wants, and what a single flood gets beside it: enough for a
-   * batch that is being synced, and for the next one.
+   * The most that a light connection wants, and what each flood gets beside it: enough for a batch
+   * that is being synced, and for the next one.
    */
   static final int LIGHT = 32;
 
@@ -83,7 +83,8 @@ public final class FairShare {
     public boolean hasRoom() {
       int inFlight = connection.inFlight();
       boolean fits = FloodLimiter.fits(inFlight, total.get(), SIZE);
-      if (fits && inFlight < LIGHT && connection.admits(now)) {
+      // Even a heavy connection gets this much, or it could never show that it wants no more.
+      if (fits && inFlight < LIGHT) {
         return true;
       }
       if (!heavyInThisBatch) {

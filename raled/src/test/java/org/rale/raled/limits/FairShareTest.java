@@ -118,7 +118,7 @@ final class FairShareTest {
   }
 
   @Test
-  void S_16_floodsShareOneLimitBesideALightConnectionAndRecoverWithoutIt() {
+  void S_16_floodsAreLimitedBesideALightConnectionAndRecoverWithoutIt() {
     List<Client> floods = clients(3);
     floods.forEach(each -> each.send(Integer.MAX_VALUE));
     Client light = new Client(share);
@@ -128,13 +128,31 @@ final class FairShareTest {
       light.send(1);
       run(floods, 1);
     }
-    assertThat(floods).allSatisfy(each -> assertThat(each.inFlight).isBetween(14, 18));
+    assertThat(floods).allSatisfy(each -> assertThat(each.inFlight).isEqualTo(FairShare.LIGHT));
 
     for (int round = 0; round < 200; round++) {
       nanos += FairShare.MEMORY_NANOS / 10;
       run(floods, 1);
     }
     assertThat(floods).allSatisfy(each -> assertThat(each.inFlight).isBetween(123, 133));
+  }
+
+  @Test
+  void S_16_aConnectionThatWasHeavyOnceGetsItsSmallWindowDuringAFlood() {
+    Client modest = new Client(share);
+    modest.send(100);
+    List<Client> floods = clients(4);
+    floods.forEach(each -> each.send(Integer.MAX_VALUE));
+    Client light = new Client(share);
+    for (int round = 0; round < 200; round++) {
+      nanos += FairShare.MEMORY_NANOS / 10;
+      light.receive(1);
+      light.send(1);
+      run(floods, 1);
+      modest.receive(Integer.MAX_VALUE);
+      modest.send(16);
+    }
+    assertThat(modest.inFlight).isEqualTo(16);
   }
 
   @Test
