@@ -133,16 +133,14 @@ public record Diagnosis(List<Problem> problems) {
     return problems;
   }
 
-  /**
-   * Adds what a command has just found on a server. It replaces what that server's agent has
-   * reported with the same codes.
-   */
+  /** Adds what a command has just found on a server, unless its agent reports the same. */
   public Diagnosis withLocal(String server, Collection<Problem> found) {
     List<Problem> all = new ArrayList<>(problems);
     for (Problem local : found) {
-      all.removeIf(each -> each.code() == local.code() && each.subject().equals(server));
+      if (!problems.contains(local.about(server))) {
+        all.add(local);
+      }
     }
-    all.addAll(found);
     return new Diagnosis(all);
   }
 

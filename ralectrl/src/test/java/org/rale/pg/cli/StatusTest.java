@@ -158,13 +158,16 @@ class StatusTest {
   }
 
   @Test
-  void anEndpointThatTheLocalAgentReportsIsListedOnce() {
-    ClusterState state = healthy(STANDBY + " warn0=an~address~in~rale~is~unusable:~a:1:~refused");
-    Problem local = Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "a:1 is silent");
+  void checkKeepsTheAgentsReportsAndAddsOnlyNewFindings() {
+    Problem both = Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "a:1 is silent");
+    Problem agent = Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "b:1 is silent");
+    Problem local = Problem.of(ProblemCode.STORE_ENDPOINT_UNUSABLE, "c:1 is silent");
+    Diagnosis status = new Diagnosis(List.of(both.about("pg2"), agent.about("pg2")));
 
-    assertThat(Diagnosis.of(state).withLocal("pg2", List.of(local)).problems())
-        .containsExactly(local);
-    assertThat(Diagnosis.of(state).withLocal("pg1", List.of(local)).problems()).hasSize(2);
+    assertThat(status.withLocal("pg2", List.of(both, local)).problems())
+        .containsExactly(both.about("pg2"), agent.about("pg2"), local);
+    assertThat(status.withLocal("pg1", List.of(both)).problems())
+        .containsExactly(both.about("pg2"), agent.about("pg2"), both);
   }
 
   @Test
