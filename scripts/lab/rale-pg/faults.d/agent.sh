@@ -15,9 +15,13 @@ agent_again() {
   within_s 20 said_more "$1" 'runs for cluster' "$before"
 }
 
+typo_reports() { [[ $(lab_pg "$1" status | grep -c "^pg-$1: .*74o1") == "$2" ]]; }
+
 fault_agent_restart() {
   local n=$1 m past
   local -a was
+  # Release 0.3 ran with such an address, so it must not keep an agent from taking over.
+  sed -i 's/^rale = /&127.0.0.1:74o1 /' "$lab_work/n$n/rale-pg.conf"
   for m in $lab_servers; do
     was[m]=$(start_time "$m")
     agent_again "$m" USR1 || return 1
@@ -29,6 +33,10 @@ fault_agent_restart() {
   for m in $lab_servers; do
     [[ $(start_time "$m") == "${was[m]}" ]] || { echo "PostgreSQL of n$m was restarted"; return 1; }
   done
+  sed -i 's/127.0.0.1:74o1 //' "$lab_work/n$n/rale-pg.conf"
+  within_s 20 typo_reports "$n" 1 || { echo 'status does not report the malformed address'; return 1; }
+  signal HUP "${agent_pid[n]}"
+  within_s 20 typo_reports "$n" 0 || { echo 'status still reports the corrected address'; return 1; }
   began=$(now)
 }
 

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.InstalledFiles;
 import org.rale.pg.config.Settings;
+import org.rale.pg.config.StartupSettings;
 import org.rale.pg.health.HealthPort;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
@@ -51,6 +52,7 @@ final class AgentLoop {
   private final HealthPort health;
   private final RosterFile roster;
   private volatile Settings settings;
+  private volatile List<Problem> skippedEndpoints;
   private boolean restarting;
 
   /** The reloads that have read rale-pg.conf, and wait for PostgreSQL's part. */
@@ -69,8 +71,9 @@ final class AgentLoop {
     }
   }
 
-  private AgentLoop(Settings settings, Inbox inbox, Log log) throws Failure {
-    this.settings = settings;
+  private AgentLoop(StartupSettings startup, Inbox inbox, Log log) throws Failure {
+    this.settings = startup.settings();
+    this.skippedEndpoints = startup.skipped();
     this.inbox = inbox;
     this.log = log;
     store = new StoreThreads(settings, log);
@@ -107,7 +110,8 @@ final class AgentLoop {
     InstalledFiles.pinCryptography();
     // Loads the native libraries for sockets now, even if no raled is there to connect to.
     Preloader.SOCKETS.run();
-    Settings settings = Settings.read(config);
+    StartupSettings startup = StartupSettings.read(config, LocalServer::canInherit);
+    Settings settings = startup.settings();
     Log log = new Log(out, settings.node());
     Policy policy = settings.policy();
     log.accept(
@@ -117,9 +121,10 @@ final class AgentLoop {
             + policy.ttlMs() / 1000
             + " s, synchronous_mode "
             + policy.mode().name().toLowerCase(Locale.ROOT));
+    startup.skipped().forEach(problem -> log.accept(problem.text()));
     AgentLoop loop;
     try {
-      loop = new AgentLoop(settings, inbox, log);
+      loop = new AgentLoop(startup, inbox, log);
     } catch (Failure e) {
       log.accept(e.sentence());
       return e.exitCode();
@@ -207,6 +212,7 @@ final class AgentLoop {
   private Report withStoreWarnings(Report report) {
     Report.Notes notes = report.notes();
     List<Problem> warnings = new ArrayList<>(notes.warnings());
+    warnings.addAll(skippedEndpoints);
     warnings.addAll(store.warnings());
     return new Report(
         report.server(),
@@ -296,6 +302,7 @@ final class AgentLoop {
           old, Answer.Outcome.INVALID_CONFIGURATION, postgres + "not rale-pg's: " + e.sentence());
     }
     settings = read;
+    skippedEndpoints = List.of();
     store.configure(read);
     return new SettingsReload(
         read,
@@ -308,7 +315,8 @@ final class AgentLoop {
   /** Returns whether the next agent will be able to take over the running PostgreSQL. */
   private boolean canRestart() {
     try {
-      if (Settings.read(settings.file()).fixed().equals(settings.fixed())) {
+      Settings next = StartupSettings.read(settings.file(), LocalServer::canInherit).settings();
+      if (next.fixed().equals(settings.fixed())) {
         return true;
       }
       log.accept(settings.file() + " has a change that needs a restart of PostgreSQL too");

@@ -26,8 +26,7 @@ final class SettingKinds {
       kind("1 to 40 lower-case letters, digits, _ or -", SettingKinds::nodeName);
   static final Kind<String> HOST_NAME =
       kind("an IPv4 address, an IPv6 address or a host name, without a port", SettingKinds::host);
-  static final Kind<String> LISTEN_LIST =
-      kind("a list of addresses, or *", SettingKinds::listenAddresses);
+  static final Kind<String> LISTEN_LIST = kind("a list of addresses, or *", text -> text);
   static final Kind<List<String>> ENDPOINTS =
       kind("at least one raled, as unix:/PATH or HOST:PORT", SettingKinds::endpoints);
   static final Kind<Path> PATH =
@@ -74,35 +73,37 @@ final class SettingKinds {
         : host;
   }
 
-  /**
-   * Returns the list in PostgreSQL's syntax. One that already has it is returned unchanged, because
-   * any difference in {@link Settings#fixed} would restart PostgreSQL during an upgrade.
-   */
-  private static String listenAddresses(String text) {
+  static String listenAddresses(String text) {
     List<String> hosts = new ArrayList<>();
     for (String host : ValueSyntax.list(text)) {
       hosts.add(withoutBrackets(host));
     }
-    String list = String.join(",", hosts);
-    return list.equals(text.replace(" ", "").replace("\t", "")) ? text : list;
+    return String.join(",", hosts);
   }
 
-  private static List<String> endpoints(String text) throws BadValueException {
-    Set<String> endpoints = new LinkedHashSet<>();
+  /** Splits the setting rale, without checking the items. */
+  static List<String> endpointItems(String text) {
+    List<String> items = new ArrayList<>();
     for (String word : text.replace('\t', ' ').split(" ", -1)) {
       // A comma in the path of a socket is no separator, unless another endpoint follows.
       boolean oneSocket =
           word.startsWith(StoreSettings.UNIX)
               && word.indexOf(':', word.indexOf(',')) < 0
               && !word.endsWith(",");
-      for (String item : oneSocket ? List.of(word) : ValueSyntax.list(word)) {
-        try {
-          endpoints.add(StoreSettings.canonical(item));
-        } catch (BadValueException e) {
-          throw new BadValueException(
-              "In \"%s\", %s. Write unix:/PATH or HOST:PORT, such as 10.0.0.1:7401 or [fd00::1]:7401."
-                  .formatted(item, e.reason()));
-        }
+      items.addAll(oneSocket ? List.of(word) : ValueSyntax.list(word));
+    }
+    return items;
+  }
+
+  private static List<String> endpoints(String text) throws BadValueException {
+    Set<String> endpoints = new LinkedHashSet<>();
+    for (String item : endpointItems(text)) {
+      try {
+        endpoints.add(StoreSettings.canonical(item));
+      } catch (BadValueException e) {
+        throw new BadValueException(
+            "In \"%s\", %s. Write unix:/PATH or HOST:PORT, such as 10.0.0.1:7401 or [fd00::1]:7401."
+                .formatted(item, e.reason()));
       }
     }
     Kinds.require(!endpoints.isEmpty());

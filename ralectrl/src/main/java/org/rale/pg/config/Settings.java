@@ -13,9 +13,11 @@ import org.rale.ralectrl.tls.TlsFiles;
 
 /**
  * All settings of an agent. docs/POSTGRESQL.md explains each. Names and paths are checked to need
- * no quoting; {@code listenAddresses} and the three commands are arbitrary text.
+ * no quoting; {@code listenText} and the three commands are arbitrary text.
  *
  * @param file rale-pg.conf, as it was named
+ * @param listenText listen_addresses as written, which is how every release records it in {@link
+ *     #fixed}
  * @param serverTls null if PostgreSQL's own configuration decides on TLS
  * @param replicationTls null if connections to the other servers don't verify them
  * @param members null if only the endpoints in {@code store} are used
@@ -26,7 +28,7 @@ public record Settings(
     String cluster,
     Path dataDirectory,
     Path binDirectory,
-    String listenAddresses,
+    String listenText,
     HttpPortSetting httpPort,
     Path socketDirectory,
     Path stateDirectory,
@@ -58,7 +60,10 @@ public record Settings(
    * @throws Failure with exit code 2 if the file can't be read, or a setting is missing or invalid
    */
   public static Settings read(Path path) throws Failure {
-    SettingsFile file = SettingsFile.read(path);
+    return read(SettingsFile.read(path));
+  }
+
+  static Settings read(SettingsFile file) throws Failure {
     Settings settings = of(file);
     if (!Files.isExecutable(settings.binDirectory.resolve("postgres"))) {
       throw file.invalid(
@@ -173,6 +178,11 @@ public record Settings(
     return policy.address();
   }
 
+  /** Returns listen_addresses in PostgreSQL's syntax. */
+  public String listenAddresses() {
+    return SettingKinds.listenAddresses(listenText);
+  }
+
   /** Returns {@link #store}, with the members of raled that are on file. */
   public StoreSettings storeWithMembers() {
     return members == null ? store : store.with(members.read());
@@ -221,7 +231,7 @@ public record Settings(
             binDirectory.toString(),
             address().host(),
             Integer.toString(address().port()),
-            listenAddresses,
+            listenText,
             socketDirectory.toString(),
             stateDirectory.toString(),
             Long.toString(policy.ttlMs() / 1000),

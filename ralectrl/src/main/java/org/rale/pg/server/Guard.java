@@ -67,8 +67,15 @@ final class Guard {
   }
 
   /** Returns whether the process is a guard of this state directory, or its subshell. */
-  static boolean isGuard(Host host, long pid) {
-    return Processes.commandLine(pid).contains("/guard " + host.settings().stateDirectory() + " ");
+  static boolean isGuard(Settings settings, long pid) {
+    return Processes.commandLine(pid).contains("/guard " + settings.stateDirectory() + " ");
+  }
+
+  /** Returns whether a guard is running that was started with these settings. */
+  static boolean runsWith(Settings settings) {
+    Path state = settings.stateDirectory();
+    return isGuard(settings, Disk.readNumber(state.resolve("guard")))
+        && Disk.read(state.resolve("settings")).equals(settings.fixed());
   }
 
   /**
@@ -77,15 +84,15 @@ final class Guard {
    */
   synchronized Agent.@Nullable Inheritance adopt() throws IOException {
     long previous = Disk.readNumber(host.state("guard"));
-    boolean ours = isGuard(host, previous);
-    if (ours && Disk.read(host.state("settings")).equals(host.settings().fixed())) {
+    if (runsWith(host.settings())) {
       deadline = Disk.readNumber(host.state("deadline"));
       armed = deadline != Action.Deadline.NONE;
       watch(previous, 0);
       return new Agent.Inheritance(
           Math.max(0, Disk.readNumber(host.state("lease"))), deadline, leaseFiles.isOn());
     }
-    if (ours || Processes.commandLine(previous).contains(host.settings().file() + " _guard")) {
+    if (isGuard(host.settings(), previous)
+        || Processes.commandLine(previous).contains(host.settings().file() + " _guard")) {
       Processes.kill(previous);
       Processes.killPostgres(host.data().path());
       host.data().leaveStandbySignal();

@@ -113,7 +113,7 @@ public final class LocalServer implements AutoCloseable {
       }
       Host host = new Host(settings, log);
       // The previous agent has checked, and a running primary's deadline leaves little time.
-      if (!Guard.isGuard(host, Disk.readNumber(host.state("guard")))) {
+      if (!Guard.isGuard(settings, Disk.readNumber(host.state("guard")))) {
         new OtherStarters(host).requireNone(cluster);
       }
       Path parent = Disk.parent(settings.dataDirectory());
@@ -140,6 +140,11 @@ public final class LocalServer implements AutoCloseable {
       locks.release();
     }
     throw Failure.of(ExitCode.FAILED, ErrorCode.INTERNAL, problem.text(), List.of(), null);
+  }
+
+  /** Returns whether {@link #open} would take over a running PostgreSQL. */
+  public static boolean canInherit(Settings settings) {
+    return Guard.runsWith(settings);
   }
 
   private static boolean isInMemory(Path directory) {

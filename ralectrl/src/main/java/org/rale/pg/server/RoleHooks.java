@@ -39,7 +39,9 @@ final class RoleHooks {
     Processes.await(
         WAIT_MS,
         20,
-        () -> running.stream().noneMatch(Process::isAlive) && !Guard.isGuard(host, guards));
+        () ->
+            running.stream().noneMatch(Process::isAlive)
+                && !Guard.isGuard(host.settings(), guards));
   }
 
   private void run(String name, String command) {

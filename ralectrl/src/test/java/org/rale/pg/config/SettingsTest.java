@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
+import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
@@ -282,7 +283,6 @@ class SettingsTest {
           watchdog | FALSE | off
           host | [fd00::1] | fd00::1
           data_directory | /srv/other/ | /srv/other
-          listen_addresses | a [::1] | a,::1
           rale | unix:/s,a:1, [fd00::1]:7401, | unix:/s a:1 fd00::1:7401
           """)
   void spellingsAreEquivalent(String key, String one, String other) throws Exception {
@@ -297,6 +297,41 @@ class SettingsTest {
 
     assertThat(settings.fixed()).contains(" a, b ");
     assertThat(settings.store().endpoints()).containsExactly("unix:/a,b/s", "[::1]:7401");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"10.0.0.1,[fd00::1]", "10.0.0.1 fd00::1", "10.0.0.1, fd00::1,"})
+  void listenAddressesAreRecordedAsWrittenSoThatAnUpgradeRestartsNothing(String text)
+      throws Exception {
+    Settings settings = Settings.read(file("listen_addresses = " + text));
+
+    assertThat(settings.fixed()).contains(" 5432 " + text + " /var/run/postgresql ");
+    assertThat(settings.listenAddresses()).isEqualTo("10.0.0.1,fd00::1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"b:74o1", "b:70000", "b:7400:7401", "fd00::1", "unix:socket"})
+  void onlyAnAgentThatInheritsPostgresSkipsAMalformedEndpoint(String item) throws Exception {
+    Path file = file("rale = unix:/a,b/s " + item + " c:1");
+
+    StartupSettings startup = StartupSettings.read(file, settings -> true);
+
+    assertThat(startup.settings().store().endpoints()).containsExactly("unix:/a,b/s", "c:1");
+    assertThat(startup.skipped())
+        .singleElement()
+        .satisfies(
+            problem -> {
+              assertThat(problem.code()).isEqualTo(ProblemCode.STORE_ENDPOINT_UNUSABLE);
+              assertThat(problem.text()).contains(item, file.toString(), "rale-pg reload");
+            });
+    assertThatThrownBy(() -> StartupSettings.read(file, settings -> false))
+        .hasMessageContaining(item);
+  }
+
+  @Test
+  void anAgentThatInheritsPostgresNeedsOneValidEndpoint() {
+    assertThatThrownBy(() -> StartupSettings.read(file("rale = b:74o1"), settings -> true))
+        .hasMessageContaining("b:74o1");
   }
 
   @Test
