@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Action;
@@ -29,6 +30,7 @@ final class Guard {
   private static final long CONFIRM_MS = 1500;
   private static final long EXIT_MS = 2000;
   private static final int WIDTH = 19;
+  private static final Pattern CALLING = Pattern.compile("/guard-(helper|caller) ");
 
   private final Host host;
   private final Path script;
@@ -45,6 +47,12 @@ final class Guard {
   private long fencesAtStart;
   private long lastCheck;
   private boolean failed;
+  private boolean killed;
+
+  /**
+   * Whether processes have outlived SIGKILL, as with a hung disk. They are not waited for again.
+   */
+  private boolean stuck;
 
   Guard(Host host, Path script, RoleHooks hooks, Runnable onExit)
       throws IOException, OperationException {
@@ -64,6 +72,7 @@ final class Guard {
     }
     // Opened for reading too, so that neither opening nor writing waits for a guard.
     this.wake = new RandomAccessFile(fifo.toFile(), "rw");
+    Processes.prepareSignals();
   }
 
   /** Returns whether the process is a guard of this state directory, or its subshell. */
@@ -222,7 +231,7 @@ final class Guard {
     if (pid == 0) {
       return false;
     }
-    if (isAlive() || !Processes.killPostgres(host.data().path())) {
+    if (isAlive() || !killPostgres()) {
       return true;
     }
     pid = 0;
@@ -259,16 +268,48 @@ final class Guard {
     if (pid == 0 || fencesAtStart >= number) {
       return;
     }
-    if (isAlive()) {
+    if (isAlive() && !stuck) {
       ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
+      killCallers();
+      try {
+        wake.write('\n');
+      } catch (IOException e) {
+        // The guard notices the signal at its next check.
+      }
     }
-    Processes.killPostgres(host.data().path());
-    if (!Processes.await(EXIT_MS, 5, () -> !isAlive())) {
+    if (!killPostgres()) {
+      return;
+    }
+    if (!killed && !Processes.await(EXIT_MS, 5, () -> !isAlive())) {
       host.log("the guard does not respond: killing it");
+      killed = true;
       Processes.kill(pid);
       Processes.await(EXIT_MS, 5, () -> !isAlive());
     }
     isRunning();
+  }
+
+  /** A guard that hangs, or one of release 0.3, would keep the standbys from taking over. */
+  private void killCallers() {
+    for (long child : Processes.children(pid)) {
+      // Reading the postmaster's command line could wait for its disk.
+      if (Processes.read(child, "comm").equals("bash\n")
+          && CALLING.matcher(Processes.commandLine(child)).find()) {
+        Processes.kill(child);
+      }
+    }
+  }
+
+  /** Returns whether no process of PostgreSQL is left. */
+  private boolean killPostgres() {
+    Path data = host.data().path();
+    if (stuck) {
+      stuck = Processes.killRemaining(data);
+    } else if (!Processes.killPostgres(data)) {
+      stuck = true;
+      host.log("PostgreSQL was killed, but some processes can't end: check the disk of " + data);
+    }
+    return !stuck;
   }
 
   /**
@@ -290,6 +331,7 @@ final class Guard {
     started = Processes.status(guard).started();
     fencesAtStart = fencesSeen;
     lastCheck = 0;
+    killed = false;
     ProcessHandle.of(guard)
         .ifPresentOrElse(
             process -> {

@@ -49,11 +49,12 @@ public final class LocalServer implements AutoCloseable {
   private final Archive archive;
   private final Replacement replacement;
   private final ServerPoller poller;
-  private final Executor polls = Executors.newSingleThreadExecutor(threads("poll"));
-  private final Executor fences = Executors.newSingleThreadExecutor(threads("fence"));
-  private final Executor probes = Executors.newSingleThreadExecutor(threads("probe"));
-  private final Executor jobs = Executors.newSingleThreadExecutor(threads("job"));
-  private final Executor background = Executors.newCachedThreadPool(threads("background"));
+  private final Executor polls = worker("poll");
+  private final Executor fences = worker("fence");
+  private final Executor probes = worker("probe");
+  private final Executor jobs = worker("job");
+  private final Executor background = pool("background");
+  private final Thread priority;
   private volatile @Nullable JobRun job;
   private volatile boolean replacingData;
   private ClusterState cluster = ClusterState.EMPTY;
@@ -73,6 +74,8 @@ public final class LocalServer implements AutoCloseable {
     this.replacement = new Replacement(host);
     replacement.recover();
     this.poller = new ServerPoller(host, guard, archive, replacement, background, inputs);
+    this.priority = threads("priority").newThread(new SessionPriority(host, guard));
+    priority.start();
     this.probe = new DiskProbe(host.data().path());
     String recorded = inheritance == null ? instanceFile().read() : "";
     boolean ended =
@@ -302,6 +305,7 @@ public final class LocalServer implements AutoCloseable {
   }
 
   private void finishWork() {
+    priority.interrupt();
     cancel();
     CompletableFuture<?> idle =
         CompletableFuture.allOf(
@@ -321,6 +325,28 @@ public final class LocalServer implements AutoCloseable {
 
   private void serverChanged() {
     inputs.accept(new Input.ServerChanged());
+  }
+
+  /**
+   * Starts the thread now, since sessions may have used up the limit of tasks when it is needed.
+   */
+  private static Executor worker(String name) {
+    Executor worker = Executors.newSingleThreadExecutor(threads(name));
+    worker.execute(() -> {});
+    return worker;
+  }
+
+  /** Runs tasks concurrently, or one after another while no thread can be created. */
+  private static Executor pool(String name) {
+    Executor pool = Executors.newCachedThreadPool(threads(name));
+    Executor reserve = worker(name);
+    return task -> {
+      try {
+        pool.execute(task);
+      } catch (OutOfMemoryError e) {
+        reserve.execute(task);
+      }
+    };
   }
 
   /** An unexpected exception goes to the default handler, which must end the process. */

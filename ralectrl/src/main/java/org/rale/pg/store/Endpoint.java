@@ -132,11 +132,16 @@ final class Endpoint implements ConnectionSecurity, Closeable {
       Thread thread = new Thread(task, "lookup");
       thread.setDaemon(true);
       try {
-        thread.start();
+        try {
+          thread.start();
+        } catch (OutOfMemoryError e) {
+          // The limit of tasks is reached, and the lock must still be renewed.
+          task.run();
+        }
+        lookup = task;
       } catch (OutOfMemoryError e) {
         throw new IOException("could not start a thread to resolve the host name", e);
       }
-      lookup = task;
     }
     try {
       return task.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

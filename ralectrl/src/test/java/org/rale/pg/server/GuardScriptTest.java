@@ -1,6 +1,7 @@
 package org.rale.pg.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +51,9 @@ class GuardScriptTest {
 
   @AfterEach
   void kill() throws InterruptedException {
+    if (guard == null) {
+      return;
+    }
     List<ProcessHandle> children = guard.descendants().toList();
     guard.destroyForcibly().waitFor();
     children.forEach(ProcessHandle::destroyForcibly);
@@ -236,18 +240,92 @@ class GuardScriptTest {
 
   @Test
   void reconnectsToAStandbyThatFallsSilent() throws Exception {
-    fakePsql();
-    write("answer.a", 7);
-    write("deadline", 1);
-    lease(far(), 1, "a:1");
-    startFamily();
-    awaitQuestion("a", Uptime.now());
+    startWithGrantor();
 
     write("delay", 4);
     await(() -> Disk.read(state.resolve("grant.a:1")).contains("no answer"));
     write("delay", 0);
     awaitQuestion("a", Uptime.now());
     assertThat(Files.readAllLines(state.resolve("connections"))).hasSizeGreaterThan(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 2", "false, 3"})
+  void asksQuietlyIfTheStandbyAllowsIt(boolean allowed, int connections) throws Exception {
+    write("logs", allowed);
+    startWithGrantor();
+
+    await(() -> Disk.read(state.resolve("connections")).lines().count() == connections);
+    awaitQuestion("a", Uptime.now() + 500);
+    assertThat(Files.readAllLines(state.resolve("connections"))).hasSize(connections);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"guard-caller", "guard-helper"})
+  void replacesAKilledProcess(String script) throws Exception {
+    List<Long> family = startWithGrantor();
+
+    Processes.kill(descendant(script));
+
+    await(() -> Disk.read(state.resolve("connections")).lines().count() == 2);
+    awaitQuestion("a", Uptime.now());
+    awaitFrozen(family, false);
+  }
+
+  @Test
+  void meetsTheLeaseAndStopsCallingWhileItsHelpersHang() throws Exception {
+    List<Long> family = startWithGrantor();
+    long caller = descendant("guard-caller");
+    Processes.signal("STOP", List.of(descendant("guard-helper"), descendant("cat")));
+
+    lease(0, 1, "b:1");
+    awaitFrozen(family, true);
+    Processes.kill(descendant("cat"));
+    guard.destroy();
+
+    assertKilled(family.get(0), "is stopped");
+    await(() -> !Processes.status(caller).alive());
+  }
+
+  @Test
+  void freezesThawsAndKillsWhenItCannotFork() throws Exception {
+    assumeTrue(!System.getProperty("user.name").equals("root"), "the limit does not bind root");
+    write("on_demote", "");
+    List<Long> family = startWithGrantor();
+    assertThat(new ProcessBuilder("prlimit", "--nproc=1", "--pid=" + guard.pid()).start().waitFor())
+        .isZero();
+
+    lease(0, 1, "-");
+    awaitFrozen(family, true);
+    lease(0, 1, "a:1");
+    awaitFrozen(family, false);
+    guard.destroy();
+
+    assertKilled(family.get(0), "asked for it");
+  }
+
+  @Test
+  void freezesAndKillsThroughAControlGroup() throws Exception {
+    Path mount = Path.of("/sys/fs/cgroup/unified");
+    String own = Disk.read(Path.of("/proc/self/cgroup")).replaceFirst("(?sm).*^0::", "").strip();
+    Path parent = Path.of((Files.exists(mount) ? mount : mount.getParent()) + own);
+    assumeTrue(Files.isWritable(parent.resolve("cgroup.procs")), "no control group is delegated");
+    Path group = parent.resolve(root.getFileName());
+    environment.put("RALE_PG_CGROUP", root.getFileName().toString());
+    List<Long> family = startWithGrantor();
+    assertThat(Files.readAllLines(group.resolve("cgroup.procs")))
+        .map(Long::valueOf)
+        .hasSameElementsAs(family);
+
+    lease(0, 1, "-");
+    await(() -> Disk.read(group.resolve("cgroup.events")).contains("frozen 1"));
+    lease(far(), 1, "-");
+    await(() -> Disk.read(group.resolve("cgroup.events")).contains("frozen 0"));
+    lease(0, 1, "-");
+
+    assertKilled(family.get(0), "the short lease was not renewed");
+    assertThat(root.resolve("ran")).doesNotExist();
+    await(() -> group.toFile().delete());
   }
 
   @Test
@@ -313,6 +391,25 @@ class GuardScriptTest {
     return List.of(postmaster, Processes.children(postmaster).get(0));
   }
 
+  private List<Long> startWithGrantor() throws IOException {
+    fakePsql();
+    write("answer.a", 7);
+    write("deadline", 1);
+    lease(far(), 1, "a:1");
+    List<Long> family = startFamily();
+    awaitQuestion("a", Uptime.now());
+    return family;
+  }
+
+  private long descendant(String program) {
+    return guard
+        .descendants()
+        .map(ProcessHandle::pid)
+        .filter(pid -> Processes.commandLine(pid).matches("(bash .*/)?" + program + "( .*)?"))
+        .findFirst()
+        .orElseThrow();
+  }
+
   private void awaitCheck() {
     String report = Disk.read(state.resolve("armed"));
     await(() -> !Disk.read(state.resolve("armed")).equals(report));
@@ -336,8 +433,10 @@ class GuardScriptTest {
         "psql",
         """
         cd state; host=${3#host=}; host=${host%% *}; echo "$host" >>connections
+        [[ $3 != *options=* || $(<logs) == true ]] || exit 2
         while read -r line; do
           case $line in
+            'SHOW log'*) [[ -e logs && $3 != *options=* ]] && echo on || echo off ;;
             'SHOW rale.term;')
               [[ ! -e delay ]] || sleep "$(<delay)"
               read -r answer <"answer.$host"; echo "$answer" ;;

@@ -25,6 +25,8 @@ public final class Processes {
   private static final Pattern ESTABLISHED =
       Pattern.compile(" *\\d+: \\w+:(\\p{XDigit}{4}) \\S+ 01(?: +\\S+){5} +(\\d+)");
 
+  private static final SignalShell SIGNALS = new SignalShell();
+
   private Processes() {}
 
   /**
@@ -158,18 +160,18 @@ public final class Processes {
     if (pids.isEmpty() || (signal("QUIT", pids) && await(500, 20, gone))) {
       return true;
     }
-    return await(
-        2500,
-        20,
-        () -> {
-          // Stop them first, or the postmaster would replace its children.
-          signal("STOP", postgres(data));
-          postgres(data).forEach(Processes::kill);
-          return gone.getAsBoolean();
-        });
+    return await(2500, 20, () -> !killRemaining(data));
   }
 
-  /** Sends SIGKILL. Unlike {@link #signal}, it needs no new process. */
+  /** Sends SIGKILL to all processes of a data directory, and returns whether any are left. */
+  public static boolean killRemaining(Path data) {
+    // Stop them first, or the postmaster would replace its children.
+    signal("STOP", postgres(data));
+    postgres(data).forEach(Processes::kill);
+    return !postgres(data).isEmpty();
+  }
+
+  /** Sends SIGKILL. */
   public static void kill(long pid) {
     ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
   }
@@ -178,25 +180,15 @@ public final class Processes {
    * Sends a signal, such as {@code HUP}.
    *
    * @param pids a negative number stands for a process group
-   * @return false if no shell could be started for it
+   * @return false if it may not have been sent
    */
   public static boolean signal(String name, List<Long> pids) {
-    if (pids.isEmpty()) {
-      return true;
-    }
-    List<String> command = new ArrayList<>(List.of("sh", "-c", "kill -s \"$0\" -- \"$@\"", name));
-    pids.forEach(pid -> command.add(pid.toString()));
-    try {
-      Process shell =
-          new ProcessBuilder(command)
-              .redirectInput(new File("/dev/null"))
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      return await(1000, 1, () -> !shell.isAlive());
-    } catch (IOException e) {
-      return false;
-    }
+    return pids.isEmpty() || SIGNALS.send(name, pids);
+  }
+
+  /** Prepares {@link #signal}, so that it works even when no process can be started. */
+  public static void prepareSignals() {
+    SIGNALS.send("0", List.of(ProcessHandle.current().pid()));
   }
 
   /** Polls a condition, and returns whether it came to hold within the limit. */

@@ -1,0 +1,158 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongFunction;
+import java.util.regex.Pattern;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.Processes;
+
+/**
+ * Lowers the priority of PostgreSQL's sessions when there are so many that they could starve the
+ * agent, the guard, raled or replication. Idle sessions count too, because it is too late once they
+ * are all busy. It needs no privilege.
+ */
+final class SessionPriority implements Runnable {
+  /** So many processes for each processor keep their priority. */
+  private static final int HARMLESS = 16;
+
+  /** The agent's own sessions are among the oldest of the superuser on the Unix socket. */
+  private static final int SPARED_SESSIONS = 4;
+
+  /** Linux lets unprivileged processes change one autogroup in 100 ms. */
+  private static final long AUTOGROUP_MS = 110;
+
+  private static final long INTERVAL_MS = 1000;
+
+  private static final Pattern ESSENTIAL =
+      Pattern.compile(
+          "(walsender|walreceiver|walwriter|startup|checkpointer|background writer|archiver|logger"
+              + "|io worker)( |$)");
+
+  private final Host host;
+  private final Guard guard;
+  private final Map<Long, Integer> lowered = new HashMap<>();
+  private final Set<Long> pendingGroups = new LinkedHashSet<>();
+  private boolean warned;
+
+  SessionPriority(Host host, Guard guard) {
+    this.host = host;
+    this.guard = guard;
+  }
+
+  /**
+   * Returns the nice value, 0 to 19. Each step divides a process's weight by 1.25. The total weight
+   * halves when the number doubles, because the guard then has twice as many to signal.
+   */
+  static int niceness(int processes, int processors) {
+    double excess = Math.max(1, (double) processes / (HARMLESS * processors));
+    return (int) Math.min(19, Math.ceil(2 * Math.log(excess) / Math.log(1.25)));
+  }
+
+  /** Runs until the thread is interrupted. */
+  @Override
+  public void run() {
+    Interval interval = new Interval(INTERVAL_MS);
+    while (!Thread.currentThread().isInterrupted()) {
+      if (pendingGroups.isEmpty() || interval.due()) {
+        lowerSessions();
+      }
+      lowerOneGroup();
+      LockSupport.parkNanos(
+          TimeUnit.MILLISECONDS.toNanos(pendingGroups.isEmpty() ? INTERVAL_MS : AUTOGROUP_MS));
+    }
+  }
+
+  private void lowerSessions() {
+    long postmaster = Disk.readNumber(host.state("postmaster"));
+    boolean ours = guard.pid() != 0 && Processes.status(postmaster).parent() == guard.pid();
+    List<Long> children = ours ? Processes.children(postmaster) : List.of();
+    lowered.keySet().retainAll(new HashSet<>(children));
+    pendingGroups.retainAll(lowered.keySet());
+    int niceness = niceness(children.size(), Runtime.getRuntime().availableProcessors());
+    List<Long> candidates =
+        children.stream().filter(child -> lowered.getOrDefault(child, 0) < niceness).toList();
+    List<Long> due =
+        sessions(
+            candidates,
+            Processes::commandLine,
+            host.settings().node(),
+            host.settings().superuser());
+    if (!due.isEmpty() && renice(niceness, due)) {
+      due.forEach(pid -> lowered.put(pid, niceness));
+      pendingGroups.addAll(due);
+    }
+  }
+
+  /** Returns those of the postmaster's children, given oldest first, that may be slowed down. */
+  static List<Long> sessions(
+      List<Long> children, LongFunction<String> titles, String node, String superuser) {
+    String prefix = "postgres: " + node + ": ";
+    List<Long> due = new ArrayList<>();
+    int spared = 0;
+    for (long child : children) {
+      String title = titles.apply(child);
+      if (!title.startsWith(prefix)
+          || ESSENTIAL.matcher(title.substring(prefix.length())).lookingAt()) {
+        continue;
+      }
+      boolean local = title.startsWith(prefix + superuser + " ") && title.contains("[local]");
+      if (!local || ++spared > SPARED_SESSIONS) {
+        due.add(child);
+      }
+    }
+    return due;
+  }
+
+  private boolean renice(int niceness, List<Long> pids) {
+    List<String> command = new ArrayList<>(List.of("renice", Integer.toString(niceness), "-p"));
+    pids.forEach(pid -> command.add(pid.toString()));
+    try {
+      Process renice =
+          host.process(command)
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      // Its exit status is 1 whenever a session has just ended.
+      return Processes.await(30_000, 10, () -> !renice.isAlive());
+    } catch (IOException | OutOfMemoryError e) {
+      if (!warned) {
+        host.log("could not lower the priority of sessions with renice: " + e.getMessage());
+      }
+      warned = true;
+      return false;
+    }
+  }
+
+  /**
+   * Each session calls setsid. Outside a control group with the CPU controller, that can give it a
+   * scheduling group of its own, and then only the group's nice value counts.
+   */
+  private void lowerOneGroup() {
+    Iterator<Long> pending = pendingGroups.iterator();
+    if (pending.hasNext()) {
+      long pid = pending.next();
+      pending.remove();
+      Path file = Path.of("/proc/" + pid + "/autogroup");
+      try {
+        Files.writeString(file, String.valueOf(lowered.get(pid)));
+      } catch (IOException e) {
+        if (Files.isWritable(file)) {
+          pendingGroups.add(pid);
+        }
+      }
+    }
+  }
+}
