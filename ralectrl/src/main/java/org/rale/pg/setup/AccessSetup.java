@@ -170,12 +170,12 @@ record AccessSetup(
                 ? checkout
                 : scripts.resolve("../../../bin/rale-certificates").normalize())
             .toString();
-    String publicKey = postgres.require(tool, "key", key.toString());
+    String request = postgres.require(tool, "request", key.toString());
     String name = Disk.name(certificate).replaceFirst("\\.crt$", "");
     raled
         .account()
         .requirePiped(
-            publicKey,
+            request,
             tool,
             "sign",
             Disk.parent(certificate).toString(),

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,9 +28,11 @@ import org.rale.ralectrl.setup.NodeFile.Author;
 import org.rale.ralectrl.setup.SetupProgress;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.ralectrl.tls.TlsContext;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
+import org.rale.tls.Certificates;
 
 /** The steps that INIT and JOIN share. Each can be repeated. */
 record NodeSetup(
@@ -185,6 +188,12 @@ record NodeSetup(
       NodeFile node = plan(List.of());
       machine.makeDirectories(node.data());
       configure(node);
+    }
+    if (!Certificates.isValidAt(
+        TlsContext.certificates(machine.tls("node.crt")).get(0), Instant.now())) {
+      // The clock has been corrected since the last attempt.
+      stop();
+      machine.issueCertificate(configured().name(), configured().address());
     }
     start();
     return configured();

@@ -75,6 +75,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
             NodeChecks.voters(cluster),
             NetworkCheck.of(cluster),
             NodeChecks.versions(cluster),
+            ClockCheck.of(cluster, now),
             StorageChecks.syncs(cluster),
             StorageChecks.room(cluster),
             SecurityChecks.settings(cluster),
@@ -152,7 +153,8 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
       ExaminedNode node = ask(server);
       if (node.id() == member.id()
           && (!node.serves() || node.text("cluster_id").equals(clusterId))) {
-        return new ExaminedNode(member, server, node.status(), node.members(), "");
+        return new ExaminedNode(
+            member, server, node.status(), node.members(), "", node.clockAheadMs());
       }
       failure = "%s is node %d of cluster %s".formatted(server, node.id(), node.text("cluster_id"));
     } catch (Failure e) {
@@ -161,17 +163,21 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
               ? e.text()
               : String.join("; ", e.details().stream().distinct().toList());
     }
-    return new ExaminedNode(member, server, Map.of(), List.of(), failure);
+    return new ExaminedNode(member, server, Map.of(), List.of(), failure, 0);
   }
 
   private ExaminedNode ask(ServerAddress server) throws Failure {
     try (SingleServerClient client = new SingleServerClient(server, access, timeout)) {
       Map<String, String> status = new HashMap<>();
+      long askedMs = System.currentTimeMillis();
       client
           .ask(new Request.Status())
           .as(Response.StatusReport.class)
           .fields()
           .forEach(field -> status.put(field.name(), field.value()));
+      long clockAheadMs =
+          ClockCheck.aheadMs(
+              status.getOrDefault("clock_ms", ""), askedMs, System.currentTimeMillis());
       // A node that reads its file refuses LIST.
       List<NodeInfo> members =
           "starting".equals(status.get("state"))
@@ -192,7 +198,7 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
               .filter(member -> member.id() == outsider.id())
               .findFirst()
               .orElse(outsider);
-      return new ExaminedNode(self, server, status, members, "");
+      return new ExaminedNode(self, server, status, members, "", clockAheadMs);
     }
   }
 }

@@ -16,13 +16,16 @@ import org.rale.request.NodeInfo;
  * @param status the fields of its STATUS; empty if it gave none
  * @param members its LIST; empty if it gave none
  * @param failure why it gave no STATUS; empty if it did
+ * @param clockAheadMs how far its clock is at least ahead of this machine's, or behind if negative;
+ *     0 if unknown
  */
 record ExaminedNode(
     NodeInfo member,
     ServerAddress server,
     Map<String, String> status,
     List<NodeInfo> members,
-    String failure) {
+    String failure,
+    long clockAheadMs) {
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}(\\.[0-9]{1,9})?");
 
   ExaminedNode {

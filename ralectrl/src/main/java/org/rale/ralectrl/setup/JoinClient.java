@@ -2,6 +2,8 @@ package org.rale.ralectrl.setup;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -184,7 +186,10 @@ public final class JoinClient {
                 ErrorCode.NODE_UNREACHABLE,
                 "none of the members that the token names could be used",
                 notes,
-                unreachable);
+                unreachable
+                    + " If a certificate was refused, check this machine's clock, which shows "
+                    + Instant.now().truncatedTo(ChronoUnit.SECONDS)
+                    + ".");
       }
       LockSupport.parkNanos(PAUSE.toNanos());
     }

@@ -70,7 +70,9 @@ class ChecksTest {
         new ServerAddress.Tcp("n" + id, 7401),
         status,
         members,
-        "connection refused");
+        "connection refused",
+        ClockCheck.aheadMs(
+            status.getOrDefault("clock_ms", ""), NOW.toEpochMilli(), NOW.toEpochMilli()));
   }
 
   private List<Finding> examine(String... nodes) {
@@ -229,5 +231,16 @@ class ChecksTest {
     assertThat(complaints(postgres(standby)))
         .containsExactly("problem: cluster main: no primary: no server holds the lock");
     assertThat(new DoctorReport(postgres(standby)).json()).contains("\"code\":\"no_primary\"");
+  }
+
+  @Test
+  void namesAClockThatDiffers() {
+    String clock = WELL + " clock_ms=";
+    long now = NOW.toEpochMilli();
+    assertThat(complaints(examine(WELL, clock + (now + 30_000), clock + (now - 600_000))))
+        .containsExactly(
+            "warning: the clock of n3 shows 2029-12-31T23:50:00Z, but this machine's shows " + NOW);
+    assertThat(ClockCheck.aheadMs("500", 100, 900)).isZero();
+    assertThat(ClockCheck.aheadMs("1000", 100, 900)).isEqualTo(100);
   }
 }

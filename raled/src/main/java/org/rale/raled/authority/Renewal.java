@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Has rale-certificates renew the certificates beside the authority's key, once two thirds of their
- * life have passed. Their users notice the new files by themselves.
+ * life have passed, or if a clock that was ahead has dated them in the future. Their users notice
+ * the new files by themselves.
  */
 public final class Renewal implements AutoCloseable {
   /** The field of STATUS that says automatic, manual or failing. */
@@ -134,14 +135,18 @@ public final class Renewal implements AutoCloseable {
       return;
     }
     Instant begin = certificate.getNotBefore().toInstant();
-    Duration life = Duration.between(begin, certificate.getNotAfter().toInstant());
-    if (now.isAfter(begin.plus(life.dividedBy(3).multipliedBy(2)))
+    Instant end = certificate.getNotAfter().toInstant();
+    Duration validity = Duration.between(begin, end);
+    // The hours by which the script backdates a certificate don't count. Without them, the validity
+    // may be a second short of whole days.
+    long days = validity.plusMinutes(1).toDays();
+    Duration life = days == 0 ? validity : Duration.ofDays(days);
+    if ((now.isBefore(begin) || now.isAfter(end.minus(life.dividedBy(3))))
         && certificate.getBasicConstraints() < 0
         && authority.path(List.of(certificate), now).isPresent()) {
       // Its messages say more than the script's.
       var unused = Authority.read(key);
-      // The script reads the clock twice, so a life may be a second short of whole days.
-      reissue(file, Math.max(1, life.plusHours(12).toDays()));
+      reissue(file, Math.max(1, days));
     }
   }
 

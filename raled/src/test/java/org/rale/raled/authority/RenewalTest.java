@@ -74,4 +74,12 @@ class RenewalTest {
     assertThat(checkAfter(731)).containsExactly("automatic");
     assertThat(files.certificate("server.crt")).isNotEqualTo(old);
   }
+
+  @Test
+  void replacesACertificateFromTheFutureWithoutLengtheningIt() throws Exception {
+    assertThat(checkAfter(-2)).containsExactly("automatic");
+    X509Certificate next = files.certificate("server.crt");
+    assertThat(next).isNotEqualTo(old);
+    assertThat(next.getNotAfter()).isCloseTo(old.getNotAfter(), Duration.ofHours(1).toMillis());
+  }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,5 +27,28 @@ class CertificatesScriptTest {
         .contains("there is no " + certificates.file("n1.crt") + " with its key");
     assertThat(renewal.waitFor()).isEqualTo(1);
     assertThat(Files.readAllBytes(certificates.file("n2.crt"))).isNotEqualTo(old);
+  }
+
+  @Test
+  void certificatesAreValidForAClockThatIsBehind() throws Exception {
+    TestCertificates files = TestCertificates.make(directory.resolve("c $a"), "n1=127.0.0.1");
+    assertThat(files.certificate("ca.crt").getNotBefore())
+        .isEqualTo(Instant.parse("2025-01-01T00:00:00Z"));
+    String elsewhere =
+        "\"$0\" request \"$1.key\" | \"$0\" sign \"$1\" pg postgres && \"$0\" reissue \"$1\" pg";
+    assertThat(
+            new ProcessBuilder(
+                    "sh",
+                    "-c",
+                    elsewhere,
+                    "../scripts/certificates",
+                    files.file("ca.crt").getParent().toString())
+                .start()
+                .waitFor())
+        .isZero();
+    Instant behind = Instant.now().minus(Duration.ofHours(22));
+    assertThat(files.certificate("n1.crt").getNotBefore()).isBefore(behind);
+    assertThat(files.certificate("pg.crt").getNotBefore()).isBefore(behind);
+    assertThat(files.certificate("pg.crt").getSubjectX500Principal()).hasToString("CN=postgres");
   }
 }
