@@ -77,6 +77,11 @@ class JoinIT {
     assertThat(at("b", "JOIN", tokens.get(0), "--name=b").exitCode()).isEqualTo(1);
     Files.delete(obstacle);
     assertThat(at("c", "JOIN", tokens.get(0)).err()).contains("already been used, by b");
+    // This one ends it before the ADD, after which the members no longer check a new name.
+    Path pidFile = Files.createDirectories(directory.resolve("b/raled.pid"));
+    assertThat(at("b", "JOIN", tokens.get(0), "--name=b").exitCode()).isEqualTo(1);
+    Files.delete(pidFile);
+    assertThat(at("b", "JOIN", tokens.get(0), "--name=a").err()).contains("already named a");
     assertThat(done("b", "JOIN", tokens.get(0), "--name=b").number("node_id")).isEqualTo(2);
     assertThat(done("b", "JOIN", tokens.get(0), "--name=b").flag("changed")).isFalse();
     assertThat(done("c", "JOIN", tokens.get(1), "--name=c").number("members")).isEqualTo(3);
@@ -86,7 +91,8 @@ class JoinIT {
     assertThat(at("d", "JOIN", token, "--replace=a").err()).contains("is running");
     kill("a");
     ports.put("d", ports.get("a"));
-    JsonObject replacement = done("d", "JOIN", token, "--name=d");
+    assertThat(at("d", "JOIN", token, "--name=d").err()).contains("--replace a");
+    JsonObject replacement = done("d", "JOIN", token, "--name=d", "--replace=a");
     assertThat(replacement.text("replaced")).isEqualTo("a");
     assertThat(replacement.number("node_id")).isEqualTo(4);
     assertThat(replacement.number("members")).isEqualTo(3);

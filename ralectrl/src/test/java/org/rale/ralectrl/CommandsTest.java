@@ -34,7 +34,7 @@ class CommandsTest {
     String listed = "{\"status\":\"ok\",\"keys\":[\"a\",\"a b\"],\"count\":2,\"truncated\":false}";
     String add =
         "{\"command\":\"ADD\",\"node_id\":2,\"name\":\"node2\",\"ip\":\"::1\","
-            + "\"rale_port\":7400,\"dstore_port\":7401}";
+            + "\"rale_port\":7400,\"dstore_port\":2}";
     String added = "{\"status\":\"ok\",\"node_id\":2,\"already_member\":false}";
     String already = "{\"status\":\"ok\",\"node_id\":2,\"already_member\":true}";
     String remove = "{\"command\":\"REMOVE\",\"node_id\":2}";
@@ -62,10 +62,10 @@ class CommandsTest {
             "{\"command\":\"KEYS\",\"prefix\":\"\",\"limit\":2}",
             "{\"status\":\"ok\",\"keys\":[],\"count\":0,\"truncated\":false}",
             ""),
-        row("ADD|2|node2|::1|7400|7401", add, added, "node 2 added\n"),
-        row("ADD|-i|2|-n|node2|-p|::1|-r|7400|-d|7401", add, added, "node 2 added\n"),
+        row("ADD|2|node2|::1|7400|2", add, added, "node 2 added\n"),
+        row("ADD|-i|2|-n|node2|-p|::1|-r|7400|-d|2", add, added, "node 2 added\n"),
         row(
-            "ADD|--node-id|2|--node-name|node2|--node-ip|::1|--rale-port|7400|--dstore-port|7401",
+            "ADD|--node-id|2|--node-name|node2|--node-ip|::1|--rale-port|7400|--dstore-port|2",
             add,
             already,
             "node 2 is already a member\n"),
@@ -166,7 +166,7 @@ class CommandsTest {
   void theFoundingOfAClusterIsSaid() throws IOException {
     String founded = "{\"status\":\"ok\",\"node_id\":2,\"already_member\":false,\"founded\":true}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(founded))) {
-      Program.Run run = run(server, List.of("ADD", "2", "node2", "::1", "7400", "7401"));
+      Program.Run run = run(server, List.of("ADD", "2", "node2", "::1", "7400", "2"));
       assertThat(run.exit()).isZero();
       assertThat(run.out()).isEqualTo("node 2 added\n");
       assertThat(run.err())

@@ -87,6 +87,7 @@ final class StatusFields implements AutoCloseable {
       fields.addAll(net.transport().linkFields());
     }
     addSettings(fields);
+    fields.add(Field.of("rale_port", config.ralePort()));
     fields.add(Field.of("clock_ms", System.currentTimeMillis()));
     // Scripts may rely on how the line ends, so new fields go above.
     fields.add(Field.of("leader_known_ms", leaderAge.ms()));

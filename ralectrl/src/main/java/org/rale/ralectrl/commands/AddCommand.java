@@ -74,6 +74,7 @@ final class AddCommand implements Subcommand {
               + String.join(" ", values),
           e.json());
     }
+    AddedNodeCheck.run(request, context);
   }
 
   private static void add(Request.Add request, CommandContext context) throws Failure, IOException {

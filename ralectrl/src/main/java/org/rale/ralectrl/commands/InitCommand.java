@@ -69,7 +69,7 @@ final class InitCommand implements Subcommand {
   private static Failure dataLost(NodeSetup setup) throws Failure, IOException {
     return NodeSetup.refusal(
         "this machine was a node of a cluster, and has lost its data",
-        "To return to that cluster, JOIN it with a new token. " + setup.startOver());
+        "To return to that cluster, JOIN it with a new token and --replace. " + setup.startOver());
   }
 
   private static void writeFiles(NodeSetup setup) throws Failure, IOException {

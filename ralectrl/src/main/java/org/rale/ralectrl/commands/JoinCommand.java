@@ -46,8 +46,8 @@ final class JoinCommand implements Subcommand {
         List.of("ralectrl [GLOBAL OPTIONS] JOIN TOKEN|@FILE|- [--replace NAME] [OPTIONS]"),
         List.of(
             "Gets the cluster's keys with a token from INIT or TOKEN, starts a node, and waits"
-                + " until it is a voting member. If a member with this name or address is down, the"
-                + " new node replaces it. A live member is never replaced.",
+                + " until it is a voting member. It removes a member only with --replace, and never"
+                + " a live one.",
             SetupOptions.FILES),
         new Syntax.Positions(
             "TOKEN", "The token; @FILE reads it from a file, and - from standard input."),

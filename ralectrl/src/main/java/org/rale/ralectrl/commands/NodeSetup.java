@@ -141,11 +141,11 @@ record NodeSetup(
    */
   NodeFile plan(List<InetSocketAddress> members) throws Failure, IOException {
     requireUnedited();
+    Optional<String> route = LocalNetwork.routeTo(members);
     NodeFile node;
     if (isConfigured()) {
       node = options.applyTo(configured());
     } else {
-      Optional<String> route = LocalNetwork.routeTo(members);
       boolean canAsk = context.terminal() && Boolean.getBoolean(Passwords.TERMINAL_INPUT);
       node =
           options.choose(
@@ -161,6 +161,7 @@ record NodeSetup(
           node.data() + " already contains a cluster.db", "Choose another --data-directory.");
     }
     LocalNetwork.requireFree(node);
+    LocalNetwork.requireReachable(node.address(), route);
     machine.requirePrograms();
     return node;
   }

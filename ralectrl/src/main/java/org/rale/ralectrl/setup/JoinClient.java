@@ -23,6 +23,7 @@ import org.rale.ralectrl.tls.TlsContext;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
+import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.tls.JoinToken;
@@ -107,6 +108,7 @@ public final class JoinClient {
                 .contains(Response.Field.of("node_id", node.id()))) {
               throw failure(server + ": this is the new node itself");
             }
+            requireUnusedName(node, client.ask(new Request.ListNodes()).as(Response.Nodes.class));
             ServerReply reply = client.send(node.add(), deadline);
             if (reply.response() instanceof Response.Failed failed) {
               throw addFailed(node, failed, reply.json());
@@ -116,6 +118,22 @@ public final class JoinClient {
             throw failure(server + ": " + e.getMessage());
           }
         });
+  }
+
+  /**
+   * The name may have changed since the token was claimed, or another machine may have taken it.
+   */
+  private static void requireUnusedName(NodeFile node, Response.Nodes members) throws Failure {
+    for (NodeInfo member : members.nodes()) {
+      if (member.id() != node.id() && member.name().equals(node.name())) {
+        throw Failure.of(
+            ExitCode.FAILED,
+            ErrorCode.MEMBERSHIP_REFUSED,
+            "node %d is already named %s".formatted(member.id(), member.name()),
+            List.of(),
+            "Repeat the command with another --name.");
+      }
+    }
   }
 
   private static Failure addFailed(NodeFile node, Response.Failed failed, String json) {
@@ -163,7 +181,7 @@ public final class JoinClient {
                       ? null
                       : attempt.at(server, deadline);
                 } catch (Failure e) {
-                  if (e.json() == null) {
+                  if (e.json() == null && e.code() != ErrorCode.MEMBERSHIP_REFUSED) {
                     notes.addAll(e.details());
                   } else {
                     refusals.add(e.with(List.of("This answer came from " + server + ".")));

@@ -82,11 +82,46 @@ public final class LocalNetwork {
     return address.getHostAddress().replaceFirst("%.*", "").replaceFirst("(^|:)0(:0)+(:|$)", "::");
   }
 
+  /**
+   * Fails for an address that raled could listen on, but that other nodes could not use.
+   *
+   * @param route this machine's address toward the members; empty if it knows none
+   */
+  public static void requireReachable(String host, Optional<String> route)
+      throws Failure, SocketException {
+    InetAddress address = new InetSocketAddress(host, 0).getAddress();
+    String hint = "Use --address to specify the one at which the other nodes reach this machine.";
+    if (address == null) {
+      throw Failure.usage("the host name " + host + " cannot be resolved", hint);
+    }
+    if (!address.isLoopbackAddress()) {
+      // Linux also binds multicast and broadcast addresses, and any with ip_nonlocal_bind.
+      if (NetworkInterface.getByInetAddress(address) == null) {
+        throw notLocal(host);
+      }
+    } else if (!isLoopback(route.orElse(host))) {
+      // Debian's /etc/hosts maps the machine's own name to 127.0.1.1.
+      throw Failure.usage(
+          "other machines cannot reach %s, which is the loopback address %s here"
+              .formatted(host, text(address)),
+          hint);
+    }
+  }
+
+  /** Whether the text plainly means a loopback address, as in a cluster on one machine. */
+  public static boolean isLoopback(String host) {
+    return host.matches("(?i)127(\\.[0-9]+){3}|[0:]+:0*1|(.*[.-])?localhost");
+  }
+
+  private static Failure notLocal(String host) {
+    return Failure.usage(
+        host + " is not an address of this machine", "Specify one with --address.");
+  }
+
   /** Fails unless raled could listen as the file says. */
   public static void requireFree(NodeFile node) throws Failure {
     if (!isFree(node.address(), 0)) {
-      throw Failure.usage(
-          node.address() + " is not an address of this machine", "Specify one with --address.");
+      throw notLocal(node.address());
     }
     try {
       new DatagramSocket(new InetSocketAddress(node.address(), node.ralePort())).close();

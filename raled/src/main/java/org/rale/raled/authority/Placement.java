@@ -44,6 +44,14 @@ record Placement(int nodeId, String name, @Nullable NodeInfo replaced) {
           describe(replaced) + " is running, and a live member is never replaced",
           "choose another --name or address, or stop that member first");
     }
+    // A member that does not answer may only be restarting.
+    if (replaced != null && !replaced.name().equals(join.replace())) {
+      throw refusal(
+          describe(replaced) + " has the same name or address, and does not answer",
+          "if it is gone for good, use --replace "
+              + replaced.name()
+              + "; otherwise choose another --name or address");
+    }
     if (replaced != null && survey.isHeard(replaced)) {
       throw new Refusal(
           ErrorCode.TIMEOUT,

@@ -60,10 +60,16 @@ class PlacementTest {
   }
 
   @Test
-  void replacesADeadMemberByNameAddressOrOption() throws Exception {
-    assertThat(place("pg3", 9, 7401, null)).isEqualTo("4 pg3 for 3");
-    assertThat(place("pg3!", 3, 7411, null)).isEqualTo("4 pg3 for 3");
-    assertThat(place("new", 3, 7401, null)).isEqualTo("4 new for 3");
+  void replacesADeadMemberOnlyOnRequest() throws Exception {
+    assertThatThrownBy(() -> place("pg3", 9, 7401, null))
+        .hasMessageContaining("same name or address");
+    assertThatThrownBy(() -> place("pg3!", 3, 7411, null))
+        .hasMessageContaining("same name or address");
+    assertThatThrownBy(() -> place("new", 3, 7401, null))
+        .hasMessageContaining("same name or address");
+    assertThatThrownBy(() -> place("new", 3, 7401, "gone"))
+        .hasMessageContaining("same name or address");
+    assertThat(place("pg3", 3, 7401, "pg3")).isEqualTo("4 pg3 for 3");
     assertThat(place("new", 9, 7401, "pg3")).isEqualTo("4 new for 3");
     assertThat(place("new", 9, 7401, "gone")).isEqualTo("4 new");
   }
@@ -74,7 +80,7 @@ class PlacementTest {
     assertThatThrownBy(() -> place("new", 2, 7401, null)).hasMessageContaining("is running");
     assertThatThrownBy(() -> place("new", 9, 7401, "pg2")).hasMessageContaining("is running");
     survey = new Survey(MEMBERS, Map.of(1, CURRENT));
-    assertThatThrownBy(() -> place("pg2", 9, 7401, null)).hasMessageContaining("still hear it");
+    assertThatThrownBy(() -> place("pg2", 9, 7401, "pg2")).hasMessageContaining("still hear it");
   }
 
   @Test
@@ -87,7 +93,7 @@ class PlacementTest {
   void variesAHostNameThatIsTaken() throws Exception {
     assertThat(place("pg2", 9, 7401, null)).isEqualTo("4 pg2-4");
     assertThat(place("pg3", 3, 7411, null)).isEqualTo("4 pg3-4");
-    assertThat(place("pg2", 3, 7401, null)).isEqualTo("4 pg2-4 for 3");
+    assertThat(place("pg2", 3, 7401, "pg3")).isEqualTo("4 pg2-4 for 3");
     invitations =
         Invitations.NONE.with(
             new Invitations.Invitation(

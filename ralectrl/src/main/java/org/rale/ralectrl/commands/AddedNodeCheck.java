@@ -1,0 +1,85 @@
+package org.rale.ralectrl.commands;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.rale.ralectrl.client.ServerAddress;
+import org.rale.ralectrl.client.SingleServerClient;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.setup.LocalNetwork;
+import org.rale.request.NodeInfo;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+/**
+ * Compares what ADD has recorded with what the node says of itself. The leader has verified only
+ * its ID and TCP address. A difference is no error, because a port may be forwarded.
+ */
+final class AddedNodeCheck {
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private AddedNodeCheck() {}
+
+  static void run(Request.Add added, CommandContext context) throws Failure, IOException {
+    Duration timeout = Collections.min(List.of(TIMEOUT, context.timeout(TIMEOUT)));
+    List<String> doubts;
+    try (SingleServerClient node =
+        new SingleServerClient(
+            new ServerAddress.Tcp(added.host(), added.dstorePort()), context.access(), timeout)) {
+      doubts =
+          doubts(
+              added,
+              node.ask(new Request.Status()).as(Response.StatusReport.class),
+              node.ask(new Request.ListNodes()).as(Response.Nodes.class).nodes());
+    } catch (Failure e) {
+      // Perhaps only the members may connect to the node.
+      if (context.terminal()) {
+        context
+            .output()
+            .note("could not verify the node's name and rale_port from here: " + e.text());
+      }
+      return;
+    }
+    for (String doubt : doubts) {
+      context.output().warning(doubt);
+    }
+    if (!doubts.isEmpty()) {
+      context.output().hint("To correct a member, REMOVE it and ADD it again.");
+    }
+  }
+
+  static List<String> doubts(
+      Request.Add added, Response.StatusReport status, List<NodeInfo> members) {
+    List<String> doubts = new ArrayList<>();
+    if (status.number("node_id") != added.id()) {
+      // The address means another node on this machine than on the leader's.
+      return doubts;
+    }
+    // Earlier releases don't report the port.
+    long port = status.number("rale_port");
+    if (port > 0 && port != added.ralePort()) {
+      doubts.add(
+          "node %d was added with rale_port %d, but listens on %d"
+              .formatted(added.id(), added.ralePort(), port));
+    }
+    String name = status.text("node_name");
+    if (name != null && !name.equals("default") && !name.equals(added.name())) {
+      doubts.add(
+          "node %d was added as %s, but its node_name is %s"
+              .formatted(added.id(), added.name(), name));
+    }
+    for (NodeInfo other : members) {
+      if (other.id() != added.id() && other.name().equals(added.name())) {
+        doubts.add("node %d is also named %s".formatted(other.id(), other.name()));
+      }
+      if (LocalNetwork.isLoopback(other.host()) != LocalNetwork.isLoopback(added.host())) {
+        doubts.add(
+            "node %d is at %s and node %d at %s, but other machines cannot reach a loopback address"
+                .formatted(other.id(), other.host(), added.id(), added.host()));
+      }
+    }
+    return doubts;
+  }
+}
