@@ -171,14 +171,14 @@ final class Datagrams implements DatagramPort.Listener {
     } else if (datagram.message().term() == 0
         && datagram.message() instanceof Message.HeartbeatResponse) {
       // A probe is too rare to say that the path works now, so votes keep using the link as well.
-      peer.datagramContact.heard();
+      peer.noteDatagram(2 * PROBE_MS);
     } else if (opener != null && !peer.quality.isFresh(datagram.stamps())) {
       peers.counters.count(Drop.STALE_DATAGRAM);
       // An attacker may have delayed it. Only its clock reading is used, so that this node's next
       // datagram can prove to be recent.
       peer.quality.arrived(datagram.sequence(), datagram.stamps());
     } else {
-      peer.datagramContact.heard();
+      peer.noteDatagram(0);
       peer.datagramReceived(datagram);
       if (!peers.events().received(datagram.sender(), new PeerMessage.Raft(datagram.message()))) {
         peers.counters.count(Drop.INBOX_FULL);

@@ -77,6 +77,8 @@ final class LinkHandler extends ChannelDuplexHandler {
   /** Whether the peer has been silent since the last probe. */
   private boolean asked;
 
+  private long keepAliveAnswers;
+
   private LinkHandler(
       LinkOwner owner, LinkTiming timing, Handshake.@Nullable Hello hello, Runnable opened) {
     this.owner = owner;
@@ -175,6 +177,22 @@ final class LinkHandler extends ChannelDuplexHandler {
         });
   }
 
+  /**
+   * Probes the peer, and runs the task unless the answer arrives in time. Other bytes prove only
+   * one direction. Must be called on the link's event loop.
+   */
+  void ifStalled(long timeoutMs, Runnable task) {
+    long before = keepAliveAnswers;
+    sendKeepAlive();
+    runAfter(
+        timeoutMs,
+        () -> {
+          if (state == State.OPEN && keepAliveAnswers == before) {
+            task.run();
+          }
+        });
+  }
+
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
@@ -248,6 +266,9 @@ final class LinkHandler extends ChannelDuplexHandler {
     if (message instanceof Handshake handshake) {
       handshakeReceived(handshake);
     } else if (message instanceof KeepAlive keepAlive) {
+      if (keepAlive.answer()) {
+        keepAliveAnswers++;
+      }
       // Skipping answers while the channel is not writable keeps a peer that asks endlessly and
       // reads nothing from filling the memory.
       if (!keepAlive.answer() && state == State.OPEN && ctx.channel().isWritable()) {

@@ -19,6 +19,12 @@ import org.rale.wire.Identity;
  * loop, except for members that say otherwise.
  */
 final class Peer {
+  /** A gap of this many heartbeat intervals between datagrams is an outage rather than loss. */
+  private static final int OUTAGE_HEARTBEATS = 15;
+
+  /** The time in which a link must answer after an outage. */
+  private static final int ANSWER_HEARTBEATS = 3;
+
   final int nodeId;
 
   /** Any thread may read this. */
@@ -86,6 +92,27 @@ final class Peer {
       quality.forget();
       datagramAddress = address;
     }
+  }
+
+  /**
+   * Updates {@link #datagramContact}. After an outage, TCP may wait as long again before it
+   * retransmits, so a stalled link is replaced. The peer does the same for the link that it
+   * dialled.
+   *
+   * @param usualGapMs the gap that is normal for such datagrams, if they are rarer than heartbeats
+   */
+  void noteDatagram(long usualGapMs) {
+    long heartbeatMs = udpPath.heartbeatIntervalMs();
+    Link link = dialled;
+    if (link != null
+        && dialer != null
+        && datagramContact.silentMs() > usualGapMs + OUTAGE_HEARTBEATS * heartbeatMs) {
+      LinkHandler handler = link.channel.pipeline().get(LinkHandler.class);
+      if (handler != null) {
+        handler.ifStalled(ANSWER_HEARTBEATS * heartbeatMs, dialer::renew);
+      }
+    }
+    datagramContact.heard();
   }
 
   /** Takes note of a datagram that is known to be the peer's and no duplicate. */

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.rale.bytes.ByteWriter;
 import org.rale.bytes.Bytes;
@@ -278,6 +279,23 @@ final class LinkHandlerTest {
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
     pass(LinkTiming.PROBE_TIMEOUT_MS);
     assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void aLinkIsStalledUnlessBothDirectionsWork() {
+    acceptAndStand();
+    AtomicInteger stalls = new AtomicInteger();
+    owner.handler.ifStalled(100, stalls::incrementAndGet);
+    assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
+    hear(new KeepAlive(true));
+    pass(100);
+    assertThat(stalls).hasValue(0);
+
+    owner.handler.ifStalled(100, stalls::incrementAndGet);
+    hear(new KeepAlive(false));
+    pass(100);
+    assertThat(stalls).hasValue(1);
+    assertThat(channel.isOpen()).isTrue();
   }
 
   @Test

@@ -41,6 +41,10 @@ public final class UdpPath {
     peerHears = heard;
   }
 
+  public long heartbeatIntervalMs() {
+    return TimeUnit.NANOSECONDS.toMillis(silenceNanos) / SILENT_HEARTBEATS;
+  }
+
   /** Counts the path as silent, because another process listens there now. */
   public void forget() {
     heardNanos = nanoClock.getAsLong() - silenceNanos;
