@@ -60,7 +60,7 @@ final class StoreThreads {
   private volatile List<Problem> warnings = List.of();
 
   /** Only the thread of the exchanges uses this. */
-  private final ClusterStore store;
+  private ClusterStore store;
 
   interface Work {
     void run() throws InterruptedException;
@@ -71,7 +71,7 @@ final class StoreThreads {
     this.log = log;
     this.settings = settings;
     channel = new StoreChannel(settings.storeWithMembers(), log);
-    store = new ClusterStore(request -> channel.ask(request), cluster);
+    store = new ClusterStore(channel, cluster);
   }
 
   /**
@@ -177,6 +177,7 @@ final class StoreThreads {
         () -> {
           channel.close();
           channel = new StoreChannel(current, log);
+          store = new ClusterStore(channel, cluster);
           Objects.requireNonNull(witnesses).close();
           witnesses = new Witnesses(channel, cluster);
           reconfigured.release();

@@ -11,6 +11,7 @@ import org.rale.dstore.TxnResult;
 import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Input;
 import org.rale.pg.store.ClusterStore;
+import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.output.ExitCode;
@@ -47,7 +48,8 @@ class StoreThreadsTest {
     } else if (change.command() instanceof StoreCommand.Txn) {
       steps.add(request.isRead() ? "read" : "write");
       TxnResult absent = new TxnResult.Got(0, 0, 0, null);
-      return new Response.Txn(true, 1, Collections.nCopies(Key.values().length, absent));
+      return new Response.Txn(
+          true, 1, Collections.nCopies(ClusterState.paths(List.of()).size(), absent));
     }
     steps.add("grant");
     return new Response.LeaseGranted(4, 10_000);

@@ -188,7 +188,7 @@ public final class FakeServer implements AutoCloseable {
     return List.copyOf(requests);
   }
 
-  int port() {
+  public int port() {
     try {
       return ((InetSocketAddress) listener.getLocalAddress()).getPort();
     } catch (IOException e) {
@@ -198,6 +198,10 @@ public final class FakeServer implements AutoCloseable {
 
   public String address() {
     return "127.0.0.1:" + port();
+  }
+
+  public String host() {
+    return listener.socket().getInetAddress().getHostAddress();
   }
 
   /** An address where nothing listens: its port is taken, so that nobody else can. */

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.dstore.Compare;
 import org.rale.dstore.Origin;
@@ -47,12 +48,31 @@ public final class ClusterStore {
      * @throws Failure with the reply's code if it is an error, or if there is no reply
      */
     Response ask(Request request) throws Failure;
+
+    /** Identifies the connection of the last reply; null if it is unknown. */
+    default @Nullable Object connection() {
+      return null;
+    }
   }
+
+  /**
+   * Identifies a state of the whole store. A restore can repeat a revision, but ends all
+   * connections.
+   */
+  private record Version(Object connection, long revision) {}
+
+  /**
+   * @param version as of the first entry that was read; null if unknown
+   */
+  private record Values(Map<String, Entry> entries, @Nullable Version version) {}
 
   private final Channel channel;
   private final String prefix;
   private List<String> listed = List.of();
   private ClusterState last = ClusterState.EMPTY;
+
+  /** The version of {@link #last}; null if it is unknown or outdated. */
+  private @Nullable Version lastVersion;
 
   public ClusterStore(Channel channel, String cluster) {
     this.channel = channel;
@@ -66,17 +86,31 @@ public final class ClusterStore {
 
   /** Returns the current state; the read is linearizable. */
   public ClusterState read() throws Failure {
+    if (lastVersion != null && lastVersion.equals(currentVersion())) {
+      return last;
+    }
     // The keys of the servers are listed afterwards, to find those that the read did not include.
     for (int attempt = 0; attempt < 5; attempt++) {
-      Map<String, Entry> entries = get(ClusterState.paths(listed));
+      Values values = get(ClusterState.paths(listed));
       List<String> asked = listed;
       listed = list(ClusterState.SERVER, ClusterState.NODE);
       if (asked.equals(listed) || new HashSet<>(asked).containsAll(listed)) {
-        last = new ClusterState(entries, last);
+        last = new ClusterState(values.entries(), last);
+        lastVersion = values.version();
         return last;
       }
     }
     throw failure("keys keep appearing below " + prefix, "Stop the program that writes them.");
+  }
+
+  /** KEYS is linearizable, and its reply has the revision of the whole store. */
+  private @Nullable Version currentVersion() throws Failure {
+    return version(ask(new Request.Keys(key(""), 1), Response.KeyList.class).revision());
+  }
+
+  private @Nullable Version version(long revision) {
+    Object connection = channel.connection();
+    return connection == null ? null : new Version(connection, revision);
   }
 
   /** Returns the PostgreSQL settings that each of these servers reports, by server and setting. */
@@ -86,7 +120,7 @@ public final class ClusterStore {
       paths.add(ClusterState.SETTINGS + member.name());
     }
     Map<String, Map<String, String>> settings = new TreeMap<>();
-    for (Map.Entry<String, Entry> each : get(paths).entrySet()) {
+    for (Map.Entry<String, Entry> each : get(paths).entries().entrySet()) {
       String name = each.getKey().substring(ClusterState.SETTINGS.length());
       settings.put(name, Text.fields(each.getValue().value()));
     }
@@ -96,7 +130,7 @@ public final class ClusterStore {
   /** Returns the recorded promotions, the oldest first. */
   public List<PrimaryChange> history() throws Failure {
     List<PrimaryChange> changes = new ArrayList<>();
-    List<Entry> entries = new ArrayList<>(get(list(ClusterState.HISTORY)).values());
+    List<Entry> entries = new ArrayList<>(get(list(ClusterState.HISTORY)).entries().values());
     entries.sort(Comparator.comparingLong(Entry::revision));
     for (Entry entry : entries) {
       changes.add(PrimaryChange.parse(entry.value()));
@@ -106,6 +140,7 @@ public final class ClusterStore {
 
   /** Applies the update, and returns whether its conditions held. */
   public boolean write(Update update) throws Failure {
+    lastVersion = null;
     return ask(new Request.Change(prepare(update)), Response.Txn.class).succeeded();
   }
 
@@ -156,7 +191,8 @@ public final class ClusterStore {
   }
 
   /** One transaction reads all keys, unless they exceed its 128 steps or its 1 MiB of values. */
-  private Map<String, Entry> get(List<String> paths) throws Failure {
+  private Values get(List<String> paths) throws Failure {
+    Version version = null;
     Map<String, Entry> entries = new HashMap<>();
     Deque<String> unread = new ArrayDeque<>(paths);
     while (!unread.isEmpty()) {
@@ -168,7 +204,11 @@ public final class ClusterStore {
         steps.add(new TxnOp.Get(key(unread.removeFirst())));
       }
       StoreCommand txn = new StoreCommand.Txn(Origin.NONE, List.of(), steps, List.of());
-      List<TxnResult> results = ask(new Request.Change(txn), Response.Txn.class).results();
+      Response.Txn reply = ask(new Request.Change(txn), Response.Txn.class);
+      if (before == paths.size()) {
+        version = version(reply.revision());
+      }
+      List<TxnResult> results = reply.results();
       for (int index = 0; index < batch.size(); index++) {
         if (index >= results.size() || !(results.get(index) instanceof TxnResult.Got got)) {
           throw mismatch();
@@ -185,7 +225,7 @@ public final class ClusterStore {
         throw mismatch();
       }
     }
-    return entries;
+    return new Values(entries, version);
   }
 
   /** Returns the paths in these directories, without those that can't belong to a server. */

@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
 import org.rale.pg.config.StoreSettings;
@@ -35,6 +36,15 @@ import org.rale.settings.BadValueException;
 final class Endpoint implements ConnectionSecurity, Closeable {
   /** The time for a name lookup, for connecting, and for an ordinary request. */
   static final Duration TIMEOUT = Duration.ofMillis(1500);
+
+  /** An endpoint that has replied in this time is near. */
+  private static final Duration NEAR = Duration.ofMillis(100);
+
+  /** If a near endpoint takes longer to accept, a packet was lost, and TCP would wait a second. */
+  private static final Duration NEAR_CONNECT = Duration.ofMillis(250);
+
+  /** Shared with the copies, so that it is known before the endpoint is needed. */
+  private final AtomicBoolean near;
 
   private final String name;
   private final @Nullable RenewableTls tls;
@@ -61,6 +71,15 @@ final class Endpoint implements ConnectionSecurity, Closeable {
   }
 
   Endpoint(String name, @Nullable RenewableTls tls, AccessRequest.@Nullable Login login) {
+    this(name, tls, login, new AtomicBoolean());
+  }
+
+  private Endpoint(
+      String name,
+      @Nullable RenewableTls tls,
+      AccessRequest.@Nullable Login login,
+      AtomicBoolean near) {
+    this.near = near;
     this.name = name;
     this.tls = tls;
     this.login = login;
@@ -74,7 +93,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
 
   /** Returns the same endpoint with a connection of its own. Any thread may call this. */
   Endpoint copy() {
-    return new Endpoint(name, tls, login);
+    return new Endpoint(name, tls, login, near);
   }
 
   String name() {
@@ -93,9 +112,28 @@ final class Endpoint implements ConnectionSecurity, Closeable {
 
   /** Sends the request once. The reply is an error only if every raled would give that error. */
   Response ask(Request request, Duration timeout) throws Unusable {
+    connect(TIMEOUT);
+    return send(request, timeout);
+  }
+
+  /** Like {@link #ask}, but gives up sooner on an unreachable host, in favor of other endpoints. */
+  Response askIfReachable(Request request) throws Unusable {
+    connect(near.get() ? NEAR_CONNECT : TIMEOUT);
+    return send(request, TIMEOUT);
+  }
+
+  @Nullable ServerConnection connection() {
+    return client.connection();
+  }
+
+  private Response send(Request request, Duration timeout) throws Unusable {
     try {
-      connect();
+      Deadline soon = Deadline.in(NEAR);
       Response response = client.send(request, Deadline.in(timeout)).response();
+      // Other requests can be slow for reasons other than distance.
+      if (!soon.isOver() || request instanceof Request.Ping) {
+        near.set(!soon.isOver());
+      }
       if (response instanceof Response.Failed failed) {
         requireFinal(failed);
       }
@@ -105,14 +143,14 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     }
   }
 
-  private void connect() throws Unusable {
+  private void connect(Duration reach) throws Unusable {
     try {
       if (!connected && address instanceof ServerAddress.Tcp tcp) {
         resolve(tcp.host());
         // Loading TLS takes long on a busy machine, and must not count against the server.
         var unused = tls();
       }
-      client.connect(Deadline.in(TIMEOUT));
+      client.connect(Deadline.in(reach), Deadline.in(TIMEOUT));
       connected = true;
     } catch (IOException e) {
       throw unusable(e, /* uncertain= */ false);

@@ -79,7 +79,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
       Endpoint endpoint, Request request, List<String> silent, List<String> misconfigured)
       throws Failure {
     try {
-      return endpoint.ask(request, Endpoint.TIMEOUT);
+      return endpoint.askIfReachable(request);
     } catch (Endpoint.Unusable e) {
       endpoint.close();
       if (e.uncertain && !request.isRead()) {
@@ -104,6 +104,11 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
 
   private static Failure failure(ErrorCode code, String message) {
     return Failure.of(ExitCode.FAILED, code, message, List.of(), null);
+  }
+
+  @Override
+  public @Nullable Object connection() {
+    return inUse().connection();
   }
 
   Endpoint inUse() {

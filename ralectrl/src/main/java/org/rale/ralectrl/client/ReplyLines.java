@@ -18,7 +18,7 @@ final class ReplyLines {
   static final int MAX_LINE_BYTES = 64 << 20;
 
   private final List<byte[]> lines = new ArrayList<>();
-  private byte[] bytes = new byte[8192];
+  private byte[] bytes = new byte[256];
   private int size;
   private int searched;
 

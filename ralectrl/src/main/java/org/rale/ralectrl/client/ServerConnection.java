@@ -36,6 +36,7 @@ public final class ServerConnection implements Closeable {
   private final SocketChannel channel;
   private final Selector selector;
   private final SelectionKey key;
+  private final ByteBuffer input = ByteBuffer.allocate(64 << 10);
 
   /** The channel for requests and replies: the socket itself, or TLS over it. */
   private ByteChannel data;
@@ -57,6 +58,15 @@ public final class ServerConnection implements Closeable {
   public static ServerConnection open(
       ServerAddress server, ConnectionSecurity access, Deadline deadline)
       throws IOException, Failure {
+    return open(server, access, deadline, deadline);
+  }
+
+  /**
+   * @param reach the deadline for TCP's handshake alone, if the host has a single address
+   */
+  static ServerConnection open(
+      ServerAddress server, ConnectionSecurity access, Deadline reach, Deadline deadline)
+      throws IOException, Failure {
     if (server instanceof ServerAddress.Unix unix) {
       return connect(UnixDomainSocketAddress.of(unix.path()), deadline);
     }
@@ -66,12 +76,18 @@ public final class ServerConnection implements Closeable {
     for (int index = 0; index < addresses.length - 1; index++) {
       try {
         Deadline part = deadline.part(addresses.length - index);
-        return connect(addresses[index], tcp, tls, access, part);
+        return connect(addresses[index], tcp, tls, access, part, part);
       } catch (IOException ignored) {
         // Another address may work. Only the failure of the last one is reported.
       }
     }
-    return connect(addresses[addresses.length - 1], tcp, tls, access, deadline);
+    return connect(
+        addresses[addresses.length - 1],
+        tcp,
+        tls,
+        access,
+        addresses.length == 1 ? reach : deadline,
+        deadline);
   }
 
   private static ServerConnection connect(
@@ -79,9 +95,10 @@ public final class ServerConnection implements Closeable {
       ServerAddress.Tcp server,
       @Nullable TlsContext tls,
       ConnectionSecurity access,
+      Deadline reach,
       Deadline deadline)
       throws IOException, Failure {
-    ServerConnection connection = connect(new InetSocketAddress(address, server.port()), deadline);
+    ServerConnection connection = connect(new InetSocketAddress(address, server.port()), reach);
     try {
       if (tls != null) {
         connection.encrypt(tls, server, deadline);
@@ -245,11 +262,10 @@ public final class ServerConnection implements Closeable {
    */
   Exchange exchange(byte[] request, int replies, Deadline deadline) {
     ByteBuffer output = ByteBuffer.wrap(request);
-    ByteBuffer input = ByteBuffer.allocate(64 << 10);
     ReplyLines buffer = new ReplyLines();
     IOException error = null;
     while (error == null && buffer.lines().size() < replies) {
-      error = step(output, input, buffer, deadline);
+      error = step(output, buffer, deadline);
     }
     int count = Math.min(replies, buffer.lines().size());
     return new Exchange(output.position() > 0, buffer.lines().subList(0, count), error);
@@ -259,8 +275,7 @@ public final class ServerConnection implements Closeable {
    * Waits until the channel is ready, and reads or writes once. Returns the error that ends the
    * exchange, or null to go on.
    */
-  private @Nullable IOException step(
-      ByteBuffer output, ByteBuffer input, ReplyLines buffer, Deadline deadline) {
+  private @Nullable IOException step(ByteBuffer output, ReplyLines buffer, Deadline deadline) {
     try {
       long leftMs = deadline.leftMs();
       if (leftMs == 0) {

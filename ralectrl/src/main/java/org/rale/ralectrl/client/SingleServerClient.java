@@ -66,7 +66,7 @@ public final class SingleServerClient implements Closeable {
     try {
       // A closed connection counts as a failed attempt, so that a watch moves to the next server.
       if (connection == null) {
-        connect(deadline);
+        connect(deadline, deadline);
       }
     } catch (IOException e) {
       log.unreached(server, e);
@@ -83,12 +83,13 @@ public final class SingleServerClient implements Closeable {
   /**
    * Opens a connection, unless there is one that the server has not closed.
    *
+   * @param reach the deadline for TCP's handshake alone
    * @throws Failure if the TLS files or the login are invalid
    */
-  public void connect(Deadline deadline) throws IOException, Failure {
+  public void connect(Deadline reach, Deadline deadline) throws IOException, Failure {
     if (connection == null || !connection.isIdle()) {
       close();
-      connection = ServerConnection.open(server, access, deadline);
+      connection = ServerConnection.open(server, access, reach, deadline);
     }
   }
 
@@ -106,6 +107,11 @@ public final class SingleServerClient implements Closeable {
       throw Objects.requireNonNull(exchange.error());
     }
     return Protocol.read(request, exchange.lines().get(0));
+  }
+
+  /** Returns the connection in use; null if there is none. */
+  public @Nullable ServerConnection connection() {
+    return connection;
   }
 
   @Override
