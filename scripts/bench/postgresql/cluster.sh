@@ -32,6 +32,7 @@ cluster_begin() {
       && ip -n "$lab_hub-c" -batch - <<<$'addr add 10.77.0.9/24 dev eth0\nlink set eth0 up\nlink set lo up'
   } || fail "could not create the clients' network namespace"
   for n in 1 2 3; do
+    [[ ${fault-} != *disk* ]] || disk_make "$n" || fail 'could not mount a file system on a loop device'
     system_configure "$n"
     store_start "$n"
   done
@@ -56,11 +57,13 @@ power_off() {
 cluster_end() {
   local n
   [[ -n $lab_work ]] || return 0
+  disks_thaw
   clients_end
   if [[ -n $lab_hub ]]; then
     for n in c 1 2 3; do power_off "$n"; done 2>/dev/null
     ip netns del "$lab_hub-c" 2>/dev/null
   fi
+  for n in 1 2 3; do on_disk "$n" umount -l; done
   agent_pid=() raled_pid=()
   lab_end "$1"
   lab_work=
