@@ -112,3 +112,25 @@ fault_holdups() {
   lab_sql "$s" 'alter system reset restore_command' && lab_pg "$s" reload || failed=1
   return "$failed"
 }
+
+login_waits() { ! lab_sql "$1" 'select 1' 2 >/dev/null; } 2>/dev/null
+
+# A lock on pg_authid blocks every login, and one on pg_class those to its database.
+fault_catalog_lock() {
+  local n=$1 m was holder
+  was=$(start_time "$n")
+  lab_sql "$n" "lock pg_authid; select pg_sleep($lab_ttl + 12)" 100 >/dev/null &
+  holder=$!
+  within_s 10 login_waits "$n" && agent_again "$n" USR1 || return 1
+  wait "$holder"
+  [[ $(start_time "$n") == "$was" ]] || { echo "n$n was stopped because of a lock"; return 1; }
+  within_s 60 settled || return 1
+  lab_sql "$n" 'lock pg_class; select pg_switch_wal(), pg_sleep(100)' 100 >/dev/null &
+  for m in $lab_servers; do
+    ((m == n)) || { within_s 10 login_waits "$m" && agent_again "$m" USR1; } || return 1
+  done
+  signal KILL "${agent_pid[n]}" "$(lab_postgres "$n")"
+  within_s $((lab_ttl + 20)) other_takes_writes "$n" || { echo 'no standby was promoted'; return 1; }
+  lab_agent "$n"
+  began=$(now)
+}

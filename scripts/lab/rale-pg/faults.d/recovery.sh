@@ -73,7 +73,7 @@ fault_pid() {
   (lab_as "$n" sleep 300) &
   other=$!
   within_s 5 sleeps_as "$other" || return 1
-  sed -i "1s/.*/$other/" "$lab_work/n$n/pg/data/postmaster.pid"
+  sed -i "1s/.*/$other/" "$lab_work/n$n/pg/data/postmaster.pid" "$lab_work/n$n/run/".s.PGSQL.*.lock
   lab_agent "$n"
   within_s 90 settled || { kill "$other"; echo "n$n does not start"; return 1; }
   kill "$other"

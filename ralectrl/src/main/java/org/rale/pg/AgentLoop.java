@@ -111,8 +111,14 @@ final class AgentLoop {
     // Loads the native libraries for sockets now, even if no raled is there to connect to.
     Preloader.SOCKETS.run();
     StartupSettings startup = StartupSettings.read(config, LocalServer::canInherit);
+    try (Log log = new Log(out, startup.settings().node())) {
+      return run(startup, inbox, log);
+    }
+  }
+
+  private static int run(StartupSettings startup, Inbox inbox, Log log)
+      throws InterruptedException {
     Settings settings = startup.settings();
-    Log log = new Log(out, settings.node());
     Policy policy = settings.policy();
     log.accept(
         "runs for cluster "

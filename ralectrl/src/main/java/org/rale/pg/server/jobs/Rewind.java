@@ -115,6 +115,7 @@ final class Rewind {
       // The checkpoint of that recovery must not look like a promotion by hand.
       data.markPrimary();
     }
+    data.removeLockFiles();
     data.markIncomplete();
 
     // A PrintStream ignores errors: a full disk must not hide what pg_rewind has done.
