@@ -12,10 +12,20 @@ service() {
   local primary standby
   primary=$(primary) standby=$(standby)
   contents "$primary"
+  separation "$primary"
   upgrade "$primary"
   restart_and_reload "$primary"
   reboot "$standby"
   purge "$primary" "$standby"
+}
+
+separation() {
+  local postmaster
+  say 'PostgreSQL has a control group of its own, and the normal priority'
+  postmaster=$(at "$1" cat /run/rale-pg/postmaster)
+  (($(at "$1" ps -o nice= -p "$postmaster") >= 0)) || fail "PostgreSQL has the agent's priority"
+  at "$1" findmnt -t cgroup2 >/dev/null || return 0
+  at "$1" grep '^0::.*/rale-pg.service/postgresql$' "/proc/$postmaster/cgroup" || fail 'PostgreSQL has no control group'
 }
 
 contents() {
