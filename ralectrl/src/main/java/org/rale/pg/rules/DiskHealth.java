@@ -18,6 +18,7 @@ final class DiskHealth {
   /** A disk that flushes this much WAL at once is saturated, as any other would be. */
   private static final long BULK_BYTES = 8L << 20;
 
+  private static final int ENOUGH_WAITS = 3;
   private static final long NEVER = Long.MAX_VALUE;
 
   private final Outbox out;
@@ -39,6 +40,11 @@ final class DiskHealth {
 
   /** When the WAL last showed that PostgreSQL gets its work done, whatever the probes say. */
   private long productiveAt = LONG_AGO;
+
+  /** How many more of the recent reports have shown sessions waiting for the disk than not. */
+  private int waits;
+
+  private long countedAt = LONG_AGO;
 
   DiskHealth(Outbox out) {
     this.out = out;
@@ -88,9 +94,25 @@ final class DiskHealth {
       flushed = lsn;
       flushedAt = seen.reportedAt();
     }
+    if (countedAt != seen.reportedAt()) {
+      countedAt = seen.reportedAt();
+      boolean waiting =
+          !(seen.server() instanceof Server.Primary primary) || primary.waitsForDisk();
+      waits = Math.max(0, Math.min(2 * ENOUGH_WAITS, waits + (waiting ? 1 : -1)));
+    }
     if (!isPrompt(seen)) {
       out.pollAt(seen.reportedAt() + slowMs / 2);
     }
+  }
+
+  /**
+   * Returns whether clients feel the delay. Reports or a backup may saturate a disk that no commit
+   * waits for.
+   */
+  boolean holdsUpSessions(Observation seen) {
+    return waits >= ENOUGH_WAITS
+        || seen.since(seen.reportedAt()) >= seen.policy().stallTimeoutMs()
+        || pendingSince <= seen.now() - 2 * seen.policy().ttlMs();
   }
 
   /** Returns whether the last probe succeeded quickly, and the present one is not late. */

@@ -3,6 +3,7 @@ package org.rale.pg.rules;
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.DiskState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
@@ -118,7 +119,9 @@ final class Election {
 
   private static boolean winsTie(Observation seen, Member rival) {
     Member self = seen.cluster().member(seen.node());
-    boolean differ = self != null && self.isFit() != rival.isFit();
+    // Agents that report no disk go by the name alone.
+    boolean differ =
+        self != null && rival.disk() != DiskState.UNKNOWN && self.isFit() != rival.isFit();
     return differ ? rival.isFit() : rival.name().compareTo(seen.node()) < 0;
   }
 

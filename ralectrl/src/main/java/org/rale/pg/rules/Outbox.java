@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Severity;
 import org.rale.postgres.Update;
 
 /** Collects what the rules decide, until the agent can send it to the store or the server. */
@@ -44,8 +45,8 @@ final class Outbox {
 
   /** Reports what the agent is waiting for, and logs it unless it was the last problem logged. */
   void report(Problem next) {
-    problem = next;
-    if (!next.equals(logged)) {
+    reportQuietly(next);
+    if (next.equals(problem) && !next.equals(logged)) {
       logged = next;
       log(next.text());
     }
@@ -61,7 +62,10 @@ final class Outbox {
 
   /** Reports a routine wait, or with null that there is none, without logging it. */
   void reportQuietly(@Nullable Problem next) {
-    problem = next;
+    // A lesser problem must not hide that clients cannot write.
+    if (problem == null || problem.severity() != Severity.CRITICAL) {
+      problem = next;
+    }
   }
 
   /** Notes that the last logged problem has ended, so that its return is logged again. */

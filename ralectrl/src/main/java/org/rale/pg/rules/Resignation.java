@@ -18,12 +18,11 @@ final class Resignation {
   /** A fault that returns this soon after a promotion follows the role, and not the machine. */
   private static final long RELAPSE_MS = 60_000;
 
-  private static final long FIRST_DELAY_MS = 2000;
+  private static final long FIRST_DELAY_MS = 1000;
   private static final long LONGEST_DELAY_MS = 600_000;
 
   private enum Fault {
-    DISK_SLOW("its disk is slow"),
-    DISK_HUNG("its disk does not respond"),
+    DISK_STALLED("its disk holds up commits"),
     DISK_FAILING("its disk is full or failing"),
     UNREACHABLE("no other machine can connect to its PostgreSQL");
 
@@ -92,25 +91,19 @@ final class Resignation {
     long waitMs =
         Math.min(seen.policy().ttlMs(), 2 * (unreportedAt - soundAt)) + (relapse ? delayMs : 0);
     if (seen.since(unreportedAt) < waitMs
-        || !hasSuccessor(
-            seen,
-            name ->
-                fault == Fault.UNREACHABLE
-                    || progress.confirmsWithin(name, seen.policy().slowMs()))) {
+        || !hasSuccessor(seen, name -> fault == Fault.UNREACHABLE || progress.isStreaming(name))) {
       return Optional.empty();
     }
     previous = fault;
-    delayMs = relapse ? Math.min(LONGEST_DELAY_MS, 8 * delayMs) : FIRST_DELAY_MS;
+    delayMs = relapse ? Math.min(LONGEST_DELAY_MS, 3 * delayMs) : FIRST_DELAY_MS;
     return Optional.of(fault.text);
   }
 
   private @Nullable Fault fault(Observation seen) {
     return switch (disk.state(seen)) {
-      case SLOW -> Fault.DISK_SLOW;
-      case HUNG -> Fault.DISK_HUNG;
+      case SLOW, HUNG -> disk.holdsUpSessions(seen) ? Fault.DISK_STALLED : null;
       case FAILING -> Fault.DISK_FAILING;
-      default ->
-          witnesses.isUnreachableFor(seen.policy().stallTimeoutMs()) ? Fault.UNREACHABLE : null;
+      default -> witnesses.blamePrimary(seen) ? Fault.UNREACHABLE : null;
     };
   }
 }

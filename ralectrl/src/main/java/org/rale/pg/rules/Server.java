@@ -137,13 +137,15 @@ public sealed interface Server {
    * @param syncNames synchronous_standby_names, without surrounding double quotes
    * @param allSenders the WAL senders that stream or catch up, the most advanced first
    * @param unarchived as in {@link Stopped}
+   * @param waitsForDisk whether a session is waiting for a write or a sync
    */
   record Primary(
       Vitals vitals,
       long checkpointTimeline,
       String syncNames,
       List<Sender> allSenders,
-      int unarchived)
+      int unarchived,
+      boolean waitsForDisk)
       implements Running {
     /** Returns the senders that have caught up. Only they can release commits. */
     public List<Sender> senders() {

@@ -73,11 +73,11 @@ final class ShortLease {
   }
 
   /**
-   * Returns whether the store has not renewed the lease, so that the guard may have frozen the
-   * server.
+   * Returns whether the store has not renewed the lease for a while, so that the guard may have
+   * frozen the server.
    */
   boolean mayHaveLapsed(Observation seen) {
-    return active && seen.now() >= confirmedUntil;
+    return active && seen.since(confirmedUntil) >= PollSchedule.INTERVAL_MS;
   }
 
   /**

@@ -84,7 +84,7 @@ final class StandbyProgress {
     if (isCutOff(seen)) {
       witnesses.consult(seen);
     } else {
-      witnesses.dismiss();
+      witnesses.patrol(seen);
     }
     if (seen.policy().fast()
         && reportedAt - writtenAt < Math.max(ACTIVE_MS, 2 * seen.policy().stallTimeoutMs())) {
@@ -101,10 +101,15 @@ final class StandbyProgress {
     return standby != null && standby.probation != null;
   }
 
+  /** Returns whether this standby is connected, and not to blame for any WAL that it lacks. */
+  boolean isStreaming(String name) {
+    return standbys.containsKey(name) && !isStalled(name);
+  }
+
   /**
    * Returns whether this standby is connected, and has not kept the primary waiting for so long.
    */
-  boolean confirmsWithin(String name, long ms) {
+  private boolean confirmsWithin(String name, long ms) {
     Standby standby = standbys.get(name);
     return standby != null && reportedAt - standby.advancedAt < ms;
   }
@@ -150,7 +155,7 @@ final class StandbyProgress {
 
   private void report(Observation seen, Server.Primary primary) {
     long stallMs = seen.policy().stallTimeoutMs();
-    if (witnesses.isUnreachableFor(stallMs)) {
+    if (witnesses.blamePrimary(seen)) {
       out.report(
           ProblemCode.PORT_UNREACHABLE,
           "no other machine can connect to " + seen.policy().address().display(),

@@ -13,6 +13,7 @@ final class StoreExchanges {
 
   private final PollSchedule polls;
   private final Outbox out;
+  private final Witnesses witnesses;
   private final FastFailover failover;
   private final Lock lock;
   private final ShortLease shortLease;
@@ -34,6 +35,7 @@ final class StoreExchanges {
   StoreExchanges(Components parts) {
     polls = parts.polls;
     out = parts.out;
+    witnesses = parts.witnesses;
     failover = parts.failover;
     lock = parts.lock;
     shortLease = parts.shortLease;
@@ -109,6 +111,7 @@ final class StoreExchanges {
       // This can't wait for a decision, because a frozen server does not answer polls.
       out.log(
           seen.cluster().challenger() + " does not hear this primary, which objects to a failover");
+      witnesses.challenged(seen);
       out.write(seen, seen.asHolder().ifUnchanged(seen.cluster(), Key.SUSPECT).delete(Key.SUSPECT));
     } else if (!out.hasWrite() && shortLease.needsChallenge(seen)) {
       out.write(

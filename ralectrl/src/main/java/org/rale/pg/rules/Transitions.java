@@ -110,7 +110,7 @@ final class Transitions {
               "nothing points to the primary"),
           new Rule(
               "witnesses",
-              from(Witnesses.Asking.class, Witnesses.Cleared.class),
+              ANY,
               Witnesses.Unreachable.class,
               "other machines reach a standby, but not the primary"),
           new Rule(

@@ -1,11 +1,22 @@
 package org.rale.pg.rules;
 
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
 import java.util.Set;
 
-/** Asks the other machines whose fault it is when no standby confirms the primary's WAL. */
+/**
+ * Asks the other machines whether they reach the primary: at once if no standby confirms its WAL,
+ * and otherwise now and then.
+ */
 final class Witnesses {
   private static final long CONFIRM_AFTER_MS = 200;
   private static final long ASK_AGAIN_MS = 3000;
+
+  /** A firewall may refuse new connections only. Each round costs the servers a connection. */
+  private static final long PATROL_MS = 15_000;
+
+  /** So many rounds in a row may fail to give an opinion before the primary counts as cleared. */
+  private static final int MAX_INCONCLUSIVE = 2;
 
   sealed interface Phase {}
 
@@ -20,7 +31,7 @@ final class Witnesses {
    */
   record Cleared(Set<String> lost) implements Phase {}
 
-  record Unreachable(long since) implements Phase {}
+  record Unreachable(long since, long confirmedAt) implements Phase {}
 
   private final Outbox out;
   private final StateMachine<Phase> phase;
@@ -28,23 +39,50 @@ final class Witnesses {
   private boolean pending;
   private long askedAt;
   private long answeredAt;
+  private int inconclusive;
+
+  /** When a standby last showed that it does not hear the primary. */
+  private long suspectedAt = LONG_AGO;
 
   Witnesses(Outbox out) {
     this.out = out;
     phase = new StateMachine<>(out, new Idle());
   }
 
-  /** Begins or continues the inquiry. */
+  /** Begins or continues an inquiry, because no standby confirms. */
   void consult(Observation seen) {
+    suspectedAt = seen.now();
     if (phase.get() instanceof Idle) {
+      inconclusive = 0;
       phase.enter(new Asking(seen.now()));
     }
-    long pauseMs =
-        phase.get() instanceof Asking
-            ? 0
-            : isUnreachableFor(seen.policy().stallTimeoutMs()) || !mayBlamePrimary()
-                ? ASK_AGAIN_MS
-                : CONFIRM_AFTER_MS;
+    askIfDue(seen);
+  }
+
+  /**
+   * Keeps watch while the standbys owe no WAL, which an idle primary's do even if they are cut off.
+   */
+  void patrol(Observation seen) {
+    if (!(phase.get() instanceof Unreachable)) {
+      dismiss();
+    }
+    askIfDue(seen);
+  }
+
+  /** Notes a standby's challenge, which brings the next round forward. */
+  void challenged(Observation seen) {
+    suspectedAt = seen.now();
+  }
+
+  private void askIfDue(Observation seen) {
+    long pauseMs = ASK_AGAIN_MS;
+    if (phase.get() instanceof Idle) {
+      pauseMs = suspectedAt > answeredAt ? CONFIRM_AFTER_MS : PATROL_MS;
+    } else if (phase.get() instanceof Asking) {
+      pauseMs = 0;
+    } else if (phase.get() instanceof Unreachable && !blamePrimary(seen)) {
+      pauseMs = CONFIRM_AFTER_MS;
+    }
     if (!pending && seen.since(answeredAt) >= pauseMs) {
       pending = true;
       askedAt = seen.now();
@@ -59,15 +97,19 @@ final class Witnesses {
   void answered(Observation seen, Input.Witnessed view) {
     pending = false;
     answeredAt = seen.now();
-    if (phase.get() instanceof Idle
-        || (phase.get() instanceof Asking asking && askedAt < asking.since())) {
+    if (phase.get() instanceof Asking asking && askedAt < asking.since()) {
       return;
     }
+    boolean reached = view.reached().contains(seen.node());
     // A machine that reaches no server at all says nothing about this one.
-    if (!view.unreached().contains(seen.node()) || view.reached().isEmpty()) {
-      phase.enter(new Cleared(view.reached().contains(seen.node()) ? view.unreached() : Set.of()));
-    } else if (!(phase.get() instanceof Unreachable)) {
-      phase.enter(new Unreachable(askedAt));
+    if (view.unreached().contains(seen.node()) && !view.reached().isEmpty()) {
+      inconclusive = 0;
+      phase.enter(
+          phase.get() instanceof Unreachable verdict
+              ? new Unreachable(verdict.since(), seen.now())
+              : new Unreachable(askedAt, askedAt));
+    } else if (!(phase.get() instanceof Idle) && (reached || ++inconclusive >= MAX_INCONCLUSIVE)) {
+      phase.enter(new Cleared(reached ? view.unreached() : Set.of()));
     }
   }
 
@@ -76,11 +118,16 @@ final class Witnesses {
     return phase.get() instanceof Asking || phase.get() instanceof Unreachable;
   }
 
-  /** Returns whether several answers over this time all found the primary unreachable. */
-  boolean isUnreachableFor(long ms) {
-    return phase.get() instanceof Unreachable verdict
-        && askedAt > verdict.since()
-        && answeredAt - verdict.since() >= ms;
+  /**
+   * Returns whether the primary has been unreachable for long enough. Without a sign from a standby
+   * that takes longer, because a storm of connections looks the same.
+   */
+  boolean blamePrimary(Observation seen) {
+    if (!(phase.get() instanceof Unreachable verdict)) {
+      return false;
+    }
+    int factor = suspectedAt >= verdict.since() - ASK_AGAIN_MS ? 1 : 4;
+    return verdict.confirmedAt() - verdict.since() >= factor * seen.policy().stallTimeoutMs();
   }
 
   boolean hasLost(String standby) {

@@ -4,13 +4,16 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +24,9 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.OperationException;
 
 /**
- * Carries out {@link Action.ProbeDisk} by appending to {@code DATA.probe}. If the data or the WAL
- * are on another file system than that file, a temporary file in their directory takes its place.
+ * Carries out {@link Action.ProbeDisk} by appending to {@code DATA.probe}. If the data, the WAL or
+ * a tablespace is on another file system than that file, a temporary file in their directory takes
+ * its place.
  */
 final class DiskProbe {
   private static final int BLOCK_BYTES = 4096;
@@ -53,13 +57,21 @@ final class DiskProbe {
     try {
       for (Path file : replacingData ? List.of(beside) : files()) {
         current = file;
-        free = Math.min(free, Disk.parent(file).toFile().getUsableSpace());
+        File directory = Disk.parent(file).toFile();
+        if (directory.getTotalSpace() > 0) {
+          free = Math.min(free, directory.getUsableSpace());
+        }
         if (file.equals(beside)) {
           append(file, CREATE, WRITE);
+          // A file system can also run out of inodes.
+          FileChannel.open(Disk.withSuffix(file, ".new"), CREATE, WRITE, DELETE_ON_CLOSE).close();
         } else {
           append(file, CREATE, WRITE, DELETE_ON_CLOSE);
         }
       }
+      return new Input.DiskProbed("", free);
+    } catch (AccessDeniedException e) {
+      // Wrong permissions say nothing about the disk, and must not depose a primary.
       return new Input.DiskProbed("", free);
     } catch (IOException e) {
       if (e instanceof NoSuchFileException && !current.equals(beside)) {
@@ -75,7 +87,7 @@ final class DiskProbe {
     Object outer = device(Disk.parent(data));
     Map<Object, Path> files = new LinkedHashMap<>();
     try {
-      for (Path directory : List.of(data.resolve("pg_wal"), data)) {
+      for (Path directory : directories()) {
         Object device = device(directory);
         files.putIfAbsent(device, device.equals(outer) ? beside : directory.resolve(TEMPORARY));
       }
@@ -83,6 +95,15 @@ final class DiskProbe {
       return List.of(beside);
     }
     return List.copyOf(files.values());
+  }
+
+  private List<Path> directories() {
+    List<Path> all = new ArrayList<>(List.of(data.resolve("pg_wal"), data));
+    File[] tablespaces = data.resolve("pg_tblspc").toFile().listFiles(File::isDirectory);
+    for (File tablespace : tablespaces == null ? new File[0] : tablespaces) {
+      all.add(tablespace.toPath());
+    }
+    return all;
   }
 
   private void append(Path file, OpenOption... options) throws IOException {

@@ -70,7 +70,9 @@ final class Monitor {
               coalesce(host(client_addr), 'localhost'), coalesce(client_port, 0)),
               ',' order by flush_lsn desc nulls last)
             from pg_stat_get_wal_senders() s, pg_stat_get_activity(s.pid) a
-            where s.state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_-]+$')
+            where s.state in ('catchup', 'streaming') and application_name ~ '^[A-Za-z0-9_-]+$'),
+          (select bool_or(wait_event ~* '^(WAL(Init)?(Write|Sync)|DataFile(Extend|Write))$')
+            from pg_stat_get_activity(null) where backend_type = 'client backend')
         from pg_current_wal_flush_lsn() lsn;
       """
           .formatted(Configuration.LOADED_AT, ServerCommands.GRANT, IS_CALLER, CALLER_GONE);
@@ -271,7 +273,12 @@ final class Monitor {
     int unarchived = archives ? wal.readySegments() : 0;
     return new Sample(
         new Server.Primary(
-            vitals(row.text(2), 0), row.number(4), names, List.copyOf(senders), unarchived),
+            vitals(row.text(2), 0),
+            row.number(4),
+            names,
+            List.copyOf(senders),
+            unarchived,
+            row.isTrue(7)),
         new Position(WalDirectory.timelineOf(row.text(0)), row.number(3)));
   }
 

@@ -375,6 +375,11 @@ final class Postgres {
     stint.seen.putIfAbsent(stint.end, provable ? stint.acknowledged : 0);
     rows.sort(Comparator.comparingLong(Server.Sender::flushed).reversed());
     return new Server.Primary(
-        vitals, disk.checkpointTimeline, syncCommit.sessionNames(), rows, unarchived());
+        vitals,
+        disk.checkpointTimeline,
+        syncCommit.sessionNames(),
+        rows,
+        unarchived(),
+        !machine.syncs() && (world.clientsAreBusy || world.plan.writeChance() > 0.1));
   }
 }

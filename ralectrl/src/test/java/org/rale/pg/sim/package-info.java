@@ -42,7 +42,9 @@
  *       slow disk causes neither a freeze nor a failover. Commits continue through a store outage
  *       longer than {@code ttl}, and through the loss of one of several standbys. They resume
  *       within 2 s of losing the primary's machine, or 4.7 s if the standbys may remember a pause.
- *   <li>{@code SingleFaults}: after one lasting fault of a standby, a disk or a port, commits resume in time. A healthy primary, or one that is no worse off than the others, keeps running.
+ *   <li>{@code SingleFaults}: after one lasting fault of a standby, a disk or a port, commits
+ *       resume in time. A healthy primary, or one that is no worse off than the others, keeps
+ *       running.
  *   <li>{@code KeptData}: a rewind or clone keeps acknowledged commits that the primary lacks. A
  *       server that can stream is not cloned.
  *   <li>{@code Timelines}: agents never give one number to two histories.
