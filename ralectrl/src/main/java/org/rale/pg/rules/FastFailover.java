@@ -171,11 +171,9 @@ final class FastFailover {
   }
 
   private boolean suspectsPrimary(Observation seen) {
-    // A standby that the guard has never reached is no witness for the primary either.
-    boolean concurs =
-        seen.cluster().has(Key.SUSPECT)
-            && !seen.cluster().challenger().equals(seen.node())
-            && !detector.hasContact();
+    // A standby that the guard has not reached since its start is no witness for the primary
+    // either.
+    boolean concurs = seen.cluster().has(Key.SUSPECT) && !detector.hasContact();
     boolean silent =
         isTermOpen(seen)
             && (detector.isPrimarySilent(seen) || concurs || seen.cluster().hasResigned());
