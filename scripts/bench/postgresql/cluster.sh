@@ -63,7 +63,7 @@ cluster_end() {
     for n in c 1 2 3; do power_off "$n"; done 2>/dev/null
     ip netns del "$lab_hub-c" 2>/dev/null
   fi
-  for n in 1 2 3; do on_disk "$n" umount -l; done
+  for n in 1 2 3; do on_disk "$n" umount -l "$lab_work/n$n/run"; done
   agent_pid=() raled_pid=()
   lab_end "$1"
   lab_work=

@@ -42,10 +42,12 @@ power_cut() {
   for n in $lab_servers; do lab_agent "$n"; done
 }
 
+# disk_make NODE: gives the data a file system of their own, and puts the runtime directory in memory, like /run.
 disk_make() {
   local dir=$lab_work/n$1/pg
   truncate -s 1G "$dir.img" && mkfs.ext4 -q -m 0 "$dir.img" && mount -o loop,noinit_itable "$dir.img" "$dir" \
-    && rm "$dir.img" && chown "$lab_user:$lab_group" "$dir"
+    && rm "$dir.img" && chown "$lab_user:$lab_group" "$dir" \
+    && mount -t tmpfs -o "uid=$(id -u "$lab_user"),mode=755" rale-run "$lab_work/n$1/run"
 }
 
 # on_disk NODE COMMAND...: runs the command on the node's own file system, and never on the host's.
@@ -57,20 +59,18 @@ fill() {
   (($(df -k --output=avail "$1" | tail -n 1) < 1024))
 }
 
-# stall DIRECTORY: lets writes through only twice a second.
+# stall NODE: adds a second to each sync of its PostgreSQL and its agent.
 stall() {
-  touch "$lab_work/stalling"
-  while [[ -e $lab_work/stalling ]] && fsfreeze -f "$1"; do
-    sleep 0.5
-    fsfreeze -u "$1"
-  done &
+  strace -f -qq -o "$lab_work/syncs" -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=1000000 \
+    -p "$(lab_postgres "$1")${agent_pid[$1]}" 2>"$lab_work/strace.err" &
   stalling=$!
+  disown
+  patiently 10 grep -qs DELAYED "$lab_work/syncs"
 }
 
 disks_thaw() {
   local n
-  rm -f "$lab_work/stalling"
-  [[ -z $stalling ]] || wait "$stalling"
+  [[ -z $stalling ]] || kill -KILL "$stalling" 2>/dev/null
   stalling=''
   for n in 1 2 3; do on_disk "$n" fsfreeze -u; done 2>/dev/null
 }
@@ -83,11 +83,11 @@ inject() {
     switchover) system_switchover >"$lab_work/switchover.log" 2>&1 ;;
     disk-hung) on_disk "$primary" fsfreeze -f ;;
     disk-full) on_disk "$primary" fill ;;
-    disk-slow) on_disk "$primary" stall ;;
+    disk-slow) stall "$primary" ;;
     port-closed) drop "$primary" "tcp dport $((lab_base + 20 + primary))" ;;
     standby-lost) lose "$standby" ;;
     standby-cut) lab_cut "$standby" ;;
-    standby-disk-slow) on_disk "$standby" stall ;;
+    standby-disk-slow) stall "$standby" ;;
     link-cut) drop "$primary" "ip saddr ${lab_host[standby]}" && drop "$standby" "ip saddr ${lab_host[primary]}" ;;
     lost-then-killed) lose "$primary" && sleep 0.4 && crash "$standby" ;;
     power-cut) power_cut ;;

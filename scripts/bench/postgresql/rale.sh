@@ -6,7 +6,10 @@
 
 system_need() { lab_need; }
 system_title() { printf 'rale-pg with failover = %s' "$failover"; }
-system_configure() { printf 'failover = %s\nhttp_port = %s\n' "$failover" $((lab_base + 30 + $1)) >>"$lab_work/n$1/rale-pg.conf"; }
+system_configure() {
+  printf '%s\n' "failover = $failover" "http_port = $((lab_base + 30 + $1))" "state_directory = $lab_work/n$1/run/state" \
+    >>"$lab_work/n$1/rale-pg.conf"
+}
 store_start() { lab_raled "$1"; }
 system_switchover() { lab_pg "$primary" switchover; }
 
