@@ -124,6 +124,8 @@ class ExpositionTest {
             .collect(Collectors.toCollection(TreeSet::new));
     Set<String> documented = named(Path.of("../docs/MONITORING.md"));
     documented.removeIf(name -> !name.startsWith("rale_"));
+    // A field of STATUS, not a metric.
+    documented.remove("rale_port");
     // It has no series before a user has used a former password.
     own.add("rale_requests_former_password_total");
     assertThat(documented).isEqualTo(own);
