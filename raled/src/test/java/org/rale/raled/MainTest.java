@@ -80,7 +80,12 @@ class MainTest {
 
   @Test
   void anUnexpectedFailureOfTheStartIsToldAndLogged() throws IOException {
-    assertThat(run("--config", config("node_name = buggy\nraled_log_file = own.log\n")))
+    assertThat(
+            run(
+                "--pid-file",
+                pidFile.toString(),
+                "--config",
+                config("node_name = buggy\nraled_log_file = own.log\n")))
         .isEqualTo(ExitCode.FAILED);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("unexpected failure", "a bug");
     assertThat(dir.resolve("log/own.log")).content().contains("IllegalStateException: a bug");
@@ -90,6 +95,8 @@ class MainTest {
   void theWarningsOfAStartAreInTheLogToo() throws IOException {
     assertThat(
             run(
+                "--pid-file",
+                pidFile.toString(),
                 "--config",
                 config("allow_plain = on\nshared_secret = short\nraled_log_file = own.log\n")))
         .isZero();
