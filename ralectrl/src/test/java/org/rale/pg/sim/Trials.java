@@ -6,6 +6,7 @@ import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.ProblemCode;
 import org.rale.sim.Dice;
 import org.rale.sim.SimFailure;
 
@@ -182,6 +183,8 @@ final class Trials {
 
   /** Takes the primary away, in half of the runs with an obstacle on the standbys. */
   void loseThePrimary() {
+    // While it warns of an impostor, a primary goes on alone if that standby reconnects.
+    require(world.await(SETTLE_MS, () -> !warnsOfImpostor()), "an impostor is never forgotten");
     Machine primary = calmDown();
     long limit = world.plan.ttlMs() + FAILOVER_SLACK_MS;
     List<Machine> standbys = world.machines.stream().filter(machine -> machine != primary).toList();
@@ -229,6 +232,12 @@ final class Trials {
           "no commit is acknowledged" + late);
     }
     world.saw(Seen.TRIAL_FAILOVER);
+  }
+
+  private boolean warnsOfImpostor() {
+    return world.store.state().members().stream()
+        .flatMap(member -> member.agent().warnings().stream())
+        .anyMatch(warning -> warning.code() == ProblemCode.UNKNOWN_WAL_RECEIVER);
   }
 
   /** Lets an obstacle take effect, and returns by how much it may delay the failover. */
