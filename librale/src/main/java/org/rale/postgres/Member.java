@@ -25,6 +25,7 @@ import org.rale.protocol.MessageWord;
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
  * @param delayed whether the standby has recovery_min_apply_delay
+ * @param crowding PostgreSQL's processes per processor, rounded down to a multiple of 50
  * @param durabilityRisks where synchronous_commit or fsync lets commits be lost, whether intended
  *     or not; empty if nowhere
  */
@@ -48,6 +49,7 @@ public record Member(
     long revoked,
     DiskState disk,
     boolean delayed,
+    long crowding,
     AgentStatus agent,
     String durabilityRisks,
     KeptSlots slots) {
@@ -136,6 +138,7 @@ public record Member(
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
         Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
         "1".equals(fields.get("delayed")),
+        Math.max(0, Text.number(fields.getOrDefault("crowding", ""))),
         known != null ? known : Details.status(details, legacyStatus(fields)),
         MessageWord.decode(fields.getOrDefault("risks", "")),
         KeptSlots.parse(fields));
@@ -192,6 +195,9 @@ public record Member(
     if (delayed) {
       text.append(" delayed=1");
     }
+    if (crowding != 0) {
+      text.append(" crowding=").append(crowding);
+    }
     text.append(slots.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
@@ -229,6 +235,7 @@ public record Member(
         revoked,
         disk,
         delayed,
+        crowding,
         agent,
         durabilityRisks,
         slots);

@@ -232,7 +232,8 @@ final class AgentLoop {
             notes.archivedTimeline(),
             warnings,
             notes.durabilityRisks(),
-            notes.slots()));
+            notes.slots(),
+            notes.crowding()));
   }
 
   private void perform(Action action) {

@@ -2,12 +2,17 @@ package org.rale.pg.rules;
 
 import static org.rale.pg.rules.Observation.LONG_AGO;
 
+import org.rale.postgres.Member;
+
 /** Decides whether a standby's primary has been silent for too long, allowing for recent pauses. */
 final class FailureDetector {
   static final long LONGEST_SILENCE_MS = 3000;
 
   private static final long SHORTEST_SILENCE_MS = 300;
   private static final long POLL_MS = 100;
+
+  /** Linux's scheduler lets a process run for up to this long before it chooses again. */
+  private static final long TIME_SLICE_MS = 3;
 
   /** A pause lengthens the silence that counts. Its effect halves in this time. */
   private static final long MEMORY_MS = 15_000;
@@ -108,7 +113,17 @@ final class FailureDetector {
   }
 
   boolean isPrimarySilent(Observation seen) {
-    long limit = Math.max(SHORTEST_SILENCE_MS, Math.min(LONGEST_SILENCE_MS, 2 * recentPause(seen)));
+    long plausible = Math.max(2 * recentPause(seen), schedulingDelayMs(seen));
+    long limit = Math.max(SHORTEST_SILENCE_MS, Math.min(LONGEST_SILENCE_MS, plausible));
     return silenceMs >= limit && seen.since(objectedAt) >= LONGEST_SILENCE_MS;
+  }
+
+  /**
+   * When all of the primary's sessions wake at once, each may get a turn before its agent and its
+   * guard do, whatever their priority.
+   */
+  private static long schedulingDelayMs(Observation seen) {
+    Member leader = seen.cluster().leader();
+    return leader == null ? 0 : TIME_SLICE_MS * Math.min(LONGEST_SILENCE_MS, leader.crowding());
   }
 }

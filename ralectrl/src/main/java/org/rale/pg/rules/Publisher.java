@@ -209,6 +209,7 @@ final class Publisher {
         revoked,
         disk.state(seen),
         standby != null && standby.delayed(),
+        seen.report().notes().crowding(),
         new AgentStatus(stateName, out.problem(), warnings),
         seen.report().notes().durabilityRisks(),
         seen.report().notes().slots());

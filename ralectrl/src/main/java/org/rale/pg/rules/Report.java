@@ -31,6 +31,7 @@ public record Report(
    *     known
    * @param warnings conditions that need attention, each with what to do
    * @param durabilityRisks see {@link Member#durabilityRisks}
+   * @param crowding see {@link Member#crowding}
    */
   public record Notes(
       List<String> pendingRestart,
@@ -38,7 +39,8 @@ public record Report(
       long archivedTimeline,
       List<Problem> warnings,
       String durabilityRisks,
-      KeptSlots slots) {
-    public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE);
+      KeptSlots slots,
+      int crowding) {
+    public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE, 0);
   }
 }

@@ -73,8 +73,9 @@ public final class LocalServer implements AutoCloseable {
     this.archive = new Archive(host, scripts.resolve("restore"));
     this.replacement = new Replacement(host);
     replacement.recover();
-    this.poller = new ServerPoller(host, guard, archive, replacement, background, inputs);
-    this.priority = threads("priority").newThread(new SessionPriority(host, guard));
+    SessionPriority sessions = new SessionPriority(host, guard);
+    this.poller = new ServerPoller(host, guard, archive, replacement, sessions, background, inputs);
+    this.priority = threads("priority").newThread(sessions);
     priority.start();
     this.probe = new DiskProbe(host.data().path());
     String recorded = inheritance == null ? instanceFile().read() : "";

@@ -32,6 +32,7 @@ final class ServerPoller {
   private final Host host;
   private final Guard guard;
   private final Archive archive;
+  private final SessionPriority priority;
   private final Executor background;
   private final Consumer<Input> inputs;
   private final WalDirectory wal;
@@ -48,12 +49,14 @@ final class ServerPoller {
       Guard guard,
       Archive archive,
       Replacement replacement,
+      SessionPriority priority,
       Executor background,
       Consumer<Input> inputs)
       throws IOException {
     this.host = host;
     this.guard = guard;
     this.archive = archive;
+    this.priority = priority;
     this.background = background;
     this.inputs = inputs;
     ServerLog log = new ServerLog(host);
@@ -102,8 +105,8 @@ final class ServerPoller {
     }
     Report.Notes notes =
         sqlMaintenance == null
-            ? new Report.Notes(List.of(), "", 0, warnings, "", slots.kept())
-            : sqlMaintenance.notes(warnings);
+            ? new Report.Notes(List.of(), "", 0, warnings, "", slots.kept(), priority.crowding())
+            : sqlMaintenance.notes(warnings, priority.crowding());
     boolean reinit = host.state("reinit").toFile().exists();
     Report report = new Report(last.server(), last.data(), reinit, scanning, failure, notes);
     inputs.accept(new Input.Polled(report));

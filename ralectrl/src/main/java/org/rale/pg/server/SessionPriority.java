@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.Processes;
+import org.rale.postgres.Member;
 
 /**
  * Lowers the priority of PostgreSQL's sessions when there are so many that they could starve the
@@ -36,6 +37,9 @@ final class SessionPriority implements Runnable {
 
   private static final long INTERVAL_MS = 1000;
 
+  /** A finer count would cost a write to the store whenever a session begins or ends. */
+  private static final int CROWDING_STEP = 50;
+
   private static final Pattern ESSENTIAL =
       Pattern.compile(
           "(walsender|walreceiver|walwriter|startup|checkpointer|background writer|archiver|logger"
@@ -46,6 +50,7 @@ final class SessionPriority implements Runnable {
   private final Map<Long, Integer> lowered = new HashMap<>();
   private final Set<Long> pendingGroups = new LinkedHashSet<>();
   private boolean warned;
+  private volatile int crowding;
 
   SessionPriority(Host host, Guard guard) {
     this.host = host;
@@ -59,6 +64,11 @@ final class SessionPriority implements Runnable {
   static int niceness(int processes, int processors) {
     double excess = Math.max(1, (double) processes / (HARMLESS * processors));
     return (int) Math.min(19, Math.ceil(2 * Math.log(excess) / Math.log(1.25)));
+  }
+
+  /** Returns the latest value for {@link Member#crowding}. Any thread may call it. */
+  int crowding() {
+    return crowding;
   }
 
   /** Runs until the thread is interrupted. */
@@ -81,7 +91,9 @@ final class SessionPriority implements Runnable {
     List<Long> children = ours ? Processes.children(postmaster) : List.of();
     lowered.keySet().retainAll(new HashSet<>(children));
     pendingGroups.retainAll(lowered.keySet());
-    int niceness = niceness(children.size(), Runtime.getRuntime().availableProcessors());
+    int processors = Runtime.getRuntime().availableProcessors();
+    crowding = children.size() / processors / CROWDING_STEP * CROWDING_STEP;
+    int niceness = niceness(children.size(), processors);
     List<Long> candidates =
         children.stream().filter(child -> lowered.getOrDefault(child, 0) < niceness).toList();
     List<Long> due =

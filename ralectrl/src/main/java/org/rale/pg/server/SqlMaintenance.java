@@ -105,7 +105,7 @@ final class SqlMaintenance {
   }
 
   /** Returns the notes for a report, with these warnings added. */
-  Report.Notes notes(List<Problem> more) {
+  Report.Notes notes(List<Problem> more, int crowding) {
     Configuration configuration = monitor.configuration();
     List<Problem> all = new ArrayList<>(warnings.values());
     all.addAll(more);
@@ -115,7 +115,8 @@ final class SqlMaintenance {
         histories.archivedTimeline(),
         List.copyOf(all),
         durabilityRisks,
-        slots.kept());
+        slots.kept(),
+        crowding);
   }
 
   /** Returns whether the last check found the directory of each tablespace in the catalog. */

@@ -45,6 +45,9 @@ final class Machine {
   /** The lease in the state directory. */
   long lease;
 
+  /** PostgreSQL's processes per processor, as the agent reports them. */
+  int crowding;
+
   Roster roster = Roster.NONE;
   boolean reinit;
   boolean recoveryFailed;

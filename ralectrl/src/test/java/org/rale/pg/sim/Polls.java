@@ -9,6 +9,7 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
+import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Address;
 import org.rale.postgres.Answer;
 import org.rale.postgres.Position;
@@ -204,7 +205,9 @@ final class Polls {
       }
       lastTraced = summary;
     }
-    return new Report(server, data, machine.reinit, scanning, failure, Report.Notes.NONE);
+    Report.Notes notes =
+        new Report.Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE, machine.crowding);
+    return new Report(server, data, machine.reinit, scanning, failure, notes);
   }
 
   private Wal wal(Server server, Disk disk) {

@@ -135,6 +135,7 @@ final class Scenario {
       case "deliver" -> words.forEach(name -> machine.deliverTo(conditions.machine(name)));
       case "write" ->
           machine.postgres.write(Long.parseLong(words.get(0)) * Log.SEGMENT / Log.RECORD);
+      case "sessions" -> machine.crowding = Integer.parseInt(words.get(0));
       case "snapshot" -> world.faults.takeSnapshot(machine);
       case "steal-name" ->
           world.store.write(
