@@ -157,11 +157,7 @@ final class StoreThreads {
   void askWitnesses(Consumer<Input> result) {
     Deadline deadline = Deadline.in(WITNESSES);
     questions.add(
-        () -> {
-          Response.Probed view = Objects.requireNonNull(witnesses).ask(settings.node(), deadline);
-          result.accept(
-              new Input.Witnessed(Set.copyOf(view.reached()), Set.copyOf(view.unreached())));
-        });
+        () -> result.accept(Objects.requireNonNull(witnesses).ask(settings.node(), deadline)));
   }
 
   /** Uses these endpoints and credentials from the next exchange on. */

@@ -51,8 +51,9 @@ public sealed interface Input {
    *
    * @param reached the servers that some machine could connect to
    * @param unreached the other servers that some machine tried
+   * @param failures how many machines could not connect to this server
    */
-  record Witnessed(Set<String> reached, Set<String> unreached) implements Input {}
+  record Witnessed(Set<String> reached, Set<String> unreached, int failures) implements Input {}
 
   /**
    * The result of {@link Command.Reload}. It comes before the {@link Polled} of that poll.

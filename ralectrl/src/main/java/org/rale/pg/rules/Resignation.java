@@ -100,10 +100,13 @@ final class Resignation {
   }
 
   private @Nullable Fault fault(Observation seen) {
+    if (witnesses.blamePrimary(seen)) {
+      return Fault.UNREACHABLE;
+    }
     return switch (disk.state(seen)) {
       case SLOW, HUNG -> disk.holdsUpSessions(seen) ? Fault.DISK_STALLED : null;
       case FAILING -> Fault.DISK_FAILING;
-      default -> witnesses.blamePrimary(seen) ? Fault.UNREACHABLE : null;
+      default -> null;
     };
   }
 }

@@ -101,8 +101,11 @@ final class Witnesses {
       return;
     }
     boolean reached = view.reached().contains(seen.node());
+    // While all else is well, a single failure may be due to a firewall against that one machine.
+    boolean credible =
+        view.failures() > 1 || !(phase.get() instanceof Idle) || isSuspectedSince(askedAt);
     // A machine that reaches no server at all says nothing about this one.
-    if (view.unreached().contains(seen.node()) && !view.reached().isEmpty()) {
+    if (credible && view.unreached().contains(seen.node()) && !view.reached().isEmpty()) {
       inconclusive = 0;
       phase.enter(
           phase.get() instanceof Unreachable verdict
@@ -126,8 +129,12 @@ final class Witnesses {
     if (!(phase.get() instanceof Unreachable verdict)) {
       return false;
     }
-    int factor = suspectedAt >= verdict.since() - ASK_AGAIN_MS ? 1 : 4;
+    int factor = isSuspectedSince(verdict.since()) ? 1 : 4;
     return verdict.confirmedAt() - verdict.since() >= factor * seen.policy().stallTimeoutMs();
+  }
+
+  private boolean isSuspectedSince(long time) {
+    return suspectedAt >= time - ASK_AGAIN_MS;
   }
 
   boolean hasLost(String standby) {

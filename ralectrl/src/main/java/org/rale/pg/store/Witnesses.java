@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.rale.pg.rules.Input;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -55,24 +56,26 @@ public final class Witnesses implements Closeable {
    *
    * @param self the wait ends early once this server is reached and all others have been tried
    */
-  public Probed ask(String self, Deadline deadline) throws InterruptedException {
+  public Input.Witnessed ask(String self, Deadline deadline) throws InterruptedException {
     Question question = new Question(deadline, new LinkedBlockingQueue<>());
     for (Witness witness : witnesses) {
       witness.questions.clear();
       witness.questions.add(question);
     }
     Probed view = NO_OPINION;
+    int failures = 0;
     for (int answered = 0; answered < witnesses.size(); answered++) {
       Probed answer = question.answers().poll(deadline.leftMs(), TimeUnit.MILLISECONDS);
       if (answer == null) {
         break;
       }
       view = combine(view, answer);
+      failures += answer.unreached().contains(self) ? 1 : 0;
       if (view.reached().contains(self) && view.skipped().isEmpty()) {
         break;
       }
     }
-    return view;
+    return new Input.Witnessed(Set.copyOf(view.reached()), Set.copyOf(view.unreached()), failures);
   }
 
   private static Probed combine(Probed first, Probed second) {

@@ -48,6 +48,9 @@ final class Machine {
   /** PostgreSQL's processes per processor, as the agent reports them. */
   int crowding;
 
+  /** Whether its firewall bars the witness, which is the only machine to answer. */
+  boolean barsWitness;
+
   Roster roster = Roster.NONE;
   boolean reinit;
   boolean recoveryFailed;

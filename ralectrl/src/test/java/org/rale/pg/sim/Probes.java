@@ -36,11 +36,16 @@ final class Probes {
     Set<String> unreached = new TreeSet<>();
     if (!agent.machine.has(Trouble.STORE_CUT) && !world.store.isDown()) {
       for (Machine machine : world.machines) {
-        (machine.isConnected() && machine.postgres != null ? reached : unreached).add(machine.name);
+        boolean open = machine.isConnected() && machine.postgres != null && !machine.barsWitness;
+        (open ? reached : unreached).add(machine.name);
       }
     }
+    int failures =
+        !unreached.contains(agent.machine.name)
+            ? 0
+            : agent.machine.barsWitness ? 1 : world.machines.size();
     agent.after(
         world.dice.between(5, Action.AskWitnesses.TIMEOUT_MS),
-        () -> agent.deliver(new Input.Witnessed(reached, unreached)));
+        () -> agent.deliver(new Input.Witnessed(reached, unreached, failures)));
   }
 }

@@ -136,6 +136,7 @@ final class Scenario {
       case "write" ->
           machine.postgres.write(Long.parseLong(words.get(0)) * Log.SEGMENT / Log.RECORD);
       case "sessions" -> machine.crowding = Integer.parseInt(words.get(0));
+      case "bar-witness" -> machine.barsWitness = true;
       case "snapshot" -> world.faults.takeSnapshot(machine);
       case "steal-name" ->
           world.store.write(

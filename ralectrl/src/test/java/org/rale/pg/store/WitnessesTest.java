@@ -6,11 +6,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.rale.pg.rules.Input.Witnessed;
 import org.rale.pg.config.StoreSettings;
 import org.rale.ralectrl.FakeServer;
 import org.rale.ralectrl.client.Deadline;
@@ -31,7 +33,7 @@ class WitnessesTest {
     return FakeServer.tcp(InetAddress.getByAddress(new byte[] {127, 0, 0, 2}), conduct);
   }
 
-  private static Probed ask(FakeServer... servers) throws InterruptedException {
+  private static Witnessed ask(FakeServer... servers) throws InterruptedException {
     List<String> endpoints =
         Stream.of(servers).map(server -> server.host() + ":" + server.port()).toList();
     try (StoreChannel channel =
@@ -46,7 +48,7 @@ class WitnessesTest {
     try (FakeServer first = remote(seeing("'a'", "'c'", "'b'"));
         FakeServer second = remote(seeing("'b'", "'a'", "'c'"))) {
       assertThat(ask(first, second))
-          .isEqualTo(new Probed(List.of("a", "b"), List.of("c"), List.of()));
+          .isEqualTo(new Witnessed(Set.of("a", "b"), Set.of("c"), 1));
     }
   }
 
@@ -55,7 +57,7 @@ class WitnessesTest {
     try (FakeServer local = FakeServer.tcp(seeing("'a'", "'b'", ""));
         FakeServer old = remote(FakeServer.failing("UNKNOWN_COMMAND", "no"));
         FakeServer silent = remote(FakeServer.silent())) {
-      assertThat(ask(local, old, silent)).isEqualTo(new Probed(List.of(), List.of(), List.of()));
+      assertThat(ask(local, old, silent)).isEqualTo(new Witnessed(Set.of(), Set.of(), 0));
       assertThat(local.requests()).isEmpty();
     }
   }
