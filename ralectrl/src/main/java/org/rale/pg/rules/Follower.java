@@ -146,7 +146,7 @@ final class Follower implements Role {
     boolean failing = health.failures() >= MAX_FAILURES;
     if (seen.report().reinit()) {
       repair.inspect(seen, Repair.Suspicion.REINIT);
-    } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared()) {
+    } else if (stopped.ending() != Server.Ending.IN_RECOVERY && !repair.cleared(seen)) {
       repair.inspect(seen, Repair.Suspicion.FORMER_PRIMARY);
     } else if (failing && stopped.recoveryFailed() && repair.mayClone()) {
       repair.inspect(seen, Repair.Suspicion.RECOVERY_FAILS);
@@ -157,6 +157,7 @@ final class Follower implements Role {
             "PostgreSQL keeps exiting before it starts streaming",
             "see the server log");
       }
+      repair.noteStart(seen);
       recovery.start(seen, source);
     }
   }

@@ -52,6 +52,10 @@ final class Repair {
     final @Nullable Address source;
     final long timeline;
     boolean cleared;
+
+    /** The timeline on which the server was last started since it was cleared; 0 if it was not. */
+    long startedOn;
+
     boolean skipsArchive;
     long reachableSince = LONG_AGO;
     long notBefore = LONG_AGO;
@@ -121,8 +125,14 @@ final class Repair {
   }
 
   /** Returns whether a former primary was found to have no WAL beyond the primary's history. */
-  boolean cleared() {
-    return findings.cleared;
+  boolean cleared(Observation seen) {
+    // A promotion by hand begins a timeline that has not been inspected.
+    return findings.cleared
+        && (findings.startedOn == 0 || findings.startedOn == seen.position().timeline());
+  }
+
+  void noteStart(Observation seen) {
+    findings.startedOn = seen.position().timeline();
   }
 
   /** Returns whether restore_command may be holding up a standby that can do without it. */
@@ -241,6 +251,7 @@ final class Repair {
     } else if (suspicion == Suspicion.FORMER_PRIMARY) {
       findings.problem = null;
       findings.cleared = true;
+      findings.startedOn = 0;
     } else if (suspicion == Suspicion.STALLED) {
       stalled(seen, from, found, began, abandoned);
     } else {
@@ -325,6 +336,7 @@ final class Repair {
         refused && job.equals(findings.refused));
     findings.refused = refused ? job : null;
     findings.cleared = false;
+    findings.startedOn = 0;
     findings.reachableSince = LONG_AGO;
     ProblemCode code =
         job instanceof Job.Rewind ? ProblemCode.REWIND_FAILED : ProblemCode.CLONE_FAILED;
