@@ -130,7 +130,8 @@ final class Startup {
   }
 
   void tick() {
-    if (disk.damaged || (needsRestart && promoteTo != 0)) {
+    // Replay pauses for a setting only while the server accepts connections. Otherwise it exits.
+    if (disk.damaged || (needsRestart && (promoteTo != 0 || !isConsistent()))) {
       machine.recoveryFailed = disk.damaged;
       postgres.end();
       return;
