@@ -21,6 +21,11 @@ record DatabaseAdoption(Database database) {
       Pattern.compile(
           "(?im)^[ \\t]*(data_directory|stats_temp_directory|(hba|ident|external_pid)_file)\\b");
 
+  /** The agent overrides these. PostgreSQL would forever show a restart as pending for them. */
+  private static final Pattern OVERRIDDEN =
+      Pattern.compile(
+          "(?im)^\\h*(cluster_name|listen_addresses|unix_socket_directories|hot_standby)\\b");
+
   /** Files that are written one by one, or that only Debian's tools read. */
   private static final Set<String> NOT_COPIED =
       Set.of(
@@ -195,7 +200,9 @@ record DatabaseAdoption(Database database) {
   /** Adapts the text of a file to the data directory, where it is to include the copies. */
   private String relocated(String text, Path file) {
     Path source = database.configuration();
-    return withoutPlaces(text)
+    return OVERRIDDEN
+        .matcher(withoutPlaces(text))
+        .replaceAll("#$0")
         .replaceAll(
             "(?im)^([ \\t]*include\\w*[ \\t=]*')" + Pattern.quote(source + "/"),
             "$1" + "../".repeat(source.relativize(file).getNameCount() - 1));
