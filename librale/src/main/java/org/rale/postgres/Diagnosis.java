@@ -3,6 +3,7 @@ package org.rale.postgres;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What is wrong with a cluster. {@code rale-pg status} and {@code check}, DOCTOR, the status page
@@ -98,9 +99,23 @@ public record Diagnosis(List<Problem> problems) {
               "lost the lock to " + state.holder() + ", and has not reported since"));
     } else if (!isLeader(member, state)) {
       problems.addAll(standbyProblems(member, state.hasPrimary()));
+      if (hasOtherAccessRules(member, state.leader())) {
+        problems.add(
+            Problem.of(
+                ProblemCode.ACCESS_RULES_DIFFER,
+                "its pg_hba.conf has other rules than that of " + state.holder(),
+                "make them the same, and run rale-pg reload --all"));
+      }
     }
     problems.addAll(member.agent().warnings());
     return problems;
+  }
+
+  private static boolean hasOtherAccessRules(Member member, @Nullable Member leader) {
+    return leader != null
+        && !leader.accessRules().isEmpty()
+        && !member.accessRules().isEmpty()
+        && !member.accessRules().equals(leader.accessRules());
   }
 
   private static List<Problem> standbyProblems(Member member, boolean hasPrimary) {

@@ -26,6 +26,7 @@ import org.rale.protocol.MessageWord;
  *     last primary's timeline
  * @param delayed whether the standby has recovery_min_apply_delay
  * @param crowding PostgreSQL's processes per processor, rounded down to a multiple of 50
+ * @param accessRules a hash of the rules in pg_hba.conf; empty if it is not known
  * @param durabilityRisks where synchronous_commit or fsync lets commits be lost, whether intended
  *     or not; empty if nowhere
  */
@@ -50,6 +51,7 @@ public record Member(
     DiskState disk,
     boolean delayed,
     long crowding,
+    String accessRules,
     AgentStatus agent,
     String durabilityRisks,
     KeptSlots slots) {
@@ -139,6 +141,7 @@ public record Member(
         Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
         "1".equals(fields.get("delayed")),
         Math.max(0, Text.number(fields.getOrDefault("crowding", ""))),
+        fields.getOrDefault("hba", ""),
         known != null ? known : Details.status(details, legacyStatus(fields)),
         MessageWord.decode(fields.getOrDefault("risks", "")),
         KeptSlots.parse(fields));
@@ -198,6 +201,9 @@ public record Member(
     if (crowding != 0) {
       text.append(" crowding=").append(crowding);
     }
+    if (!accessRules.isEmpty()) {
+      text.append(" hba=").append(accessRules);
+    }
     text.append(slots.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
@@ -236,6 +242,7 @@ public record Member(
         disk,
         delayed,
         crowding,
+        accessRules,
         agent,
         durabilityRisks,
         slots);
@@ -244,6 +251,11 @@ public record Member(
   /** Returns false if another server with the same WAL would make a better primary. */
   public boolean isFit() {
     return !delayed && !disk.isFaulty();
+  }
+
+  /** Returns the problems that applications would meet if this server were the primary. */
+  public List<Problem> impairments() {
+    return agent.warnings().stream().filter(each -> each.code().impairsPrimary()).toList();
   }
 
   public Position position() {

@@ -79,6 +79,20 @@ public enum ProblemCode {
   OTHER_MANAGER,
   CONFIG_EDIT_IGNORED,
 
+  // Found by testing what a failover or a restart would need.
+  CONFIGURATION_INVALID,
+  CONFIGURATION_REVERTED,
+  ACCESS_RULES_DIFFER,
+  LOGIN_FAILED,
+  DATABASE_UNUSABLE,
+  LIBRARY_MISSING,
+  COLLATION_CHANGED,
+  FILE_UNREADABLE,
+  NO_ROOM_FOR_CLONE,
+  MINOR_VERSION_OLDER,
+  PROGRAMS_REPLACED,
+  SWITCHOVER_TARGET_NOT_READY,
+
   /** A code of a later release, or a message of an earlier one that has no code. */
   UNKNOWN;
 
@@ -95,6 +109,11 @@ public enum ProblemCode {
   /** Returns the severity that such a problem normally has. */
   public Severity severity() {
     return severity;
+  }
+
+  /** Returns whether applications would fail on a primary that has such a problem. */
+  public boolean impairsPrimary() {
+    return this == DATABASE_UNUSABLE || this == LIBRARY_MISSING || this == TABLESPACE_MISSING;
   }
 
   /** Returns the name in lower case, as programs see it. */

@@ -28,7 +28,6 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
-import org.rale.request.Response;
 
 /**
  * The agent's threads that talk to raled: one makes the exchanges, one watches the keys, two try

@@ -31,6 +31,7 @@ final class ArchitectureTest {
           List.of("pg.config"),
           List.of("pg.server.host", "pg.store"),
           List.of("pg.server.session", "pg.others"),
+          List.of("pg.server.configuration"),
           List.of("pg.server.jobs"),
           List.of("pg.server"),
           List.of("pg.admin"),

@@ -1,16 +1,21 @@
 package org.rale.pg.admin;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.ServerRequest;
+import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 
 /** Restarts and reloads, which ask one agent at a time through {@link Key#REQUEST}. */
 public final class AgentRequests {
+  private static final Duration CATCH_UP = Duration.ofSeconds(30);
+
   private AgentRequests() {}
 
   /** Returns the running servers in the order in which to ask them: the primary last. */
@@ -25,6 +30,27 @@ public final class AgentRequests {
       servers.add(state.holder());
     }
     return servers;
+  }
+
+  /**
+   * Returns the standbys that still await a restart after the primary's, once they have replayed
+   * the record of its new settings. Those that take too long are left out.
+   */
+  public static List<String> standbysToRestartAgain(ClusterAdmin admin)
+      throws Failure, InterruptedException {
+    ClusterState state = admin.store.read();
+    Member primary = state.leader();
+    if (primary == null) {
+      return List.of();
+    }
+    Predicate<Member> pending =
+        member -> !member.name().equals(primary.name()) && !member.pendingRestart().isEmpty();
+    Predicate<Member> caughtUp = member -> member.streaming() && member.replayed() >= primary.lsn();
+    Deadline deadline = Deadline.in(CATCH_UP);
+    while (!state.members().stream().filter(pending).allMatch(caughtUp) && !deadline.isOver()) {
+      state = admin.next();
+    }
+    return state.members().stream().filter(pending.and(caughtUp)).map(Member::name).toList();
   }
 
   /** Asks the agent of a server, and waits for its answer. */

@@ -32,7 +32,9 @@ public final class CommandTable {
   static final Option TO = Option.text("NODE", "The new primary.", "--to");
   static final Option NODE = Option.text("NODE", "The name of the server.", "--node");
   static final Option ALL = Option.flag("All servers of the cluster.", "--all");
-  static final Option FORCE = Option.flag("Do not wait for the WAL archive.", "--force");
+  static final Option FORCE =
+      Option.flag(
+          "Do not wait for the WAL archive, and accept a target that is not ready.", "--force");
   static final Option YES = Option.flag("Do not ask for confirmation.", "--yes");
   static final Option ADOPT =
       Option.text("DIRECTORY", "The data directory of an existing database.", "--adopt");

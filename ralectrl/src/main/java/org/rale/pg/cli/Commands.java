@@ -63,8 +63,8 @@ public final class Commands implements ClusterAdmin.Listener {
       case "history" -> history(admin.history());
       case "switchover" -> switchover(admin);
       case "failover" -> failover(admin);
-      case "restart" -> request(admin, ServerRequest.Verb.RESTART);
-      case "reload" -> request(admin, ServerRequest.Verb.RELOAD);
+      case "restart" -> restart(admin);
+      case "reload" -> request(admin, ServerRequest.Verb.RELOAD, selectedServers(admin));
       case "pause" -> admin.setMaintenance(true);
       case "resume" -> admin.setMaintenance(false);
       case "reinit" -> reinit(admin);
@@ -120,10 +120,18 @@ public final class Commands implements ClusterAdmin.Listener {
     terminal.out().println("primary is " + arguments.to());
   }
 
-  private void request(ClusterAdmin admin, ServerRequest.Verb verb)
+  /** A standby keeps a higher max_connections, for example, until the primary has lowered it. */
+  private void restart(ClusterAdmin admin) throws Failure, InterruptedException {
+    request(admin, ServerRequest.Verb.RESTART, selectedServers(admin));
+    if (arguments.all()) {
+      request(admin, ServerRequest.Verb.RESTART, AgentRequests.standbysToRestartAgain(admin));
+    }
+  }
+
+  private void request(ClusterAdmin admin, ServerRequest.Verb verb, List<String> servers)
       throws Failure, InterruptedException {
     List<String> invalid = new ArrayList<>();
-    for (String node : selectedServers(admin)) {
+    for (String node : servers) {
       Answer answer = AgentRequests.ask(admin, verb, node);
       terminal.out().println(node + ": " + answer.message());
       switch (answer.outcome()) {

@@ -17,12 +17,12 @@ import org.rale.pg.server.host.Disk;
  *
  * @param files the files and directories that it consists of
  */
-record ServerConfiguration(Set<Path> files, Map<String, String> settings) {
+public record ServerConfiguration(Set<Path> files, Map<String, String> settings) {
   private static final int MAX_FILES = 1000;
   private static final Pattern SETTING =
       Pattern.compile("(?m)^[ \\t]*([\\w.]+)[ \\t=]+(?:'((?:[^'\\\\\\n]|''|\\\\.)*+)'|([^\\s#]+))");
 
-  static ServerConfiguration ofData(Path data) {
+  public static ServerConfiguration ofData(Path data) {
     return of(List.of(data.resolve("postgresql.conf"), data.resolve("postgresql.auto.conf")));
   }
 
@@ -53,7 +53,12 @@ record ServerConfiguration(Set<Path> files, Map<String, String> settings) {
   }
 
   /** Returns a setting; empty if no file has it. */
-  String value(String name) {
+  public String value(String name) {
     return settings.getOrDefault(name, "");
+  }
+
+  /** Returns the file that a setting names, which may be relative to the data directory. */
+  public Path path(String name, Path data, String byDefault) {
+    return ForeignFiles.resolve(data, value(name).isEmpty() ? byDefault : value(name)).normalize();
   }
 }

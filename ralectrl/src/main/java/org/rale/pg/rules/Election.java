@@ -120,9 +120,15 @@ final class Election {
   private static boolean winsTie(Observation seen, Member rival) {
     Member self = seen.cluster().member(seen.node());
     // Agents that report no disk go by the name alone.
-    boolean differ =
-        self != null && rival.disk() != DiskState.UNKNOWN && self.isFit() != rival.isFit();
-    return differ ? rival.isFit() : rival.name().compareTo(seen.node()) < 0;
+    if (self != null && rival.disk() != DiskState.UNKNOWN) {
+      if (self.isFit() != rival.isFit()) {
+        return rival.isFit();
+      }
+      if (self.impairments().isEmpty() != rival.impairments().isEmpty()) {
+        return rival.impairments().isEmpty();
+      }
+    }
+    return rival.name().compareTo(seen.node()) < 0;
   }
 
   void acquire(Observation seen) {

@@ -56,7 +56,8 @@ public sealed interface Input {
   record Witnessed(Set<String> reached, Set<String> unreached, int failures) implements Input {}
 
   /**
-   * The result of {@link Command.Reload}. It comes before the {@link Polled} of that poll.
+   * The result of {@link Command.Reload}. If PostgreSQL's files must be tested first, it may come
+   * after later polls.
    *
    * @param policy the settings in force from now on
    * @param answer what was done, or what is wrong with the files

@@ -16,6 +16,9 @@ public sealed interface Job {
    */
   record Checkpoint(int count) implements Job {}
 
+  /** Starts a scratch cluster with the server's configuration, and fails if that does not work. */
+  record TrialStart() implements Job {}
+
   /**
    * Connects to the primary as a standby would, and yields {@link Result.Inspected}. It changes
    * nothing, and is refused if the source is unreachable, rejects the login or is in recovery.

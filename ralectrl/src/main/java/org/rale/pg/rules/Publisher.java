@@ -210,6 +210,7 @@ final class Publisher {
         disk.state(seen),
         standby != null && standby.delayed(),
         seen.report().notes().crowding(),
+        seen.report().notes().accessRules(),
         new AgentStatus(stateName, out.problem(), warnings),
         seen.report().notes().durabilityRisks(),
         seen.report().notes().slots());

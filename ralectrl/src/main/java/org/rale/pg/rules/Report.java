@@ -42,5 +42,13 @@ public record Report(
       KeptSlots slots,
       int crowding) {
     public static final Notes NONE = new Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE, 0);
+
+    private static final String ACCESS_RULES = "pg_hba.conf=#";
+
+    /** Returns the value for {@link Member#accessRules}, which is one of the settings. */
+    String accessRules() {
+      int start = settings.indexOf(ACCESS_RULES);
+      return start < 0 ? "" : settings.substring(start + ACCESS_RULES.length()).split(" ", 2)[0];
+    }
   }
 }

@@ -8,6 +8,9 @@ import org.rale.postgres.ServerRequest;
 
 /** Serves {@code rale-pg restart} and {@code rale-pg reload}, which ask by {@link Key#REQUEST}. */
 final class Requests {
+  /** After two failed starts, the agent has returned to the configuration that last worked. */
+  private static final int MAX_FAILED_STARTS = 4;
+
   sealed interface Phase {}
 
   record Idle() implements Phase {}
@@ -15,6 +18,9 @@ final class Requests {
   record Reloading() implements Phase {}
 
   record Answering(Answer answer) implements Phase {}
+
+  /** No server is stopped that could not start again. */
+  record Testing() implements Phase {}
 
   /** A checkpoint precedes a restart, so that the shutdown has little left to write. */
   record Checkpointing() implements Phase {}
@@ -42,7 +48,7 @@ final class Requests {
   }
 
   void reloaded(Answer answer) {
-    if (phase.get() instanceof Reloading || phase.get() instanceof Answering) {
+    if (phase.get() instanceof Reloading) {
       phase.enter(new Answering(answer));
     }
   }
@@ -99,11 +105,30 @@ final class Requests {
           request,
           Answer.Outcome.REFUSED,
           "nothing was done: PostgreSQL is not running; see rale-pg status");
-    } else if (phase.get() instanceof Idle && jobs.isFree()) {
-      phase.enter(new Checkpointing());
-      jobs.run(new Job.Checkpoint(1), (later, result) -> {});
-    } else if (jobs.isFree()) {
+    } else if (phase.get() instanceof Answering refusal) {
+      out.write(seen, request.answer(seen.cluster(), refusal.answer()));
+    } else if (jobs.isFree() && phase.get() instanceof Checkpointing) {
       out.write(seen, request.beginRestart(seen.cluster()), later -> phase.enter(new Recorded()));
+    } else if (jobs.isFree()) {
+      // A trial that was canceled is repeated.
+      phase.enter(new Testing());
+      jobs.run(new Job.TrialStart(), (later, result) -> trialEnded(result));
+    }
+  }
+
+  /** A trial that could not be made, as on a full disk, is no reason to refuse. */
+  private void trialEnded(Job.Result result) {
+    if (!(phase.get() instanceof Testing)) {
+      return;
+    }
+    if (result instanceof Job.Result.Failed) {
+      phase.enter(
+          new Answering(
+              new Answer(Answer.Outcome.REFUSED, "nothing was done: " + result.problem())),
+          "PostgreSQL would not start again");
+    } else {
+      phase.enter(new Checkpointing());
+      jobs.run(new Job.Checkpoint(1), (later, ignored) -> {});
     }
   }
 
@@ -122,6 +147,12 @@ final class Requests {
           request,
           Answer.Outcome.FAILED,
           "PostgreSQL was stopped, and could not be started: " + health.startProblem());
+    } else if (health.failures() >= MAX_FAILED_STARTS) {
+      answer(
+          seen,
+          request,
+          Answer.Outcome.FAILED,
+          "PostgreSQL was stopped, and keeps exiting; see rale-pg status");
     } else if (!jobs.isReplacingData()
         && health.stalledMs(seen, restarting.since()) > seen.policy().startTimeoutMs()) {
       answer(

@@ -71,6 +71,9 @@ final class StandbyChoice {
     List<String> preferred = new ArrayList<>(standbys);
     preferred.removeIf(
         name -> !name.equals(target) && wouldDelayFailover(seen.cluster().member(name), fast));
+    if (!preferred.contains(target)) {
+      dropImpaired(seen.cluster(), preferred);
+    }
     if (!preferred.isEmpty()) {
       if (fast) {
         return Quorum.of(preferred);
@@ -83,6 +86,18 @@ final class StandbyChoice {
             standbys.contains(target)
                 ? target
                 : standbys.contains(present) ? present : standbys.get(0)));
+  }
+
+  /** Removes the standbys on which applications would fail, unless that would leave none. */
+  static void dropImpaired(ClusterState cluster, List<String> standbys) {
+    List<String> impaired =
+        cluster.members().stream()
+            .filter(member -> !member.impairments().isEmpty())
+            .map(Member::name)
+            .toList();
+    if (!impaired.containsAll(standbys)) {
+      standbys.removeAll(impaired);
+    }
   }
 
   /** A fast failover waits until the standbys of the quorum have replayed all their WAL. */

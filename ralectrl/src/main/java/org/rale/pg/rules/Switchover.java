@@ -24,7 +24,7 @@ final class Switchover {
 
   /**
    * @param revision that of {@link Key#SWITCHOVER}
-   * @param forced whether a gap in the archive is accepted
+   * @param forced whether a gap in the archive, or a target that is not ready, is accepted
    */
   record Request(long revision, boolean forced) {}
 

@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ final class SwitchoverChecks {
 
   enum Check {
     STREAMING,
+    READY,
     SYNCHRONOUS,
     ARCHIVE,
     REPLAY
@@ -50,6 +52,12 @@ final class SwitchoverChecks {
       return target;
     }
     List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
+    List<String> fit =
+        seen.cluster().members().stream().filter(Member::isFit).map(Member::name).toList();
+    if (standbys.stream().anyMatch(fit::contains)) {
+      standbys.retainAll(fit);
+    }
+    StandbyChoice.dropImpaired(seen.cluster(), standbys);
     if (standbys.contains(primary.syncNames())) {
       return primary.syncNames();
     }
@@ -70,6 +78,16 @@ final class SwitchoverChecks {
           Check.STREAMING,
           0,
           Problem.of(ProblemCode.SWITCHOVER_NO_TARGET, message, "see rale-pg status"));
+    }
+    Problem impairment = forced ? null : newImpairment(seen, member);
+    if (impairment != null) {
+      return new Obstacle(
+          Check.READY,
+          0,
+          Problem.of(
+              ProblemCode.SWITCHOVER_TARGET_NOT_READY,
+              target + " is not ready: " + impairment.message(),
+              impairment.hint() + ", or use --force"));
     }
     if (seen.policy().mode() != Policy.Mode.OFF && !seen.cluster().quorum().contains(target)) {
       return new Obstacle(
@@ -102,6 +120,16 @@ final class SwitchoverChecks {
                 "try again when it has caught up"));
   }
 
+  /** Returns a problem that would impair the target, and that the primary does not have. */
+  private static @Nullable Problem newImpairment(Observation seen, Member target) {
+    List<Problem> impairments = new ArrayList<>(target.impairments());
+    Member self = seen.cluster().member(seen.node());
+    if (self != null) {
+      impairments.removeAll(self.impairments());
+    }
+    return impairments.isEmpty() ? null : impairments.get(0);
+  }
+
   static Problem unarchived(int segments) {
     return Problem.of(
         ProblemCode.SWITCHOVER_ARCHIVE_PENDING,
@@ -118,13 +146,13 @@ final class SwitchoverChecks {
     advancedAt = seen.now();
   }
 
-  /** Returns whether no obstacle has become smaller for too long. */
+  /** Returns whether no obstacle has become smaller for too long, or this one never will. */
   boolean isStalledBy(Observation seen, Obstacle obstacle) {
     Long before = least.get(obstacle.check());
     if (before == null || obstacle.amount() < before) {
       least.put(obstacle.check(), obstacle.amount());
       noteProgress(seen);
     }
-    return seen.since(advancedAt) >= STALL_MS;
+    return obstacle.check() == Check.READY || seen.since(advancedAt) >= STALL_MS;
   }
 }

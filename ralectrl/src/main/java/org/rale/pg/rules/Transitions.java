@@ -184,14 +184,19 @@ final class Transitions {
               "a reload was requested"),
           new Rule(
               "request",
-              from(Requests.Reloading.class),
+              from(Requests.Reloading.class, Requests.Testing.class),
               Requests.Answering.class,
-              "the configuration was read"),
+              "the configuration was read, or has failed the trial"),
           new Rule(
               "request",
               from(Requests.Idle.class),
-              Requests.Checkpointing.class,
+              Requests.Testing.class,
               "a restart was requested"),
+          new Rule(
+              "request",
+              from(Requests.Testing.class),
+              Requests.Checkpointing.class,
+              "the trial has found no error"),
           new Rule(
               "request",
               from(Requests.Checkpointing.class),

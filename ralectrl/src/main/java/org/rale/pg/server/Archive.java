@@ -23,6 +23,7 @@ import org.rale.postgres.ClusterState;
  * thread-safe.
  */
 final class Archive {
+  private static final String FATAL_MARK = "restore-fatal";
   private static final int FETCH_SECONDS = 30;
   private static final int MAX_SCANNED = 10_000;
 
@@ -77,6 +78,15 @@ final class Archive {
         + " "
         + quote(host.settings().stateDirectory())
         + " %f %p %r";
+  }
+
+  /** Returns whether restore_command has failed in a way that makes PostgreSQL exit. */
+  boolean hasFailedFatally() {
+    return Files.exists(host.state(FATAL_MARK));
+  }
+
+  void forgetFailure() throws IOException {
+    Files.deleteIfExists(host.state(FATAL_MARK));
   }
 
   /** See {@link Command.UseArchive}. */

@@ -8,12 +8,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.jobs.Source;
 import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.ralectrl.tls.TlsFiles;
@@ -26,10 +29,14 @@ final class BackgroundMaintenance {
   private final Host host;
   private final ServerLog log;
   private final Replacement replacement;
+  private final ConfigurationKeeper configuration;
+  private final Rehearsal rehearsal;
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
   private final Interval certificateInterval = new Interval(5000);
+  private final Interval reviewInterval = new Interval(5000);
+  private final Interval rehearsalInterval = new Interval(5000);
   private final Interval slotInterval = new Interval(3000);
   private final Interval managersInterval = new Interval(60_000);
   private volatile List<Problem> managerWarnings = List.of();
@@ -43,15 +50,24 @@ final class BackgroundMaintenance {
     void run() throws IOException;
   }
 
-  BackgroundMaintenance(Host host, ServerLog log, Replacement replacement, Executor background) {
+  BackgroundMaintenance(
+      Host host,
+      ServerLog log,
+      Replacement replacement,
+      ConfigurationKeeper configuration,
+      Executor background) {
     this.host = host;
     this.log = log;
     this.replacement = replacement;
+    this.configuration = configuration;
+    this.rehearsal = new Rehearsal(host);
     this.background = background;
   }
 
   List<Problem> warnings() {
-    List<Problem> all = new ArrayList<>(managerWarnings);
+    List<Problem> all = new ArrayList<>(rehearsal.findings());
+    all.addAll(configuration.warnings());
+    all.addAll(managerWarnings);
     all.addAll(debianWarnings);
     all.addAll(warnings);
     return all;
@@ -109,6 +125,31 @@ final class BackgroundMaintenance {
         && !host.data().autoConf().isManaged(SlotSettings.SLOT_NAME)) {
       start("check primary_slot_name", () -> checkSlotName(source));
     }
+  }
+
+  /** Tests the configuration and the server, unless that could delay a change of the primary. */
+  void rehearse(Server server, Postmaster postmaster, ClusterState cluster) {
+    boolean answers = server instanceof Server.Primary || server instanceof Server.Standby;
+    if (answers && configuration.serverAnswered()) {
+      reviewInterval.reset();
+    }
+    if (answers && reviewInterval.due()) {
+      start("review the configuration", configuration::review);
+    }
+    if (!answers
+        || (server instanceof Server.Standby standby && !standby.streaming())
+        || !cluster.hasPrimary()
+        || cluster.has(Key.SUSPECT)
+        || cluster.has(Key.SWITCHOVER)) {
+      rehearsalInterval.postpone();
+    } else if (rehearsalInterval.due()) {
+      start("rehearse a failover", () -> rehearsal.runIfDue(cluster, postmaster::hasLockedLogin));
+    }
+  }
+
+  void repeatRehearsal() {
+    reviewInterval.reset();
+    rehearsal.repeat();
   }
 
   /** The first poll reloads too, since a renewal may have happened while no agent ran. */

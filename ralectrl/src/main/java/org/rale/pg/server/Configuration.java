@@ -11,6 +11,7 @@ import org.rale.pg.server.session.SqlSession;
  * What the agent needs to know of the configuration that PostgreSQL has loaded.
  *
  * @param loadedAt the value of {@link #LOADED_AT}
+ * @param pendingRestart includes the limits that the agent had to raise for replay
  * @param archives whether completed segments are archived
  * @param hidden the settings that pgjdbc overrides, with the server's values unless those are the
  *     defaults
@@ -29,7 +30,7 @@ record Configuration(
       """
       select %s,
         (select string_agg(name, ',') from pg_settings
-          where pending_restart and source <> 'command line'),
+          where case when source <> 'command line' then pending_restart else name ~ '^max_' end),
         current_setting('archive_mode') <> 'off' and concat(current_setting('archive_command'),
           current_setting('archive_library', true)) <> '',
         current_setting('archive_cleanup_command') <> ''

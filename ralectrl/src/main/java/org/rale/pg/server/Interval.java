@@ -19,6 +19,11 @@ final class Interval {
     return true;
   }
 
+  /** Makes {@link #due} return false for a whole period from now. */
+  void postpone() {
+    next = Uptime.now() + periodMs;
+  }
+
   /** Makes the next call of {@link #due} return true. */
   void reset() {
     next = 0;

@@ -18,6 +18,7 @@ import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Job;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
@@ -48,6 +49,7 @@ public final class LocalServer implements AutoCloseable {
   private final Agent.@Nullable Inheritance inheritance;
   private final Archive archive;
   private final Replacement replacement;
+  private final ConfigurationKeeper configuration;
   private final ServerPoller poller;
   private final Executor polls = worker("poll");
   private final Executor fences = worker("fence");
@@ -73,8 +75,11 @@ public final class LocalServer implements AutoCloseable {
     this.archive = new Archive(host, scripts.resolve("restore"));
     this.replacement = new Replacement(host);
     replacement.recover();
+    this.configuration = new ConfigurationKeeper(host);
     SessionPriority sessions = new SessionPriority(host, guard);
-    this.poller = new ServerPoller(host, guard, archive, replacement, sessions, background, inputs);
+    this.poller =
+        new ServerPoller(
+            host, guard, archive, replacement, configuration, sessions, background, inputs);
     this.priority = threads("priority").newThread(sessions);
     priority.start();
     this.probe = new DiskProbe(host.data().path());
@@ -254,7 +259,7 @@ public final class LocalServer implements AutoCloseable {
 
   /** See {@link Action.Run}. */
   public void run(Job wanted) {
-    JobRun run = new JobRun(host, replacement);
+    JobRun run = new JobRun(host, replacement, configuration);
     job = run;
     boolean changesData = JobRun.changesData(wanted);
     replacingData = changesData;

@@ -1,11 +1,16 @@
 package org.rale.pg.server;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
@@ -17,15 +22,20 @@ import org.rale.postgres.Position;
 
 /** Determines the state of the server and its data directory. Only the poll thread uses it. */
 final class Observer {
+  private static final long ROOM_FOR_RECOVERY = 64 << 20;
+
   private final Host host;
   private final DataDirectory directory;
   private final Guard guard;
   private final WalDirectory wal;
   private final Archive archive;
   private final ServerLog log;
+  private final ConfigurationKeeper files;
   private @Nullable Monitor monitor;
   private @Nullable ControlFile control;
-  private ServerLog.@Nullable ExitReason diagnosis;
+  private @Nullable String diagnosis;
+  private boolean hasAnswered;
+  private boolean failedToStart;
   private boolean recoveryFailed;
   private @Nullable Boolean archives;
   private boolean unlogged;
@@ -36,13 +46,20 @@ final class Observer {
   /** The parts of a {@link Report} that a poll yields. */
   record Observation(Server server, Data data) {}
 
-  Observer(Host host, Guard guard, WalDirectory wal, Archive archive, ServerLog log) {
+  Observer(
+      Host host,
+      Guard guard,
+      WalDirectory wal,
+      Archive archive,
+      ServerLog log,
+      ConfigurationKeeper files) {
     this.host = host;
     this.directory = host.data();
     this.guard = guard;
     this.wal = wal;
     this.archive = archive;
     this.log = log;
+    this.files = files;
   }
 
   /** Returns the monitor of the running server; null if it is stopped. */
@@ -52,26 +69,57 @@ final class Observer {
       Configuration configuration = monitor.configuration();
       archives = configuration == null ? null : configuration.archives();
       diagnosis = guard.postmasterFailed() ? log.diagnose() : null;
+      failedToStart = !hasAnswered && (diagnosis != null || files.isBroken());
       if (diagnosis != null) {
-        recoveryFailed = diagnosis.recoveryFailed();
-        host.log(diagnosis.message());
+        recoveryFailed = hasRecoveryFailed();
+        host.log(diagnosis);
       }
       monitor = null;
     }
     return monitor;
   }
 
+  /**
+   * Blames the data for the postmaster's exit if nothing else explains it. The log can't tell,
+   * because it may be in any language and place. The postmaster writes postmaster.opts once it has
+   * its libraries, memory and sockets.
+   */
+  private boolean hasRecoveryFailed() {
+    return Files.exists(directory.file("postmaster.opts"))
+        && !archive.hasFailedFatally()
+        && hasRoom()
+        && !files.isBroken();
+  }
+
+  private boolean hasRoom() {
+    try {
+      List<Path> places = new ArrayList<>(Disk.list(directory.file("pg_tblspc")));
+      places.addAll(List.of(directory.path(), directory.file("pg_wal")));
+      return places.stream()
+          .filter(Files::exists)
+          .allMatch(place -> place.toFile().getUsableSpace() >= ROOM_FOR_RECOVERY);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Returns whether the last run of PostgreSQL failed before it admitted the agent. */
+  boolean hasFailedToStart() {
+    return monitor() == null && failedToStart;
+  }
+
   /** Begins to watch the guard that has just been started or adopted, if there is one. */
   void watch() {
     if (monitor == null && guard.pid() != 0) {
       monitor = new Monitor(host, guard, wal, archive);
+      hasAnswered = false;
       recoveryFailed = false;
     }
   }
 
   /** Returns why PostgreSQL last failed, until it has answered again; otherwise empty. */
   String failure() {
-    return diagnosis == null ? "" : diagnosis.message();
+    return diagnosis == null ? "" : diagnosis;
   }
 
   /** Forgets what was known of the data, after a job has changed them. */
@@ -124,6 +172,7 @@ final class Observer {
       return data(known, scanWal(known), directory.role(false));
     }
     diagnosis = null;
+    hasAnswered = true;
     searched = known.system();
     boolean primary = sample.server() instanceof Server.Primary;
     long timeline = primary ? end.timeline() : wal.timeline(known);

@@ -41,13 +41,21 @@ final class PollSession {
   /** Returns the session, and opens it if necessary. */
   SqlSession get() throws SQLException {
     if (session == null) {
-      return open(SqlSession.DATABASE);
+      try {
+        return open(SqlSession.DATABASE);
+      } catch (SQLException e) {
+        // The restore of a dump drops the database, and then creates it again.
+        if (!SqlSession.UNDEFINED_DATABASE.equals(e.getSQLState())) {
+          throw e;
+        }
+        return open(SUBSTITUTE);
+      }
     }
     // A standby may need the slot of the WAL sender.
     if ((session.isWalSender() || isSubstitute()) && regularRetry.due()) {
       try {
         requireUnlocked(SqlSession.DATABASE);
-        return adopt(SqlSession.openRegular(host));
+        return adopt(SqlSession.openRegular(host, SqlSession.DATABASE));
       } catch (SQLException e) {
         // The connection slots are still taken, or the catalog is still locked.
       }

@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.regex.Pattern;
-import org.rale.pg.rules.Server;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 
@@ -21,23 +20,9 @@ final class ServerLog {
   private static final Pattern ROUTINE =
       Pattern.compile("the database system is|terminating |the primary server|too many clients");
 
-  private static final Pattern STARTUP_FAILED = Pattern.compile("startup process (failure|\\(PID)");
-
-  /** The startup process also fails for these reasons, which other data would not remove. */
-  private static final Pattern NOT_THE_DATA =
-      Pattern.compile(
-          "insufficient parameter settings|could not restore file|No space left|out of memory");
-
   private final Host host;
   private final Path file;
   private volatile long start;
-
-  /**
-   * Why PostgreSQL ended with an error.
-   *
-   * @param recoveryFailed as in {@link Server.Stopped}
-   */
-  record ExitReason(boolean recoveryFailed, String message) {}
 
   /** The state directory may be lost at a reboot, so it gets only a link if it is elsewhere. */
   ServerLog(Host host) throws IOException {
@@ -86,17 +71,15 @@ final class ServerLog {
     start = 0;
   }
 
-  /** Explains why the postmaster has exited with an error. */
-  ExitReason diagnose() {
+  /** Explains why the postmaster has exited with an error. No decision may depend on it. */
+  String diagnose() {
     String tail = tail(file, start);
     if (tail.contains("redirecting log output")) {
       tail += collected();
     }
     if (tail.contains("Address already in use") && tail.contains("could not create any")) {
-      return new ExitReason(
-          false,
-          "another program listens on port %s: stop it, or set another port in %s"
-              .formatted(host.settings().address().port(), host.settings().file()));
+      return "another program listens on port %s: stop it, or set another port in %s"
+          .formatted(host.settings().address().port(), host.settings().file());
     }
     String error = "";
     for (String line : tail.split("\n")) {
@@ -105,12 +88,9 @@ final class ServerLog {
         error = line.substring(label + "FATAL: ".length()).strip();
       }
     }
-    return new ExitReason(
-        STARTUP_FAILED.matcher(tail).find()
-            && !NOT_THE_DATA.matcher(error.isEmpty() ? tail : error).find(),
-        error.isEmpty()
-            ? "PostgreSQL has failed: see " + file + ", or its own log"
-            : "PostgreSQL has failed, see " + file + ": " + error);
+    return error.isEmpty()
+        ? "PostgreSQL has failed: see " + file + ", or its own log"
+        : "PostgreSQL has failed, see " + file + ": " + error;
   }
 
   /** Returns what the logging collector has written since the last start. */

@@ -14,11 +14,13 @@ import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.jobs.Replacement;
 import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
@@ -32,6 +34,7 @@ final class ServerPoller {
   private final Host host;
   private final Guard guard;
   private final Archive archive;
+  private final ConfigurationKeeper configuration;
   private final SessionPriority priority;
   private final Executor background;
   private final Consumer<Input> inputs;
@@ -49,6 +52,7 @@ final class ServerPoller {
       Guard guard,
       Archive archive,
       Replacement replacement,
+      ConfigurationKeeper configuration,
       SessionPriority priority,
       Executor background,
       Consumer<Input> inputs)
@@ -56,15 +60,17 @@ final class ServerPoller {
     this.host = host;
     this.guard = guard;
     this.archive = archive;
+    this.configuration = configuration;
     this.priority = priority;
     this.background = background;
     this.inputs = inputs;
     ServerLog log = new ServerLog(host);
     this.wal = new WalDirectory(host.data().file("pg_wal"));
-    this.starter = new Starter(host, wal, guard, archive, log);
-    this.observer = new Observer(host, guard, wal, archive, log);
+    this.starter = new Starter(host, wal, guard, archive, log, configuration);
+    this.observer = new Observer(host, guard, wal, archive, log, configuration);
     this.slots = new Slots(host);
-    this.backgroundMaintenance = new BackgroundMaintenance(host, log, replacement, background);
+    this.backgroundMaintenance =
+        new BackgroundMaintenance(host, log, replacement, configuration, background);
   }
 
   /**
@@ -115,6 +121,9 @@ final class ServerPoller {
     }
     backgroundMaintenance.run(
         report.server(), monitor, sqlMaintenance != null && sqlMaintenance.hasAllTablespaces());
+    if (monitor != null) {
+      backgroundMaintenance.rehearse(report.server(), monitor.postmaster(), cluster);
+    }
   }
 
   /** Returns the data as last reported. */
@@ -146,6 +155,11 @@ final class ServerPoller {
   private String attempt(Command command, long fencesSeen, ClusterState cluster) {
     try {
       observer.watch();
+      configuration.ensureLoadable();
+      if ((command instanceof Command.Start || command instanceof Command.Resume)
+          && observer.hasFailedToStart()) {
+        configuration.recoverFromFailedStart();
+      }
       if (command instanceof Command.Follow follow) {
         slots.settings().follow(follow.source(), false, cluster);
       } else if (command instanceof Command.Start start && start.source() != null) {
@@ -222,6 +236,28 @@ final class ServerPoller {
     Monitor monitor = observer.monitor();
     ReloadOutcome outcome =
         monitor == null ? ReloadOutcome.UNKNOWN : new ServerCommands(host, monitor).reload();
-    inputs.accept(new Input.Reloaded(reloaded.settings().policy(), outcome.answer(reloaded)));
+    configuration.forgetVerdict();
+    backgroundMaintenance.repeatRehearsal();
+    Answer answer = outcome.answer(reloaded);
+    if (monitor == null || !outcome.errors().isEmpty() || configuration.isTested()) {
+      inputs.accept(new Input.Reloaded(reloaded.settings().policy(), answer));
+    } else {
+      background.execute(() -> answerAfterTrial(answer));
+    }
+  }
+
+  /** A reload accepts much that would prevent the next start. */
+  private void answerAfterTrial(Answer ifValid) {
+    Answer answer;
+    try {
+      answer =
+          configuration
+              .test()
+              .map(problem -> new Answer(Answer.Outcome.INVALID_CONFIGURATION, problem.message()))
+              .orElse(ifValid);
+    } catch (IOException | OperationException e) {
+      answer = ifValid; // The periodic review reports why no trial can be made.
+    }
+    inputs.accept(new Input.Reloaded(host.settings().policy(), answer));
   }
 }

@@ -34,6 +34,9 @@ final class SqlMaintenance {
         if not exists (select from pg_roles where rolname = '%1$s') then
           create role "%1$s" with login replication;
         end if;
+        if not has_database_privilege('%1$s', 'postgres', 'connect') then
+          grant connect on database postgres to "%1$s";
+        end if;
         foreach what in array array['pg_ls_dir(text, boolean, boolean)',
             'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
             'pg_read_binary_file(text, bigint, bigint, boolean)'] loop
@@ -53,6 +56,16 @@ final class SqlMaintenance {
           grant set on parameter log_replication_commands to "%1$s";
         end if;
       end $$
+      """;
+
+  /** Whether a statement such as DROP DATABASE waits for the other sessions of this one to end. */
+  private static final String IN_THE_WAY =
+      """
+      select case when exists (select from pg_stat_get_activity(null)
+          where state = 'active' and pid <> pg_backend_pid() and query ~* '\\mdatabase\\M')
+        then exists (select from pg_lock_status() l, pg_stat_get_activity(pg_backend_pid()) a
+          where l.classid = 1262 and l.objid = a.datid and l.mode in ('AccessExclusiveLock', 'ShareLock'))
+        end
       """;
 
   /** The unused slots that retain more WAL than the server would keep anyway. */
@@ -78,6 +91,10 @@ final class SqlMaintenance {
   private final Slots slots;
   private final HistoryArchiver histories;
   private final Interval roleInterval = new Interval(5000);
+
+  /** DROP DATABASE waits for 5 s. */
+  private final Interval yieldInterval = new Interval(1000);
+
   private final Interval historyInterval = new Interval(500);
   private final Interval checkInterval = new Interval(5000);
   private final Interval reportInterval = new Interval(20_000);
@@ -140,6 +157,9 @@ final class SqlMaintenance {
     if (primary && !hasRole && roleInterval.due()) {
       attempt("create the replication role", this::createRole);
     }
+    if (primary && yieldInterval.due()) {
+      attempt("make way for DROP DATABASE", this::makeWay);
+    }
 
     if (monitor.isMaintenanceDeferred() || (!primary && cluster.has(Key.SUSPECT))) {
       return;
@@ -165,6 +185,9 @@ final class SqlMaintenance {
     }
     if (reportInterval.due() || !configuration.loadedAt().equals(reportedLoad)) {
       reportedLoad = configuration.loadedAt();
+      if (primary && hasRole) {
+        attempt("restore the rights of the replication role", this::createRole);
+      }
       if (primary && hasRole && host.settings().policy().fast() && host.version() >= 15) {
         attempt(
             "keep the short lease out of the log",
@@ -201,6 +224,13 @@ final class SqlMaintenance {
     String name = " \"-c\" \"cluster_name=" + host.settings().node() + "\"";
     if (options.contains(name)) {
       Disk.overwrite(file, options.replace(name, ""));
+    }
+  }
+
+  /** The next login waits for the statement's lock, and so is not in its way. */
+  private void makeWay(SqlSession session) throws SQLException {
+    if (session.row(IN_THE_WAY).isTrue(0)) {
+      monitor.session().close();
     }
   }
 

@@ -9,6 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Command;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.ControlFile;
 import org.rale.pg.server.host.DataDirectory;
@@ -41,14 +42,22 @@ final class Starter {
   private final Guard guard;
   private final Archive archive;
   private final ServerLog log;
+  private final ConfigurationKeeper configuration;
 
-  Starter(Host host, WalDirectory wal, Guard guard, Archive archive, ServerLog log) {
+  Starter(
+      Host host,
+      WalDirectory wal,
+      Guard guard,
+      Archive archive,
+      ServerLog log,
+      ConfigurationKeeper configuration) {
     this.host = host;
     this.data = host.data();
     this.wal = wal;
     this.guard = guard;
     this.archive = archive;
     this.log = log;
+    this.configuration = configuration;
   }
 
   /** Returns the value of synchronous_standby_names for a name, a quorum or the empty string. */
@@ -193,6 +202,10 @@ final class Starter {
     command.addAll(List.of(host.program("postgres"), "-D", data.path().toString()));
     options.forEach(option -> command.addAll(List.of("-c", option)));
     log.markStart();
+    configuration.launching();
+    // See Observer.hasRecoveryFailed.
+    Files.deleteIfExists(data.file("postmaster.opts"));
+    archive.forgetFailure();
     guard.start(command, log.file(), fencesSeen);
   }
 }

@@ -8,6 +8,7 @@ import org.rale.pg.rules.Job;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
 import org.rale.postgres.Address;
+import org.rale.postgres.ProblemCode;
 
 /** Runs the jobs of an agent. They end with it. */
 final class Jobs {
@@ -32,6 +33,8 @@ final class Jobs {
       then(300, 1500, this::initdb);
     } else if (job instanceof Job.Checkpoint checkpoint) {
       then(1, 20, () -> checkpoint(machine.postgres, checkpoint.count()));
+    } else if (job instanceof Job.TrialStart) {
+      then(300, 1500, () -> finish(trialResult()));
     } else if (job instanceof Job.Inspect inspect) {
       connect(inspect.source(), this::inspect);
     } else if (job instanceof Job.Rewind rewind) {
@@ -71,6 +74,17 @@ final class Jobs {
     running = null;
     world.trace(machine, "job ends:", result);
     agent.deliver(new Input.JobEnded(result));
+  }
+
+  private Job.Result trialResult() {
+    if (machine.has(Trouble.JOBS_FAIL)) {
+      return new Job.Result.Refused("there is no room for a scratch cluster");
+    }
+    return machine.has(Trouble.POSTMASTER_CRASHES)
+            || machine.findings.stream()
+                .anyMatch(finding -> finding.code() == ProblemCode.CONFIGURATION_INVALID)
+        ? new Job.Result.Failed("PostgreSQL would not start")
+        : new Job.Result.Done();
   }
 
   private void initdb() {

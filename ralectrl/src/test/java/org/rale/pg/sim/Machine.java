@@ -8,6 +8,7 @@ import org.rale.pg.rules.Action;
 import org.rale.pg.rules.Agent;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.Problem;
 import org.rale.postgres.Roster;
 
 /** One server: its clock, its disk and its processes. */
@@ -50,6 +51,9 @@ final class Machine {
 
   /** Whether its firewall bars the witness, which is the only machine to answer. */
   boolean barsWitness;
+
+  /** What its agent's rehearsal finds. */
+  List<Problem> findings = List.of();
 
   Roster roster = Roster.NONE;
   boolean reinit;

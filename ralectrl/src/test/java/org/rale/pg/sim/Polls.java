@@ -9,9 +9,9 @@ import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
 import org.rale.pg.rules.Wal;
-import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Address;
 import org.rale.postgres.Answer;
+import org.rale.postgres.KeptSlots;
 import org.rale.postgres.Position;
 
 /** Carries out the commands of an agent, and reports on its server. */
@@ -206,7 +206,7 @@ final class Polls {
       lastTraced = summary;
     }
     Report.Notes notes =
-        new Report.Notes(List.of(), "", 0, List.of(), "", KeptSlots.NONE, machine.crowding);
+        new Report.Notes(List.of(), "", 0, machine.findings, "", KeptSlots.NONE, machine.crowding);
     return new Report(server, data, machine.reinit, scanning, failure, notes);
   }
 

@@ -10,6 +10,8 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Update;
 import org.rale.sim.SimFailure;
 
@@ -137,6 +139,9 @@ final class Scenario {
           machine.postgres.write(Long.parseLong(words.get(0)) * Log.SEGMENT / Log.RECORD);
       case "sessions" -> machine.crowding = Integer.parseInt(words.get(0));
       case "bar-witness" -> machine.barsWitness = true;
+      case "finding" ->
+          machine.findings =
+              List.of(Problem.of(constant(ProblemCode.class, words.get(0)), "a finding"));
       case "snapshot" -> world.faults.takeSnapshot(machine);
       case "steal-name" ->
           world.store.write(

@@ -12,11 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.rale.pg.rules.Input.Witnessed;
 import org.rale.pg.config.StoreSettings;
+import org.rale.pg.rules.Input.Witnessed;
 import org.rale.ralectrl.FakeServer;
 import org.rale.ralectrl.client.Deadline;
-import org.rale.request.Response.Probed;
 
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
@@ -47,8 +46,7 @@ class WitnessesTest {
   void oneWitnessThatReachesAServerOutweighsTheOthers() throws Exception {
     try (FakeServer first = remote(seeing("'a'", "'c'", "'b'"));
         FakeServer second = remote(seeing("'b'", "'a'", "'c'"))) {
-      assertThat(ask(first, second))
-          .isEqualTo(new Witnessed(Set.of("a", "b"), Set.of("c"), 1));
+      assertThat(ask(first, second)).isEqualTo(new Witnessed(Set.of("a", "b"), Set.of("c"), 1));
     }
   }
 

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -14,10 +16,46 @@ public final class AutoConf {
   /** Before a setting's name, it makes the name of the note that {@link #manage} leaves. */
   private static final String NOTE = "rale.";
 
+  /** The settings that rale-pg writes without a note. */
+  private static final Set<String> OWN =
+      Set.of("primary_conninfo", "synchronous_standby_names", "wal_log_hints", "full_page_writes");
+
+  private static final Pattern NAME_END = Pattern.compile("[ \\t=']");
+
   private final Path file;
 
   public AutoConf(Path dataDirectory) {
     this.file = dataDirectory.resolve("postgresql.auto.conf");
+  }
+
+  public Path file() {
+    return file;
+  }
+
+  /** Returns the lines that rale-pg has not written, in Latin-1. */
+  public String usersLines() throws IOException {
+    return lines(/* own= */ false);
+  }
+
+  /** Replaces {@link #usersLines}. The agent's lines stay, because safety depends on them. */
+  public synchronized void replaceUsersLines(String text) throws IOException {
+    write(text + lines(/* own= */ true));
+  }
+
+  private String lines(boolean own) throws IOException {
+    String text = read();
+    StringBuilder selected = new StringBuilder();
+    for (String line : text.split("\n")) {
+      String name = NAME_END.split(line.strip(), 2)[0].toLowerCase(Locale.ROOT);
+      boolean isOwn =
+          OWN.contains(name)
+              || name.startsWith(NOTE)
+              || (!name.isEmpty() && text.contains(NOTE + name) && isManaged(name));
+      if (isOwn == own) {
+        selected.append(line).append('\n');
+      }
+    }
+    return selected.toString();
   }
 
   /** Returns the value that the file gives a setting; null if it has none. */

@@ -7,6 +7,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Job;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
@@ -23,9 +24,11 @@ public final class JobRun {
 
   private final Host host;
   private final Replacement replacement;
+  private final ConfigurationKeeper configuration;
   private final Runner runner;
 
-  public JobRun(Host host, Replacement replacement) {
+  public JobRun(Host host, Replacement replacement, ConfigurationKeeper configuration) {
+    this.configuration = configuration;
     this.host = host;
     this.replacement = replacement;
     this.runner = new Runner(host);
@@ -33,7 +36,7 @@ public final class JobRun {
 
   /** Returns whether the job changes the data directory. */
   public static boolean changesData(Job job) {
-    return !(job instanceof Job.Checkpoint || job instanceof Job.Inspect);
+    return job instanceof Job.Initdb || job instanceof Job.Rewind || job instanceof Job.Clone;
   }
 
   /**
@@ -66,10 +69,17 @@ public final class JobRun {
     Divergence divergence = new Divergence(host, runner, local);
     if (job instanceof Job.Checkpoint checkpoint) {
       return checkpoint(checkpoint.count());
+    } else if (job instanceof Job.TrialStart) {
+      return configuration
+          .testForRestart(runner)
+          .<Job.Result>map(problem -> new Job.Result.Failed(problem.text()))
+          .orElse(new Job.Result.Done());
     } else if (job instanceof Job.Inspect inspect) {
       Source.Facts facts = new Source(host, runner, inspect.source()).inspect();
       return new Job.Result.Inspected(facts.wal(), facts.oldest(), divergence.hasCommits(facts));
     } else if (job instanceof Job.Rewind rewind) {
+      // pg_rewind may have to run crash recovery, which reads the configuration.
+      configuration.ensureLoadable();
       return new Rewind(host, runner, rewind).run(divergence);
     } else if (job instanceof Job.Clone clone) {
       return new Clone(host, runner, replacement, clone).run(divergence);

@@ -100,6 +100,16 @@ public final class Source {
             : 0);
   }
 
+  /**
+   * Logs in as a standby and pg_rewind would, whatever the role of the other server.
+   *
+   * @return its server_version_num
+   */
+  public long tryLogins() throws IOException, OperationException {
+    replicationCommand("IDENTIFY_SYSTEM");
+    return Text.number(value("current_setting('server_version_num')"));
+  }
+
   /** Like {@link #inspect}, and fails unless the local programs can run a copy of the server. */
   Facts inspectForCopy() throws IOException, OperationException {
     Facts facts = inspect();

@@ -12,7 +12,7 @@ public final class Passfile {
   private Passfile() {}
 
   /** Returns the password; empty if there is none. */
-  static String password(Settings settings) {
+  public static String password(Settings settings) {
     Map<String, String> environment = System.getenv();
     String password = environment.getOrDefault("PGPASSWORD", "");
     if (!password.isEmpty()) {

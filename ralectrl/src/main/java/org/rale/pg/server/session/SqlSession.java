@@ -2,7 +2,9 @@ package org.rale.pg.server.session;
 
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -30,17 +32,20 @@ public final class SqlSession implements AutoCloseable {
 
   public static final String LOCK_NOT_AVAILABLE = "55P03";
 
+  public static final String UNDEFINED_DATABASE = "3D000";
+
   public static final String DATABASE = "postgres";
 
   private static final String TOO_MANY_CONNECTIONS = "53300";
   private static final int SSL_REQUEST = 80877103;
 
   /**
-   * These must apply from the first statement on, so that the session leaves nothing in the log.
+   * These must apply from the first statement on, so that the session leaves nothing in the log,
+   * and keeps its rights whatever role a database sets.
    */
   private static final String OPTIONS =
       "-c lc_messages=C -c log_statement=none -c log_duration=off -c log_disconnections=off"
-          + " -c log_min_duration_statement=-1 -c log_min_duration_sample=-1";
+          + " -c log_min_duration_statement=-1 -c log_min_duration_sample=-1 -c role=none";
 
   private final Connection connection;
   private final Map<String, String> overrides = new LinkedHashMap<>();
@@ -84,7 +89,8 @@ public final class SqlSession implements AutoCloseable {
     if (walSender) {
       properties.setProperty("replication", "database");
     }
-    String url = "jdbc:postgresql://localhost/" + database;
+    String url =
+        "jdbc:postgresql://localhost/" + URLEncoder.encode(database, StandardCharsets.UTF_8);
     connection = Objects.requireNonNull(new Driver().connect(url, properties));
 
     // The session must not depend on the settings of the server, a database or a role.
@@ -125,8 +131,8 @@ public final class SqlSession implements AutoCloseable {
   }
 
   /** Opens a session that takes a regular connection slot. */
-  public static SqlSession openRegular(Host host) throws SQLException {
-    return new SqlSession(host, DATABASE, false);
+  public static SqlSession openRegular(Host host, String database) throws SQLException {
+    return new SqlSession(host, database, false);
   }
 
   /** Returns whether the postmaster still answers new connections. It takes no slot. */

@@ -1,0 +1,296 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.jobs.Source;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Address;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
+
+/**
+ * Tries what the server would need after a failover, in either role. A round follows each visible
+ * change, and otherwise comes every few minutes. One thread at a time may run it.
+ */
+final class Rehearsal {
+  private static final long INTERVAL_MS = 180_000;
+
+  /** A finding should disappear soon after its cause. */
+  private static final long REPEAT_MS = 15_000;
+
+  /** With more databases, each round takes a sample, and those that had a finding. */
+  private static final int MAX_DATABASES = 100;
+
+  private static final int MAX_DEPTH = 4;
+  private static final int QUERY_TIMEOUT_MS = 30_000;
+
+  /** A session in a template would keep CREATE DATABASE waiting. */
+  private static final String DATABASES =
+      "select datname from pg_database where datallowconn and not datistemplate and datconnlimit <>"
+          + " -2";
+
+  private static final String MISSING_LIBRARIES =
+      """
+      select string_agg(name, ', ' order by name)
+        from (select distinct substr(probin, 9) as name from pg_proc
+            where probin ^@ '$libdir/' and current_setting('dynamic_library_path') = '$libdir') l,
+          (select setting || '/' as directory from pg_config where name = 'PKGLIBDIR') c
+        where (pg_stat_file(directory || name || '.so', true)).size is null
+          and (pg_stat_file(directory || name, true)).size is null
+      """;
+
+  private static final String COLLATION_CHANGED =
+      """
+      select datcollversion <> pg_database_collation_actual_version(oid), quote_ident(datname)
+        from pg_database where datname = current_database()
+      """;
+
+  private final Host host;
+  private volatile List<Problem> findings = List.of();
+  private volatile long dueAt;
+  private List<Object> circumstances = List.of();
+  private Set<String> troubledDatabases = Set.of();
+  private Set<String> failedLogins = Set.of();
+
+  Rehearsal(Host host) {
+    this.host = host;
+  }
+
+  /** Returns the result of the last round. Any thread may call it. */
+  List<Problem> findings() {
+    return findings;
+  }
+
+  /** Makes the next call of {@link #runIfDue} run a round. Any thread may call it. */
+  void repeat() {
+    dueAt = 0;
+  }
+
+  /**
+   * Runs a round on a server that is in service.
+   *
+   * @param locked whether a login to a database waits for a lock. Another would take up a slot too
+   */
+  void runIfDue(ClusterState cluster, Predicate<String> locked) throws IOException {
+    Map<String, Address> peers = peers(cluster);
+    long postmaster = Disk.readNumber(host.state("postmaster"));
+    List<Object> now =
+        List.of(
+            peers,
+            postmaster,
+            areProgramsReplaced(postmaster),
+            Disk.list(host.data().file("base")),
+            unreadable(host.data().path(), 1));
+    if ((now.equals(circumstances) && Uptime.now() < dueAt) || locked.test(SqlSession.DATABASE)) {
+      return;
+    }
+    circumstances = now;
+    List<Problem> found = new ArrayList<>();
+    boolean complete = tryDatabases(locked, found) && tryPeers(peers, found);
+    checkFiles(postmaster, found);
+    found.stream().filter(each -> !findings.contains(each)).forEach(each -> host.log(each.text()));
+    findings = List.copyOf(found);
+    dueAt = Uptime.now() + (complete && found.isEmpty() ? INTERVAL_MS : REPEAT_MS);
+  }
+
+  private Map<String, Address> peers(ClusterState cluster) {
+    Map<String, Address> peers = new TreeMap<>();
+    for (Member member : cluster.members()) {
+      if (member.address() != null
+          && !member.name().equals(host.settings().node())
+          && (member.streaming() || member.acceptsWrites())) {
+        peers.put(member.name(), member.address());
+      }
+    }
+    return peers;
+  }
+
+  /** Returns false if a passing condition, such as a lock, has prevented the test. */
+  private boolean tryDatabases(Predicate<String> locked, List<Problem> found) throws IOException {
+    List<String> databases = new ArrayList<>();
+    try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
+      session.setTimeout(QUERY_TIMEOUT_MS);
+      session.query(DATABASES).forEach(row -> databases.add(row.text(0)));
+      checkRoom(session.row("select sum(pg_database_size(oid)) from pg_database").number(0), found);
+    } catch (SQLException e) {
+      if (isPassing(e)) {
+        findings.stream().filter(each -> each.code().impairsPrimary()).forEach(found::add);
+        return false;
+      }
+      found.add(
+          Problem.of(
+              ProblemCode.LOGIN_FAILED,
+              "the agent could not open a new session (" + SqlSession.describe(e) + ")",
+              "let %s log in to the database postgres over the Unix socket"
+                  .formatted(host.settings().superuser())));
+      return true;
+    }
+    Collections.shuffle(databases);
+    Set<String> sample =
+        new HashSet<>(databases.subList(0, Math.min(MAX_DATABASES, databases.size())));
+    sample.addAll(troubledDatabases);
+    troubledDatabases = new HashSet<>();
+    for (String database : databases.stream().filter(sample::contains).sorted().toList()) {
+      List<Problem> problems = locked.test(database) ? List.of() : tryDatabase(database);
+      if (!problems.isEmpty()) {
+        troubledDatabases.add(database);
+      }
+      // One example of each kind leaves room for the agent's other warnings.
+      problems.stream()
+          .filter(problem -> found.stream().noneMatch(other -> other.code() == problem.code()))
+          .forEach(found::add);
+    }
+    return true;
+  }
+
+  private List<Problem> tryDatabase(String database) {
+    List<Problem> problems = new ArrayList<>();
+    try (SqlSession session = SqlSession.openRegular(host, database)) {
+      String libraries = session.row(MISSING_LIBRARIES).text(0);
+      if (!libraries.isEmpty()) {
+        problems.add(
+            Problem.of(
+                ProblemCode.LIBRARY_MISSING,
+                "the database %s needs the missing library %s".formatted(database, libraries),
+                "install the extension's package here"));
+      }
+      SqlSession.Row collation = host.version() >= 15 ? session.row(COLLATION_CHANGED) : null;
+      if (collation != null && collation.isTrue(0)) {
+        problems.add(
+            Problem.of(
+                ProblemCode.COLLATION_CHANGED,
+                "the indexes of the database %s were built with another version of its collation"
+                    .formatted(database),
+                "install the same C and ICU libraries on all servers; if they have changed, reindex"
+                    + " it and run ALTER DATABASE %s REFRESH COLLATION VERSION"
+                        .formatted(collation.text(1))));
+      }
+    } catch (SQLException e) {
+      // pg_hba.conf may keep the superuser out of an application's database.
+      if (!isPassing(e) && !String.valueOf(e.getSQLState()).startsWith("28")) {
+        problems.add(
+            Problem.of(
+                ProblemCode.DATABASE_UNUSABLE,
+                "the database %s cannot be opened (%s)".formatted(database, SqlSession.describe(e)),
+                "install what it needs here, such as its locale, and run rale-pg restart"));
+      }
+    }
+    return problems;
+  }
+
+  /** A lost connection, a lock, a limit, a conflict with replay, or a database that was dropped. */
+  private static boolean isPassing(SQLException e) {
+    String state = e.getSQLState();
+    return state == null || state.matches("(08|3D|40|53|55|57)...");
+  }
+
+  private void checkRoom(long size, List<Problem> found) throws IOException {
+    Path parent = Disk.parent(host.data().path());
+    boolean elsewhere = !Disk.list(host.data().file("pg_tblspc")).isEmpty();
+    if (!elsewhere && Files.getFileStore(parent).getUsableSpace() < size) {
+      found.add(
+          Problem.of(
+              ProblemCode.NO_ROOM_FOR_CLONE,
+              parent + " has no room for a second copy of the data, which a clone needs",
+              "enlarge that file system"));
+    }
+  }
+
+  /** A server may just have failed, so only a login that fails twice in a row is a finding. */
+  private boolean tryPeers(Map<String, Address> peers, List<Problem> found) throws IOException {
+    Set<String> failedBefore = failedLogins;
+    failedLogins = new HashSet<>();
+    for (Map.Entry<String, Address> peer : peers.entrySet()) {
+      try {
+        long version = new Source(host, new Runner(host), peer.getValue()).tryLogins();
+        if (version / 10_000 == host.version() && version > ownVersion()) {
+          found.add(
+              Problem.of(
+                  ProblemCode.MINOR_VERSION_OLDER,
+                  "%s runs a newer minor release of PostgreSQL".formatted(peer.getKey()),
+                  "install it here, and run rale-pg restart"));
+        }
+      } catch (OperationException e) {
+        failedLogins.add(peer.getKey());
+        if (failedBefore.contains(peer.getKey())) {
+          found.add(
+              Problem.of(
+                  ProblemCode.LOGIN_FAILED,
+                  "this server could not follow or rewind from "
+                      + peer.getKey()
+                      + ": "
+                      + e.text()));
+        }
+      }
+    }
+    return failedLogins.isEmpty();
+  }
+
+  private long ownVersion() {
+    try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
+      return Text.number(session.row("show server_version_num").text(0));
+    } catch (SQLException e) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private void checkFiles(long postmaster, List<Problem> found) throws IOException {
+    List<Path> unreadable = unreadable(host.data().path(), MAX_DEPTH);
+    if (!unreadable.isEmpty()) {
+      found.add(
+          Problem.of(
+              ProblemCode.FILE_UNREADABLE,
+              "%s cannot read %s, so a rewind or a clone would fail"
+                  .formatted(Host.user(), unreadable.get(0)),
+              "move it out of the data directory, or change its owner"));
+    }
+    if (areProgramsReplaced(postmaster)) {
+      found.add(
+          Problem.of(
+              ProblemCode.PROGRAMS_REPLACED,
+              "PostgreSQL's programs were replaced after it started",
+              "run rale-pg restart --node " + host.settings().node()));
+    }
+  }
+
+  /** It skips the files of relations, which can be millions. */
+  private List<Path> unreadable(Path directory, int depth) throws IOException {
+    List<Path> unreadable = new ArrayList<>();
+    for (Path entry : Disk.list(directory)) {
+      if (!Files.isReadable(entry) && Files.exists(entry)) {
+        unreadable.add(entry);
+      } else if (depth > 1 && Files.isDirectory(entry) && !Files.isSymbolicLink(entry)) {
+        unreadable.addAll(
+            unreadable(entry, entry.equals(host.data().file("base")) ? 1 : depth - 1));
+      }
+    }
+    return unreadable;
+  }
+
+  private static boolean areProgramsReplaced(long postmaster) {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/" + postmaster + "/exe"))
+          .toString()
+          .endsWith(" (deleted)");
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

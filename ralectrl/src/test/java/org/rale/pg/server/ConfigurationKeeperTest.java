@@ -1,0 +1,150 @@
+package org.rale.pg.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.rale.pg.config.Settings;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+
+/** The laboratory's faults typo and unstartable test the trial with real PostgreSQL. */
+@EnabledOnOs(OS.LINUX)
+class ConfigurationKeeperTest {
+  /** It rejects a configuration that has the word "typo". */
+  private static final String POSTGRES =
+      """
+      #!/bin/sh
+      [ "$1" != -V ] || exec echo '(PostgreSQL) 15.1'
+      ! grep -r typo "$2"
+      """;
+
+  private static final String WORKING = "# Größe\ninclude_dir 'conf.d'\n";
+
+  @TempDir Path home;
+  private Host host;
+  private ConfigurationKeeper keeper;
+
+  @BeforeEach
+  void startServer() throws Exception {
+    Path postgres = Files.writeString(home.resolve("postgres"), POSTGRES);
+    assertThat(postgres.toFile().setExecutable(true)).isTrue();
+    String settings =
+        "node = a\ndata_directory = %1$s/data\nbin_directory = %1$s\n".formatted(home);
+    host = new Host(Settings.read(Files.writeString(home.resolve("conf"), settings)), line -> {});
+    Files.createDirectories(host.data().file("conf.d"));
+    append("postgresql.conf", WORKING);
+    append("postgresql.auto.conf", "work_mem = '8MB'\nsynchronous_standby_names = ''\n");
+    append("pg_hba.conf", "local all all trust\n");
+    ConfigurationKeeper first = new ConfigurationKeeper(host);
+    first.launching();
+    first.serverAnswered();
+    first.review();
+    keeper = new ConfigurationKeeper(host);
+  }
+
+  private void append(String file, String text) throws IOException {
+    Files.writeString(
+        host.data().file(file),
+        text,
+        StandardCharsets.ISO_8859_1,
+        StandardOpenOption.CREATE,
+        StandardOpenOption.APPEND);
+  }
+
+  private static String text(Path file) throws IOException {
+    return Files.readString(file, StandardCharsets.ISO_8859_1);
+  }
+
+  private List<Path> reversions() throws IOException {
+    return Disk.list(host.data().beside(".rejected"));
+  }
+
+  @Test
+  void anEditThatBlocksReloadsIsSavedAndReported() throws Exception {
+    append("postgresql.conf", "typo = 1\n");
+    keeper.ensureLoadable();
+
+    assertThat(text(host.data().file("postgresql.conf"))).isEqualTo(WORKING);
+    assertThat(text(reversions().get(0).resolve("postgresql.conf")))
+        .isEqualTo(WORKING + "typo = 1\n");
+    keeper.review();
+    assertThat(keeper.warnings())
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.CONFIGURATION_REVERTED);
+  }
+
+  @Test
+  void aValidEditStays() throws Exception {
+    append("postgresql.conf", "work_mem = 1MB\n");
+    keeper.ensureLoadable();
+
+    assertThat(text(host.data().file("postgresql.conf"))).endsWith("work_mem = 1MB\n");
+    assertThat(reversions()).isEmpty();
+  }
+
+  @Test
+  void anEditStaysIfTheEarlierFilesFailToo() throws Exception {
+    append("postgresql.conf", "work_mem = 1MB\n");
+    append("server.key", "typo");
+    keeper.ensureLoadable();
+
+    assertThat(text(host.data().file("postgresql.conf"))).endsWith("work_mem = 1MB\n");
+    assertThat(reversions()).isEmpty();
+  }
+
+  @Test
+  void aNewIncludedFileIsMovedAway() throws Exception {
+    assertThat(keeper.isTested()).isTrue();
+    append("conf.d/new.conf", "typo = 1\n");
+    keeper.ensureLoadable();
+
+    assertThat(host.data().file("conf.d/new.conf")).doesNotExist();
+    assertThat(reversions().get(0).resolve("conf.d/new.conf")).hasContent("typo = 1");
+  }
+
+  @Test
+  void theAgentsSettingsAndNewAccessRulesSurviveAReversion() throws Exception {
+    host.data().autoConf().set("synchronous_standby_names", "b");
+    host.data().autoConf().set("rale.term", "7");
+    assertThat(keeper.isTested()).isTrue();
+    append("pg_hba.conf", "host all all all reject\n");
+    append("postgresql.auto.conf", "typo = 1\n");
+    keeper.ensureLoadable();
+
+    assertThat(text(host.data().file("postgresql.auto.conf")))
+        .isEqualTo("work_mem = '8MB'\nsynchronous_standby_names = 'b'\nrale.term = '7'\n");
+    assertThat(text(host.data().file("pg_hba.conf"))).endsWith("reject\n");
+  }
+
+  @Test
+  void version1OfTheStoredFilesIsUsedOnlyForItsOwnDatabase() throws Exception {
+    Path file = host.data().file("postgresql.conf");
+    String stored =
+        """
+        {"version":1,"system":"%s","files":[{"path":"%s","part":"SETTINGS","text":"port = 1\\n"}]}
+        """;
+    Files.delete(host.data().beside(".conf-started"));
+    append("postgresql.conf", "typo = 1\n");
+
+    Files.writeString(host.data().beside(".conf-tested"), stored.formatted("42", file).strip());
+    new ConfigurationKeeper(host).ensureLoadable();
+    assertThat(text(file)).contains("typo");
+
+    Files.writeString(host.data().beside(".conf-tested"), stored.formatted("", file).strip());
+    new ConfigurationKeeper(host).ensureLoadable();
+    assertThat(text(file)).isEqualTo("port = 1\n");
+  }
+}
