@@ -37,6 +37,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <snakeyaml.version>3.2</snakeyaml.version>
     <logback.version>1.6.10</logback.version>
     <jna.version>5.19.1</jna.version>
     <netty.version>4.2.22.Final</netty.version>
@@ -209,6 +210,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

@@ -46,6 +46,11 @@
       <groupId>net.java.dev.jna</groupId>
       <artifactId>jna</artifactId>
     </dependency>
+    <!-- Only to read Patroni's configuration. -->
+    <dependency>
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
+    </dependency>
     <!-- The annotations of pgjdbc, which only the compiler needs. -->
     <dependency>
       <groupId>org.checkerframework</groupId>

@@ -283,6 +283,11 @@ public final class ClusterState {
     return get(Key.SYSTEM).value();
   }
 
+  /** Returns the server whose agent has paused the poolers; empty if none has. */
+  public String poolersPausedBy() {
+    return get(Key.POOLERS).word(0);
+  }
+
   /** Returns the restart or reload that has not been answered yet, if any. */
   public @Nullable ServerRequest request() {
     return ServerRequest.parse(get(Key.REQUEST));

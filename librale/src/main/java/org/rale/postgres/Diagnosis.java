@@ -52,6 +52,21 @@ public record Diagnosis(List<Problem> problems) {
                       + server)
               .about(server));
     }
+    if (state.has(Key.POOLERS)) {
+      problems.add(
+          Problem.of(
+              ProblemCode.POOLERS_PAUSED,
+              "PgBouncer may be paused, so that its clients wait",
+              "if that lasts, see the log of the agent on " + state.poolersPausedBy()));
+    }
+    if (state.hasPrimary() && Zones.areUsed(state) && !Zones.commitsAreInTwo(state)) {
+      problems.add(
+          Problem.of(
+              ProblemCode.COMMITS_IN_ONE_ZONE,
+              "acknowledged commits may be in only one zone",
+              "set zone on every server, turn synchronous_mode on, and run a standby in another"
+                  + " zone than the primary"));
+    }
     if (state.has(Key.PAUSE)) {
       problems.add(
           Problem.of(

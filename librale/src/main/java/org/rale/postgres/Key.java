@@ -39,6 +39,12 @@ public enum Key {
    * raled writes it, or an agent that finds the store empty.
    */
   RESTORED("restored"),
+  /**
+   * Exists while PgBouncers may be paused: {@code NODE HASH}, where the hash stands for that
+   * agent's list of them. An agent with the same list deletes it after resuming them.
+   */
+  POOLERS("poolers"),
+
   /** A restart or reload: {@code VERB NODE LEASE}, then {@code done NODE TEXT}. */
   REQUEST("request");
 

@@ -6,16 +6,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * A server that belongs to the cluster, whether its agent runs or not: the key {@code server/NAME}.
  *
+ * @param zone see {@link Traits#zone}
  * @param acknowledged the end of the WAL that the server is known to have acknowledged when it was
  *     last the primary; {@link Position#ZERO} if none. It is the end of a record
  */
-public record KnownServer(String name, @Nullable Address address, Position acknowledged) {
+public record KnownServer(
+    String name, @Nullable Address address, String zone, Position acknowledged) {
 
   static KnownServer parse(String name, String value) {
     Map<String, String> fields = Text.fields(value);
     return new KnownServer(
         name,
         Address.parse(fields.getOrDefault("conn", "")),
+        Traits.parse(fields).zone(),
         Position.of(fields.getOrDefault("tl", ""), fields.getOrDefault("acknowledged", "")));
   }
 
@@ -26,6 +29,7 @@ public record KnownServer(String name, @Nullable Address address, Position ackno
         + " tl="
         + acknowledged.timeline()
         + " acknowledged="
-        + acknowledged.lsn();
+        + acknowledged.lsn()
+        + (zone.isEmpty() ? "" : " zone=" + zone);
   }
 }

@@ -54,7 +54,8 @@ public record Member(
     String accessRules,
     AgentStatus agent,
     String durabilityRisks,
-    KeptSlots slots) {
+    KeptSlots slots,
+    Traits traits) {
 
   /** The state of the server. The store and {@code rale-pg status} have it in lower case. */
   public enum State {
@@ -144,7 +145,8 @@ public record Member(
         fields.getOrDefault("hba", ""),
         known != null ? known : Details.status(details, legacyStatus(fields)),
         MessageWord.decode(fields.getOrDefault("risks", "")),
-        KeptSlots.parse(fields));
+        KeptSlots.parse(fields),
+        Traits.parse(fields));
   }
 
   private static AgentStatus legacyStatus(Map<String, String> fields) {
@@ -204,7 +206,7 @@ public record Member(
     if (!accessRules.isEmpty()) {
       text.append(" hba=").append(accessRules);
     }
-    text.append(slots.encode());
+    text.append(slots.encode()).append(traits.encode());
     if (!durabilityRisks.isEmpty()) {
       text.append(" risks=").append(MessageWord.encode(durabilityRisks));
     }
@@ -245,7 +247,8 @@ public record Member(
         accessRules,
         agent,
         durabilityRisks,
-        slots);
+        slots,
+        traits);
   }
 
   /** Returns false if another server with the same WAL would make a better primary. */

@@ -93,6 +93,12 @@ public enum ProblemCode {
   PROGRAMS_REPLACED,
   SWITCHOVER_TARGET_NOT_READY,
 
+  // Shared configuration, poolers and zones.
+  SHARED_CONFIGURATION_NOT_APPLIED,
+  POOLERS_PAUSED,
+  POOLER_FAILED,
+  COMMITS_IN_ONE_ZONE,
+
   /** A code of a later release, or a message of an earlier one that has no code. */
   UNKNOWN;
 

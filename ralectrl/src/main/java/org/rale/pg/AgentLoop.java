@@ -51,6 +51,7 @@ final class AgentLoop {
   private final LocalServer server;
   private final HealthPort health;
   private final RosterFile roster;
+  private final ConfigurationFollower shared;
   private volatile Settings settings;
   private volatile List<Problem> skippedEndpoints;
   private boolean restarting;
@@ -79,6 +80,7 @@ final class AgentLoop {
     store = new StoreThreads(settings, log);
     server = LocalServer.open(settings, scripts(), log, inbox.queue::add, this::cluster);
     roster = new RosterFile(settings.dataDirectory(), log);
+    shared = new ConfigurationFollower(settings, server.sharedFiles(), log);
     health = new HealthPort(Uptime::now, server::frozen, log);
     try {
       health.configure(settings);
@@ -180,11 +182,13 @@ final class AgentLoop {
         }
         perform(action);
       }
-      health.publish(agent.roleStatus());
+      health.publish(agent.roleStatus(), agent.cluster(), store.history());
       input = next(agent.wakeAt());
       if (input instanceof Input.Exchanged exchanged) {
         server.rememberLease(exchanged.lease());
+        shared.useLease(exchanged.lease());
         server.observe(exchanged.cluster());
+        store.observe(exchanged.cluster());
       } else if (input instanceof Input.Reloaded reloaded) {
         Answer answer = reloaded.answer();
         reloads.remove().answer(answer.outcome() == Answer.Outcome.DONE, List.of(answer.message()));
@@ -220,6 +224,7 @@ final class AgentLoop {
     List<Problem> warnings = new ArrayList<>(notes.warnings());
     warnings.addAll(skippedEndpoints);
     warnings.addAll(store.warnings());
+    warnings.addAll(shared.warnings());
     return new Report(
         report.server(),
         report.data(),
@@ -251,6 +256,10 @@ final class AgentLoop {
       server.fence();
     } else if (action instanceof Action.ProbeDisk) {
       server.probeDisk();
+    } else if (action instanceof Action.PausePoolers pause) {
+      server.pausePoolers(pause.notAfter());
+    } else if (action instanceof Action.ResumePoolers) {
+      server.resumePoolers();
     } else if (action instanceof Action.Run run) {
       server.run(run.job());
     } else if (action instanceof Action.Cancel) {
@@ -311,6 +320,7 @@ final class AgentLoop {
     settings = read;
     skippedEndpoints = List.of();
     store.configure(read);
+    shared.configure(read);
     return new SettingsReload(
         read,
         Answer.Outcome.DONE,

@@ -55,6 +55,8 @@ public final class Main {
       return ShellAgent.answer(arguments, terminal.out());
     } else if (arguments.verb().equals("setup")) {
       SetupCommand.run(arguments, terminal, AgentLoop.scripts());
+    } else if (arguments.verb().equals("release")) {
+      SetupCommand.release(arguments, terminal);
     } else {
       for (Preloader preloader : Preloader.values()) {
         preloader.start();

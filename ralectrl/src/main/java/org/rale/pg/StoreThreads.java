@@ -24,6 +24,9 @@ import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
 import org.rale.pg.store.Witnesses;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Member;
+import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Problem;
 import org.rale.postgres.Update;
 import org.rale.ralectrl.client.Deadline;
@@ -31,8 +34,8 @@ import org.rale.ralectrl.output.Failure;
 
 /**
  * The agent's threads that talk to raled: one makes the exchanges, one watches the keys, two try
- * the endpoints that are not in use, one asks the witnesses, and one follows raled's members. No
- * method waits for raled, except {@link #revoke}.
+ * the endpoints that are not in use, one asks the witnesses, and one follows raled's members and
+ * the history. No method waits for raled, except {@link #revoke}.
  */
 final class StoreThreads {
   private static final Duration WATCH = Duration.ofSeconds(5);
@@ -57,6 +60,14 @@ final class StoreThreads {
   private volatile StoreChannel channel;
   private volatile @Nullable Witnesses witnesses;
   private volatile List<Problem> warnings = List.of();
+
+  private volatile List<PrimaryChange> history = List.of();
+
+  /** The timeline of the primary that has completed its promotion, and so has recorded it. */
+  private volatile long timeline;
+
+  /** Only the thread that follows the members uses this. */
+  private long historyTimeline;
 
   /** Only the thread of the exchanges uses this. */
   private ClusterStore store;
@@ -99,6 +110,7 @@ final class StoreThreads {
           if (members.update(settings)) {
             reconnect();
           }
+          readHistoryIfDue();
         });
     repeat(
         "first-endpoint",
@@ -193,6 +205,30 @@ final class StoreThreads {
     } catch (ExecutionException | TimeoutException e) {
       log.accept("could not revoke the lease; another server can take over when it expires");
     }
+  }
+
+  void observe(ClusterState cluster) {
+    Member leader = cluster.leader();
+    if (leader != null && leader.state() == Member.State.PRIMARY) {
+      timeline = leader.timeline();
+    }
+  }
+
+  private void readHistoryIfDue() {
+    long wanted = timeline;
+    if (wanted != historyTimeline && settings.httpPort().number() != 0) {
+      try (StoreChannel own = new StoreChannel(settings.storeWithMembers(), warning -> {})) {
+        history = new ClusterStore(own, cluster).history();
+        historyTimeline = wanted;
+      } catch (Failure e) {
+        // The next round tries again.
+      }
+    }
+  }
+
+  /** Returns the recorded promotions, the oldest first. */
+  List<PrimaryChange> history() {
+    return history;
   }
 
   /** Returns what is wrong with the setting rale. */

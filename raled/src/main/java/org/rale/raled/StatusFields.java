@@ -88,6 +88,7 @@ final class StatusFields implements AutoCloseable {
     }
     addSettings(fields);
     fields.add(Field.of("rale_port", config.ralePort()));
+    config.zone().ifPresent(zone -> fields.add(Field.of("node_zone", zone)));
     fields.add(Field.of("clock_ms", System.currentTimeMillis()));
     // Scripts may rely on how the line ends, so new fields go above.
     fields.add(Field.of("leader_known_ms", leaderAge.ms()));

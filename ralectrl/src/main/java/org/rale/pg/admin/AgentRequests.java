@@ -16,6 +16,8 @@ import org.rale.ralectrl.output.Failure;
 public final class AgentRequests {
   private static final Duration CATCH_UP = Duration.ofSeconds(30);
 
+  private static final Duration RETURN = Duration.ofMinutes(2);
+
   private AgentRequests() {}
 
   /** Returns the running servers in the order in which to ask them: the primary last. */
@@ -51,6 +53,28 @@ public final class AgentRequests {
       state = admin.next();
     }
     return state.members().stream().filter(pending.and(caughtUp)).map(Member::name).toList();
+  }
+
+  /**
+   * Waits until a former primary streams. It gives up when that has made no progress for a while.
+   */
+  public static void awaitStreaming(ClusterAdmin admin, String node)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(RETURN);
+    long replayed = 0;
+    for (ClusterState state = admin.store.read(); ; state = admin.next()) {
+      Member member = state.member(node);
+      if (member != null && member.streaming()) {
+        return;
+      } else if (member != null && member.replayed() > replayed) {
+        replayed = member.replayed();
+        deadline = Deadline.in(RETURN);
+      } else if (deadline.isOver()) {
+        throw Failure.failed(
+            node + " has not returned as a standby", "See rale-pg status and its log.");
+      }
+      admin.progress(member);
+    }
   }
 
   /** Asks the agent of a server, and waits for its answer. */

@@ -8,16 +8,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.rale.owner.Owner;
 import org.rale.owner.Root;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.config.Settings;
 import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
+import org.rale.pg.store.VoterZones;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
@@ -27,6 +33,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.Severity;
 import org.rale.postgres.Update;
+import org.rale.postgres.Zones;
 import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -39,6 +46,7 @@ public final class ClusterAdmin implements AutoCloseable {
   /** How long a waiting command tolerates a store that does not answer. */
   private static final Duration OUTAGE = Duration.ofMinutes(1);
 
+  private static final Duration SILENCE = Duration.ofSeconds(5);
   private static final Duration POLL = Duration.ofSeconds(1);
 
   /** Is told what happens while an operation runs. */
@@ -55,6 +63,7 @@ public final class ClusterAdmin implements AutoCloseable {
   final ClusterStore store;
   private @Nullable StoreWatch watch;
   private String progress = "";
+  private Deadline silence = Deadline.in(SILENCE);
 
   public ClusterAdmin(ClientSettings settings, Listener listener) {
     this.settings = settings;
@@ -70,6 +79,31 @@ public final class ClusterAdmin implements AutoCloseable {
   /** Returns the PostgreSQL settings of the running servers, by server and setting. */
   public Map<String, Map<String, String>> serverSettings(ClusterState state) throws Failure {
     return store.settings(state.members());
+  }
+
+  /** Returns the reports of the servers that obey the shared configuration, by server. */
+  public Map<String, ConfigurationReport> configurationReports(ClusterState state) throws Failure {
+    return store.configurationReports(state.members());
+  }
+
+  public ConfigurationStore configuration() {
+    return new ConfigurationStore(channel, settings.cluster());
+  }
+
+  /** Returns, for each zone in use, why its loss would not be survived; empty if it would. */
+  public Map<String, String> zoneObstacles(ClusterState state) throws Failure {
+    Map<String, String> obstacles = new TreeMap<>();
+    if (Zones.areUsed(state)) {
+      VoterZones voters = VoterZones.read(channel, settings.store(), state);
+      Set<String> zones = new TreeSet<>(voters.zones());
+      state.members().forEach(member -> zones.add(member.traits().zone()));
+      zones.remove("");
+      for (String zone : zones) {
+        String database = Zones.obstacle(state, zone);
+        obstacles.put(zone, database.isEmpty() ? voters.obstacle(zone) : database);
+      }
+    }
+    return obstacles;
   }
 
   /** Returns the recorded promotions, the oldest first. */
@@ -186,10 +220,15 @@ public final class ClusterAdmin implements AutoCloseable {
     }
   }
 
-  /** Shows what a server is waiting for, unless that was the last thing shown. */
+  /**
+   * Shows what a server is waiting for, unless that was the last thing shown. If there has been
+   * nothing to show for a while, it shows the server's state.
+   */
   void progress(@Nullable Member member) {
     if (member != null && !member.agent().problemText().isEmpty()) {
       progress(member.name() + ": " + member.agent().problemText());
+    } else if (member != null && silence.isOver()) {
+      progress("waiting for %s, whose state is %s".formatted(member.name(), member.state().word()));
     }
   }
 
@@ -198,9 +237,10 @@ public final class ClusterAdmin implements AutoCloseable {
     progress = member.name() + ": " + member.agent().problemText();
   }
 
-  private void progress(String text) {
+  void progress(String text) {
     if (!text.equals(progress)) {
       progress = text;
+      silence = Deadline.in(SILENCE);
       listener.note(text);
     }
   }

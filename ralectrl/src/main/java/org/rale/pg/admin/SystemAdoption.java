@@ -64,7 +64,8 @@ public record SystemAdoption(ClusterState state, Path dataDirectory, String syst
     }
     for (KnownServer server : state.servers()) {
       if (server.acknowledged().isAfter(Position.ZERO)) {
-        KnownServer reset = new KnownServer(server.name(), server.address(), Position.ZERO);
+        KnownServer reset =
+            new KnownServer(server.name(), server.address(), server.zone(), Position.ZERO);
         update = update.put(reset);
       }
     }

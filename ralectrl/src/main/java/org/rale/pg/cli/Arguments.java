@@ -25,6 +25,7 @@ import org.rale.pg.config.Settings;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.output.Output;
 import org.rale.ralectrl.syntax.ArgumentReader;
+import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.ProgramSyntax;
 import org.rale.ralectrl.syntax.Syntax;
@@ -35,8 +36,10 @@ import org.rale.ralectrl.syntax.ValueParser;
  *
  * @param verb the command in lower case. With {@link #help} or {@link #version} it may be any text
  * @param options the options by long name, without those that are empty or have their default
+ * @param operands the words after the verb that are not options
  */
-public record Arguments(String verb, Path config, Map<String, String> options) {
+public record Arguments(
+    String verb, Path config, Map<String, String> options, List<String> operands) {
   /**
    * Parses the words after the program's name. A verb that begins with {@code _} is an internal
    * call of a shell agent, whose arguments are ignored.
@@ -50,13 +53,16 @@ public record Arguments(String verb, Path config, Map<String, String> options) {
     String verb = rest.isEmpty() ? "" : rest.get(0).toLowerCase(Locale.ROOT);
     Map<String, String> given = new TreeMap<>(before.options());
     Syntax syntax = CommandTable.find(verb);
+    List<String> operands = List.of();
     if (syntax != null) {
-      given.putAll(ArgumentReader.command(PROGRAM, syntax, rest.subList(1, rest.size())).options());
+      ParsedArguments after = ArgumentReader.command(PROGRAM, syntax, rest.subList(1, rest.size()));
+      given.putAll(after.options());
+      operands = after.positions();
     } else if (!rest.isEmpty() && !verb.startsWith("_")) {
       given.putAll(ArgumentReader.global(PROGRAM, rest.subList(1, rest.size())).options());
     }
     if (given.containsKey(HELP.name()) || given.containsKey(VERSION.name())) {
-      return new Arguments(verb, Path.of(""), Map.copyOf(given));
+      return new Arguments(verb, Path.of(""), Map.copyOf(given), operands);
     }
     if (syntax == null && !verb.startsWith("_")) {
       throw unknownCommand(verb);
@@ -68,7 +74,7 @@ public record Arguments(String verb, Path config, Map<String, String> options) {
     given.values().removeAll(Set.of(""));
     check(verb, given.keySet());
     return new Arguments(
-        verb, config(config != null ? config : defaultConfig, verb), Map.copyOf(given));
+        verb, config(config != null ? config : defaultConfig, verb), Map.copyOf(given), operands);
   }
 
   /** Whatever follows --help or --version is ignored. */
@@ -102,6 +108,20 @@ public record Arguments(String verb, Path config, Map<String, String> options) {
     if (given.contains(REPLACE.name()) && !given.contains(ADOPT.name())) {
       throw usage(verb, "--replace needs --adopt DIRECTORY");
     }
+    if (given.contains(CommandTable.SWITCHOVER.name())
+        && !given.contains(ALL.name())
+        && !given.contains(CommandTable.RESTART.name())) {
+      throw usage(verb, "--switchover needs " + (verb.equals("config") ? "--restart" : "--all"));
+    }
+    boolean fromPatroni = given.contains(CommandTable.FROM_PATRONI.name());
+    if (verb.equals("setup") && given.contains(CommandTable.DRY_RUN.name()) && !fromPatroni) {
+      throw usage(verb, "--dry-run needs --from-patroni FILE");
+    }
+    for (String option : List.of(ADOPT.name(), "--passfile", "--certificates")) {
+      if (fromPatroni && given.contains(option)) {
+        throw usage(verb, "--from-patroni and " + option + " exclude each other");
+      }
+    }
     if (verb.equals("failover") && !given.contains(TO.name())) {
       throw usage(verb, "failover needs --to NODE");
     }
@@ -115,14 +135,14 @@ public record Arguments(String verb, Path config, Map<String, String> options) {
       return ValueParser.path(CONFIG.name(), name);
     }
     Path standard = Path.of(Settings.DEFAULT_FILE);
-    if (!verb.equals("setup") && Files.notExists(standard)) {
+    if (!verb.equals("setup") && !verb.equals("release") && Files.notExists(standard)) {
       throw usage(
           "", "--config FILE is missing, RALE_PG_CONFIG is not set, and there is no " + standard);
     }
     return standard;
   }
 
-  private static Failure usage(String verb, String message) {
+  static Failure usage(String verb, String message) {
     return Failure.usage(message, PROGRAM.helpHint(verb));
   }
 
@@ -134,6 +154,10 @@ public record Arguments(String verb, Path config, Map<String, String> options) {
   /** Returns the value of --node; empty if it is not given. */
   String node() {
     return options.getOrDefault(NODE.name(), "");
+  }
+
+  boolean has(Option option) {
+    return options.containsKey(option.name());
   }
 
   boolean all() {

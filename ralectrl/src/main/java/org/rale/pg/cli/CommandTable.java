@@ -34,12 +34,26 @@ public final class CommandTable {
   static final Option ALL = Option.flag("All servers of the cluster.", "--all");
   static final Option FORCE =
       Option.flag(
-          "Do not wait for the WAL archive, and accept a target that is not ready.", "--force");
+          "Go on despite a failing archive or pooler, an unready target, or servers that differ.",
+          "--force");
   static final Option YES = Option.flag("Do not ask for confirmation.", "--yes");
   static final Option ADOPT =
       Option.text("DIRECTORY", "The data directory of an existing database.", "--adopt");
   static final Option REPLACE =
       Option.flag("With --adopt: replace the cluster's database with that one.", "--replace");
+
+  static final Option SWITCHOVER =
+      Option.flag(
+          "With --all or --restart: switch over instead of restarting the primary.",
+          "--switchover");
+  static final Option RESTART =
+      Option.flag("Restart the servers one by one if a setting needs that.", "--restart");
+  static final Option DRY_RUN =
+      Option.flag("Show and check what would be done, but change nothing.", "--dry-run");
+  static final Option FROM_PATRONI =
+      Option.text("FILE", "Take over from the Patroni with this configuration.", "--from-patroni");
+  static final Option RALED_CONFIG =
+      Option.text("FILE", "The configuration of this machine's raled.", "--raled-config");
 
   private static final Syntax GLOBAL =
       new Syntax("rale-pg", "", List.of(SYNOPSIS), List.of(), null, List.of(CONFIG, HELP, VERSION));
@@ -59,7 +73,9 @@ public final class CommandTable {
               Option.flag(
                   "Stop a local database that has data, and use its port. Its files are kept.",
                   "--ignore-local"),
-              Option.text("FILE", "The configuration of this machine's raled.", "--raled-config"),
+              FROM_PATRONI,
+              DRY_RUN,
+              RALED_CONFIG,
               Option.text("NAME", "The database cluster (main).", "--cluster"),
               Option.text("NODE", "This server's name (that of its raled).", "--node"),
               Option.text(
@@ -114,11 +130,25 @@ public final class CommandTable {
               TO,
               YES),
           command(
-              "restart [--node NODE | --all]",
+              "restart [--node NODE | --all] [--switchover]",
               "restart PostgreSQL",
-              "Standbys restart first, and the primary keeps its role.",
+              "Standbys restart first, and the primary keeps its role unless you add --switchover.",
               NODE,
-              ALL),
+              ALL,
+              SWITCHOVER),
+          new Syntax(
+              "config",
+              "show or change the shared settings and rules",
+              List.of("rale-pg config ACTION [OPTIONS]"),
+              List.of(
+                  "Show or change the PostgreSQL settings and access rules that all servers share."
+                      + " A change is shown first, and made only if every running server could"
+                      + " start with it. It needs an administrator: run it as root on a node."),
+              new Syntax.Positions(
+                  "ACTION",
+                  "show [VERSION], set NAME=VALUE..., reset NAME..., edit, apply FILE|-, import,"
+                      + " history, or rollback [VERSION]."),
+              List.of(YES, DRY_RUN, RESTART, SWITCHOVER, FORCE, OUTPUT, RALED_CONFIG)),
           command(
               "reload [--node NODE | --all]",
               "reload the settings of PostgreSQL and rale-pg",
@@ -138,6 +168,12 @@ public final class CommandTable {
               "adopt [--yes]",
               "make this server's data the cluster's database",
               "Use it after pg_upgrade.",
+              YES),
+          command(
+              "release [--yes]",
+              "leave rale-pg, and keep plain replication",
+              "Run it on each standby, and then on the primary. It restarts PostgreSQL without the"
+                  + " agent.",
               YES),
           command(
               "forget --node NODE",
@@ -217,7 +253,7 @@ public final class CommandTable {
     StringBuilder text = new StringBuilder(Picocli.help(GLOBAL)).append("\n\nCommands:\n");
     for (Syntax command : COMMANDS) {
       text.append(
-          "  %-43s  %s\n".formatted(command.synopsis().get(0).split(" ", 2)[1], command.summary()));
+          "  %-44s  %s\n".formatted(command.synopsis().get(0).split(" ", 2)[1], command.summary()));
     }
     return text + "\n\"rale-pg COMMAND --help\" explains a command and its options.\n\n" + NOTES;
   }

@@ -1,15 +1,12 @@
 package org.rale.pg.cli;
 
 import java.time.ZoneId;
-import java.util.ArrayList;
 import java.util.List;
 import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ForcedFailover;
-import org.rale.pg.admin.PlannedSwitchover;
 import org.rale.pg.admin.SystemAdoption;
 import org.rale.pg.config.ClientSettings;
-import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.PrimaryChange;
@@ -64,7 +61,10 @@ public final class Commands implements ClusterAdmin.Listener {
       case "switchover" -> switchover(admin);
       case "failover" -> failover(admin);
       case "restart" -> restart(admin);
-      case "reload" -> request(admin, ServerRequest.Verb.RELOAD, selectedServers(admin));
+      case "reload" ->
+          new ServerRequests(admin, terminal.out()::println)
+              .ask(ServerRequest.Verb.RELOAD, selectedServers(admin));
+      case "config" -> new ConfigCommand(arguments, terminal, settings, this).run(admin);
       case "pause" -> admin.setMaintenance(true);
       case "resume" -> admin.setMaintenance(false);
       case "reinit" -> reinit(admin);
@@ -80,7 +80,13 @@ public final class Commands implements ClusterAdmin.Listener {
 
   private int status(ClusterAdmin admin) throws Failure {
     ClusterState state = admin.state();
-    StatusOutput output = new StatusOutput(settings.cluster(), state, admin.serverSettings(state));
+    StatusOutput output =
+        new StatusOutput(
+            settings.cluster(),
+            state,
+            admin.serverSettings(state),
+            admin.configurationReports(state),
+            admin.zoneObstacles(state));
     terminal.out().print(arguments.json() ? output.json() : output.text());
     return state.hasPrimary() ? ExitCode.DONE : NO_PRIMARY;
   }
@@ -101,15 +107,7 @@ public final class Commands implements ClusterAdmin.Listener {
 
   private void switchover(ClusterAdmin admin) throws Failure, InterruptedException {
     String standby = arguments.to().equals(SwitchoverRequest.ANY) ? "" : arguments.to();
-    PlannedSwitchover.Result result = PlannedSwitchover.run(admin, standby, arguments.force());
-    if (result instanceof PlannedSwitchover.Result.Refused refused) {
-      throw Failure.failed(
-          refused.primary()
-              + " canceled the switchover, and remains the primary: "
-              + refused.reason().text(),
-          null);
-    }
-    terminal.out().println("primary is " + result.primary());
+    new ServerRequests(admin, terminal.out()::println).switchOver(standby, arguments.force());
   }
 
   private void failover(ClusterAdmin admin) throws Failure, InterruptedException {
@@ -120,31 +118,12 @@ public final class Commands implements ClusterAdmin.Listener {
     terminal.out().println("primary is " + arguments.to());
   }
 
-  /** A standby keeps a higher max_connections, for example, until the primary has lowered it. */
   private void restart(ClusterAdmin admin) throws Failure, InterruptedException {
-    request(admin, ServerRequest.Verb.RESTART, selectedServers(admin));
+    ServerRequests requests = new ServerRequests(admin, terminal.out()::println);
     if (arguments.all()) {
-      request(admin, ServerRequest.Verb.RESTART, AgentRequests.standbysToRestartAgain(admin));
-    }
-  }
-
-  private void request(ClusterAdmin admin, ServerRequest.Verb verb, List<String> servers)
-      throws Failure, InterruptedException {
-    List<String> invalid = new ArrayList<>();
-    for (String node : servers) {
-      Answer answer = AgentRequests.ask(admin, verb, node);
-      terminal.out().println(node + ": " + answer.message());
-      switch (answer.outcome()) {
-        case DONE, AGENT_RESTART_NEEDED -> {}
-        case INVALID_CONFIGURATION -> invalid.add(node);
-        case REFUSED -> throw Failure.failed(node + " refused the " + verb.word(), null);
-        case FAILED -> throw Failure.failed("the " + verb.word() + " failed on " + node, null);
-      }
-    }
-    if (!invalid.isEmpty()) {
-      throw Failure.failed(
-          "the configuration of " + String.join(", ", invalid) + " has errors",
-          "Correct them before any restart, and reload again.");
+      requests.restartAll(selectedServers(admin), arguments.has(CommandTable.SWITCHOVER));
+    } else {
+      requests.ask(ServerRequest.Verb.RESTART, selectedServers(admin));
     }
   }
 

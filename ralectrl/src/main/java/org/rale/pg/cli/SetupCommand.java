@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.rale.pg.config.Setting;
+import org.rale.pg.setup.Release;
 import org.rale.pg.setup.Setup;
 import org.rale.pg.setup.SetupListener;
 import org.rale.pg.setup.Summary;
+import org.rale.pg.setup.TakeoverPlan;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.syntax.ValueParser;
@@ -37,6 +39,10 @@ public final class SetupCommand implements SetupListener {
       throws Failure, InterruptedException {
     SetupCommand command = new SetupCommand(arguments, terminal);
     try {
+      if (arguments.has(CommandTable.DRY_RUN)) {
+        command.print(Setup.planTakeover(arguments.config(), options(arguments), command, scripts));
+        return;
+      }
       Summary summary = Setup.run(arguments.config(), options(arguments), command, scripts);
       terminal
           .out()
@@ -47,6 +53,25 @@ public final class SetupCommand implements SetupListener {
       }
       throw e;
     }
+  }
+
+  /** Runs the command release, which reports its steps in the same way. */
+  public static void release(Arguments arguments, Terminal terminal)
+      throws Failure, InterruptedException {
+    terminal
+        .out()
+        .print(
+            Release.run(
+                arguments.config(), arguments.yes(), new SetupCommand(arguments, terminal)));
+  }
+
+  private void print(TakeoverPlan plan) {
+    terminal
+        .out()
+        .print(
+            arguments.json()
+                ? plan.addTo(json()).end() + "\n"
+                : plan.text() + "Nothing was changed.\n");
   }
 
   /** Returns the options with absolute paths, and with other values in their standard spelling. */
@@ -66,7 +91,8 @@ public final class SetupCommand implements SetupListener {
                 "--directory",
                 "--bin-directory",
                 "--certificates",
-                "--passfile" ->
+                "--passfile",
+                "--from-patroni" ->
                 ValueParser.path(name, text).toAbsolutePath().normalize();
             default -> text;
           };

@@ -9,11 +9,13 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 import org.rale.postgres.Text;
+import org.rale.postgres.Traits;
 import org.rale.protocol.JsonLine;
 
 /**
@@ -22,8 +24,14 @@ import org.rale.protocol.JsonLine;
  * the name of a server for a row, so elsewhere a colon follows it.
  *
  * @param settings the PostgreSQL settings that each server reports, by server and setting
+ * @param zones why the loss of each zone would not be survived; empty if it would
  */
-record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, String>> settings) {
+record StatusOutput(
+    String cluster,
+    ClusterState state,
+    Map<String, Map<String, String>> settings,
+    Map<String, ConfigurationReport> shared,
+    Map<String, String> zones) {
   /** The width of each column; a negative one is aligned to the left. */
   private static final List<Integer> WIDTHS = List.of(-16, -22, -10, 8, 20, 0);
 
@@ -70,12 +78,20 @@ record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, 
       if (!member.pendingRestart().isEmpty()) {
         lines.add(member.name() + ": " + member.pendingRestartNote());
       }
+      ConfigurationReport report = shared.get(member.name());
+      if (report != null && !report.overridesNote().isEmpty()) {
+        lines.add(member.name() + ": " + report.overridesNote());
+      }
+      if (member.traits().priority() != Traits.DEFAULT.priority()) {
+        lines.add(member.name() + ": priority " + member.traits().priority());
+      }
     }
+    zones.forEach((zone, obstacle) -> lines.add(zoneLine(zone, obstacle)));
     lines.addAll(check().lines());
     if (state.members().isEmpty() && state.servers().isEmpty() && !state.has(Key.SYSTEM)) {
       lines.add("there is no database yet: run rale-pg setup on each database server");
     }
-    for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
+    for (Map.Entry<String, Map<String, String>> setting : differences(settings).entrySet()) {
       StringJoiner values = new StringJoiner(", ", setting.getKey() + " differs: ", "");
       for (Map.Entry<String, String> each : setting.getValue().entrySet()) {
         values.add(each.getKey() + " " + each.getValue());
@@ -84,6 +100,20 @@ record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, 
     }
     lines.remove("");
     return String.join("\n", lines) + "\n";
+  }
+
+  private String zoneLine(String zone, String obstacle) {
+    List<String> servers =
+        state.members().stream()
+            .filter(member -> member.traits().zone().equals(zone))
+            .map(Member::name)
+            .toList();
+    return "zone "
+        + zone
+        + (servers.isEmpty() ? "" : " (" + String.join(",", servers) + ")")
+        + (obstacle.isEmpty()
+            ? ": its loss would be survived"
+            : ": its loss would not be survived, because " + obstacle);
   }
 
   private String headline() {
@@ -137,7 +167,7 @@ record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, 
       addNode(json, member);
     }
     json.close(']').name("differs").open('{');
-    for (Map.Entry<String, Map<String, String>> setting : differences().entrySet()) {
+    for (Map.Entry<String, Map<String, String>> setting : differences(settings).entrySet()) {
       json.name(setting.getKey()).open('{');
       setting.getValue().forEach(json::field);
       json.close('}');
@@ -145,6 +175,17 @@ record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, 
     json.close('}').strings("missing", state.missing());
     CheckOutput check = check();
     check.addVerdict(json).field("fast_failover", state.term() != 0);
+    if (!zones.isEmpty()) {
+      json.name("zones").open('[');
+      zones.forEach(
+          (zone, obstacle) ->
+              json.open('{')
+                  .field("zone", zone)
+                  .field("loss_survived", obstacle.isEmpty())
+                  .fieldOrNull("reason", obstacle)
+                  .close('}'));
+      json.close(']');
+    }
     return check.addDiagnosis(json).end() + "\n";
   }
 
@@ -176,6 +217,16 @@ record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, 
         .fieldOrNull("lsn", lsn(member));
     if (!member.durabilityRisks().isEmpty()) {
       json.field("durability_risks", member.durabilityRisks());
+    }
+    if (!member.traits().zone().isEmpty()) {
+      json.field("zone", member.traits().zone());
+    }
+    if (member.traits().priority() != Traits.DEFAULT.priority()) {
+      json.field("priority", member.traits().priority());
+    }
+    ConfigurationReport report = shared.get(member.name());
+    if (report != null) {
+      json.strings("overrides", report.overrides()).field("local_rules", report.localRules());
     }
     json.fieldOrNull("agent_state", agentState(member)).close('}');
   }
@@ -220,7 +271,7 @@ record StatusOutput(String cluster, ClusterState state, Map<String, Map<String, 
   }
 
   /** Returns the settings that are not the same on all servers, by setting and server. */
-  private Map<String, Map<String, String>> differences() {
+  static Map<String, Map<String, String>> differences(Map<String, Map<String, String>> settings) {
     Set<String> names = new HashSet<>();
     for (Map<String, String> ofServer : settings.values()) {
       names.addAll(ofServer.keySet());

@@ -1,6 +1,5 @@
 package org.rale.pg.config;
 
-import org.rale.pg.rules.Policy;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -15,12 +14,12 @@ public record HttpPortSetting(int number, boolean explicit) {
 
   private static final int MAX_PORT = 65535;
 
-  static HttpPortSetting of(SettingsFile file, Policy policy) throws Failure {
-    int postgres = policy.address().port();
+  static HttpPortSetting of(SettingsFile file, boolean fast) throws Failure {
+    int postgres = file.get(Setting.PORT);
     Integer given = file.optional(Setting.HTTP_PORT);
     if (given == null) {
       int number = postgres + OFFSET;
-      return new HttpPortSetting(policy.fast() && number <= MAX_PORT ? number : 0, false);
+      return new HttpPortSetting(fast && number <= MAX_PORT ? number : 0, false);
     }
     if (given == postgres) {
       throw file.invalid(

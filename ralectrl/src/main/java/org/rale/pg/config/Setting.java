@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.rale.pg.rules.Policy;
+import org.rale.postgres.Address;
 import org.rale.settings.Kind;
 import org.rale.settings.Kinds;
 import org.rale.settings.Unit;
@@ -55,6 +56,12 @@ public record Setting<T>(String name, Kind<T> kind) {
   static final Setting<Policy.Mode> SYNCHRONOUS_MODE = define("synchronous_mode", MODE, "off");
   static final Setting<String> FAILOVER = define("failover", Kinds.word("lease", "fast"), "lease");
   static final Setting<Boolean> MAY_LEAD = define("may_lead", Kinds.BOOL, "on");
+  static final Setting<Integer> PRIORITY = define("priority", Kinds.number(1, 1_000_000, ""), "1");
+  static final Setting<String> ZONE = define("zone", NAME, "");
+  static final Setting<List<Address>> PGBOUNCERS = define("pgbouncers", SettingKinds.ADDRESSES, "");
+  static final Setting<String> PGBOUNCER_USER = define("pgbouncer_user", NAME, "rale_pg");
+  static final Setting<Boolean> SHARED_CONFIGURATION =
+      define("shared_configuration", Kinds.BOOL, "off");
   static final Setting<Long> MAXIMUM_LAG =
       define("maximum_lag", Kinds.size(0, 99_999_999_999L), "1MB");
   static final Setting<DurabilityExceptions> DURABILITY_EXCEPTIONS =

@@ -2,11 +2,13 @@ package org.rale.pg.config;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.rale.pg.rules.Command;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
@@ -29,6 +31,7 @@ final class SettingKinds {
   static final Kind<String> LISTEN_LIST = kind("a list of addresses, or *", text -> text);
   static final Kind<List<String>> ENDPOINTS =
       kind("at least one raled, as unix:/PATH or HOST:PORT", SettingKinds::endpoints);
+  static final Kind<List<Address>> ADDRESSES = kind("a list of HOST:PORT", SettingKinds::addresses);
   static final Kind<Path> PATH =
       kind(
           "an absolute path of letters, digits, _ . / and -, without /./ or /../",
@@ -108,6 +111,19 @@ final class SettingKinds {
     }
     Kinds.require(!endpoints.isEmpty());
     return List.copyOf(endpoints);
+  }
+
+  private static List<Address> addresses(String text) throws BadValueException {
+    Set<Address> addresses = new TreeSet<>(Comparator.comparing(Address::toString));
+    for (String item : endpointItems(text)) {
+      Address address = Address.parse(item.replaceFirst("^\\[(.*)]:", "$1:"));
+      if (address == null) {
+        throw new BadValueException(
+            "Write \"" + item + "\" as HOST:PORT, such as 10.0.0.1:6432 or [fd00::1]:6432.");
+      }
+      addresses.add(address);
+    }
+    return List.copyOf(addresses);
   }
 
   private static Path path(String text) throws BadValueException {

@@ -4,10 +4,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
+import org.rale.postgres.Traits;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsFiles;
 
@@ -42,6 +44,9 @@ public record Settings(
     String onPromote,
     String onDemote,
     String cloneCommand,
+    List<Address> pgbouncers,
+    String pgbouncerUser,
+    boolean sharedConfiguration,
     Policy policy,
     SlotLimits slots,
     DurabilityExceptions durabilityExceptions,
@@ -102,7 +107,7 @@ public record Settings(
         data,
         file.get(Setting.BIN_DIRECTORY),
         file.get(Setting.LISTEN_ADDRESSES),
-        HttpPortSetting.of(file, policy),
+        HttpPortSetting.of(file, policy.fast()),
         file.get(Setting.SOCKET_DIRECTORY),
         state,
         file.get(Setting.SUPERUSER),
@@ -115,6 +120,9 @@ public record Settings(
         file.get(Setting.ON_PROMOTE),
         file.get(Setting.ON_DEMOTE),
         file.get(Setting.CLONE_COMMAND),
+        file.get(Setting.PGBOUNCERS),
+        file.get(Setting.PGBOUNCER_USER),
+        file.get(Setting.SHARED_CONFIGURATION),
         policy,
         new SlotLimits(file.get(Setting.SLOT_SIZE), file.get(Setting.SLOT_TIMEOUT)),
         file.get(Setting.DURABILITY_EXCEPTIONS),
@@ -155,6 +163,7 @@ public record Settings(
           "failover = fast needs a synchronous standby",
           "Set synchronous_mode to on or strict, or failover to lease.");
     }
+    List<Address> poolers = file.get(Setting.PGBOUNCERS);
     return new Policy(
         file.get(Setting.NODE),
         new Address(file.get(Setting.HOST), file.get(Setting.PORT)),
@@ -166,7 +175,21 @@ public record Settings(
         file.get(Setting.PRIMARY_START_TIMEOUT),
         file.get(Setting.MAXIMUM_LAG),
         file.get(Setting.MAY_LEAD),
-        fast);
+        fast,
+        new Traits(
+            Objects.requireNonNullElse(file.optional(Setting.ZONE), "").toLowerCase(Locale.ROOT),
+            file.get(Setting.PRIORITY),
+            HttpPortSetting.of(file, fast).number()),
+        fingerprint(poolers, file.get(Setting.NODE)));
+  }
+
+  /**
+   * Agents with the same fingerprint reach the same poolers, which a loopback address rules out.
+   */
+  private static String fingerprint(List<Address> poolers, String node) {
+    boolean local =
+        poolers.stream().anyMatch(each -> each.host().matches("(?i)localhost|127\\..*|::1"));
+    return poolers.isEmpty() ? "" : Integer.toHexString((poolers + (local ? node : "")).hashCode());
   }
 
   public String node() {

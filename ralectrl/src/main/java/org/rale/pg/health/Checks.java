@@ -13,9 +13,9 @@ import org.rale.postgres.Position;
  * @param roleStatus {@link #DOWN} unless the server is known to answer queries
  * @param alive whether the agent's loop runs
  */
-record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive) {
+record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive, ClusterView view) {
   static final RoleStatus DOWN =
-      new RoleStatus(false, false, false, false, false, Position.ZERO, 0, 0);
+      new RoleStatus(false, false, false, false, false, Position.ZERO, 0, 0, false, List.of());
 
   private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
   private static final Pattern SIZE =
@@ -40,14 +40,18 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive)
     long maxLag = Long.MAX_VALUE;
     // No server has tags, so none matches a check that asks for one.
     boolean untagged = true;
+    boolean inState = true;
     for (String parameter : (parts.length > 1 ? parts[1] : "").split("&", -1)) {
       if (parameter.startsWith("lag=")) {
         maxLag = bytes(parameter.substring("lag=".length()));
       }
       untagged &= !parameter.startsWith("tag_");
+      if (parameter.startsWith("replication_state=")) {
+        inState = parameter.equals("replication_state=streaming") && roleStatus.streaming();
+      }
     }
     boolean primary = roleStatus.primary();
-    boolean replica = roleStatus.standby() && roleStatus.lagBytes() <= maxLag;
+    boolean replica = roleStatus.standby() && inState && roleStatus.lagBytes() <= maxLag;
     boolean quorum = replica && roleStatus.quorum();
     boolean sync = replica && roleStatus.synchronous() && !roleStatus.quorum();
     boolean passed;
@@ -65,6 +69,12 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive)
       case "readiness" -> passed = primary || (replica && roleStatus.streaming());
       case "liveness" -> passed = alive;
       case "patroni" -> passed = true;
+      case "cluster" -> {
+        return view.cluster(cluster);
+      }
+      case "history" -> {
+        return view.history();
+      }
       default -> {
         return Reply.error(Reply.Status.UNAVAILABLE, "no such check: try /primary or /replica");
       }
@@ -102,6 +112,12 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive)
       }
     } else {
       json.append("\"unknown\", \"role\": \"unknown\"");
+    }
+    if (roleStatus.pendingRestart()) {
+      json.append(", \"pending_restart\": true");
+    }
+    if (view.isPaused()) {
+      json.append(", \"pause\": true");
     }
     json.append(", \"patroni\": {\"scope\": \"").append(cluster);
     return json.append("\", \"name\": \"").append(node).append("\"}}\n").toString();

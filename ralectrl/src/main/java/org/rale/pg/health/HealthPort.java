@@ -19,6 +19,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.RoleStatus;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.PrimaryChange;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
@@ -38,7 +40,7 @@ public final class HealthPort implements AutoCloseable {
   private @Nullable Listener listener;
   private int port;
 
-  private record Published(RoleStatus roleStatus, long at) {}
+  private record Published(RoleStatus roleStatus, ClusterView view, long at) {}
 
   /**
    * @param clock milliseconds of a monotonic clock that goes on while the machine is suspended
@@ -50,9 +52,16 @@ public final class HealthPort implements AutoCloseable {
     this.log = log;
   }
 
-  /** Sets the answer for the next {@link #MAX_AGE_MS}. */
-  public void publish(RoleStatus roleStatus) {
-    published = new Published(roleStatus, clock.getAsLong());
+  /**
+   * Sets the answers for the next {@link #MAX_AGE_MS}.
+   *
+   * @param cluster null if the store does not answer
+   */
+  public void publish(
+      RoleStatus roleStatus, @Nullable ClusterState cluster, List<PrimaryChange> history) {
+    published =
+        new Published(
+            roleStatus, new ClusterView(cluster, roleStatus.forks(), history), clock.getAsLong());
   }
 
   /**
@@ -105,12 +114,14 @@ public final class HealthPort implements AutoCloseable {
     Published last = published;
     RoleStatus roleStatus = Checks.DOWN;
     boolean alive = false;
+    ClusterView view = ClusterView.UNKNOWN;
     if (last != null && clock.getAsLong() - last.at() <= MAX_AGE_MS) {
       alive = true;
+      view = last.view();
       roleStatus =
           last.roleStatus().primary() && frozen.getAsBoolean() ? Checks.DOWN : last.roleStatus();
     }
-    return new Checks(settings.cluster(), settings.node(), roleStatus, alive);
+    return new Checks(settings.cluster(), settings.node(), roleStatus, alive, view);
   }
 
   private static List<ServerSocketChannel> bind(String hosts, int port, List<String> problems) {

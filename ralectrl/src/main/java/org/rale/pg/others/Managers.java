@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.rale.pg.server.host.Disk;
+import org.rale.postgres.Text;
 
 /**
  * Finds the programs that manage a data directory, or will after a boot. It goes by their
@@ -31,6 +32,11 @@ public record Managers(Path root, Path data, Path settings) {
    * @param source the process, unit or file in which it was found
    */
   public record Manager(Program program, String source, String problem, String remedy) {
+    /** Returns its process ID; negative if it was not found as a process. */
+    public long pid() {
+      return Text.number(source.replaceFirst("^process ", ""));
+    }
+
     /** Returns whether it is the unit that comes with PostgreSQL's package. */
     public boolean isPackagedUnit() {
       return program == Program.POSTGRES && Managers.isPackagedUnit(source);

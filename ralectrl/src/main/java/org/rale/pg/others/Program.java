@@ -17,8 +17,8 @@ import org.rale.pg.server.host.Disk;
 public enum Program {
   PATRONI(
       "Patroni",
-      "Run patronictl pause --wait, which keeps PostgreSQL running, and then stop and disable"
-          + " Patroni on every server."),
+      "Use rale-pg setup --from-patroni FILE. Or run patronictl pause --wait, which keeps"
+          + " PostgreSQL running, and then stop and disable Patroni on every server."),
   REPMGRD("repmgrd", "Stop and disable repmgrd on every server, the standbys first."),
   PG_AUTOCTL("pg_autoctl", "Stop and disable pg_autoctl on every server, the standbys first."),
   PACEMAKER("Pacemaker", "Remove PostgreSQL's resource from Pacemaker."),

@@ -18,6 +18,7 @@ import org.rale.pg.server.host.Disk;
  * @param files the files and directories that it consists of
  */
 public record ServerConfiguration(Set<Path> files, Map<String, String> settings) {
+  private static final Pattern ESCAPE = Pattern.compile("''|\\\\([0-7]{1,3}|.)");
   private static final int MAX_FILES = 1000;
   private static final Pattern SETTING =
       Pattern.compile("(?m)^[ \\t]*([\\w.]+)[ \\t=]+(?:'((?:[^'\\\\\\n]|''|\\\\.)*+)'|([^\\s#]+))");
@@ -26,7 +27,7 @@ public record ServerConfiguration(Set<Path> files, Map<String, String> settings)
     return of(List.of(data.resolve("postgresql.conf"), data.resolve("postgresql.auto.conf")));
   }
 
-  static ServerConfiguration of(List<Path> files) {
+  public static ServerConfiguration of(List<Path> files) {
     ServerConfiguration configuration =
         new ServerConfiguration(new LinkedHashSet<>(), new HashMap<>());
     files.forEach(configuration::include);
@@ -55,6 +56,27 @@ public record ServerConfiguration(Set<Path> files, Map<String, String> settings)
   /** Returns a setting; empty if no file has it. */
   public String value(String name) {
     return settings.getOrDefault(name, "");
+  }
+
+  /** Returns a setting without the escapes that it has in its file. */
+  public String unescaped(String name) {
+    return unescape(value(name));
+  }
+
+  /**
+   * Reverses the escapes of a quoted value. Any control character but a tab, and any byte in octal,
+   * becomes a NUL.
+   */
+  public static String unescape(String quoted) {
+    return ESCAPE
+        .matcher(quoted)
+        .replaceAll(
+            escape -> {
+              String rest = escape.group().substring(1);
+              return rest.equals("t")
+                  ? "\t"
+                  : rest.matches("[0-7]+|[bfnr]") ? "\0" : Matcher.quoteReplacement(rest);
+            });
   }
 
   /** Returns the file that a setting names, which may be relative to the data directory. */

@@ -28,7 +28,10 @@ final class AcknowledgedWal {
     Position position = last.timeline() == own.timeline() && last.isAfter(own) ? last : own;
     KnownServer self =
         new KnownServer(
-            seen.node(), seen.policy().address(), new Position(own.timeline(), acknowledged));
+            seen.node(),
+            seen.policy().address(),
+            seen.policy().traits().zone(),
+            new Position(own.timeline(), acknowledged));
     return update.put(Key.POSITION, position.encode()).put(self);
   }
 

@@ -72,6 +72,18 @@ public sealed interface Action {
     public static final long TIMEOUT_MS = 600;
   }
 
+  /**
+   * Makes the PgBouncers hold back their clients; yields {@link Input.PoolersAnswered}. At most one
+   * action on them is under way.
+   *
+   * @param notAfter by the clock of {@link Agent#step}. No pause begins later, since another agent
+   *     may have resumed them by then
+   */
+  record PausePoolers(long notAfter) implements Action {}
+
+  /** Lets the PgBouncers go on, whether they are paused or not; see {@link PausePoolers}. */
+  record ResumePoolers() implements Action {}
+
   /** Begins a job; yields {@link Input.JobEnded}. */
   record Run(Job job) implements Action {}
 

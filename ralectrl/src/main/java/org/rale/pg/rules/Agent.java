@@ -41,6 +41,7 @@ public final class Agent {
   private final Eligibility eligibility;
   private final Repair repair;
   private final Requests requests;
+  private final Poolers poolers;
   private final StoreExchanges exchanges;
   private final Roles roles;
   private Observation seen;
@@ -71,6 +72,7 @@ public final class Agent {
     eligibility = parts.eligibility;
     repair = parts.repair;
     requests = parts.requests;
+    poolers = parts.poolers;
     exchanges = new StoreExchanges(parts);
     roles = new Roles(parts);
     seen = Observation.initial(policy, new Observation.Identity(instance, formerInstance));
@@ -148,7 +150,16 @@ public final class Agent {
             && seen.cluster().quorum().standbys().size() > 1,
         seen.position(),
         replayed,
-        standby == null ? 0 : Math.max(0, seen.cluster().position().lsn() - replayed));
+        standby == null ? 0 : Math.max(0, seen.cluster().position().lsn() - replayed),
+        !seen.report().notes().pendingRestart().isEmpty(),
+        seen.data().wal().forks());
+  }
+
+  /**
+   * Returns the cluster as of the last step; null if the store has not answered the last request.
+   */
+  public @Nullable ClusterState cluster() {
+    return seen.fresh() ? seen.cluster() : null;
   }
 
   private void accept(Input input) {
@@ -174,6 +185,8 @@ public final class Agent {
     } else if (input instanceof Input.JobEnded ended) {
       polls.invalidateReport();
       jobs.ended(seen, ended.result());
+    } else if (input instanceof Input.PoolersAnswered answer) {
+      poolers.answered(seen, answer);
     } else if (input instanceof Input.Reloaded reloaded) {
       seen = seen.withPolicy(reloaded.policy());
       out.log(reloaded.answer().message());

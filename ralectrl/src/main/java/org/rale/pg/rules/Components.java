@@ -21,6 +21,7 @@ final class Components {
   final Grant grant;
   final FastFailover failover;
   final Repair repair;
+  final Poolers poolers;
   final Requests requests;
   final Receivers receivers;
   final PromotionHistory history;
@@ -43,7 +44,8 @@ final class Components {
     grant = new Grant(out, policy.fast());
     failover = new FastFailover(out, lock, recovery, grant);
     repair = new Repair(out, jobs, health, shutdown);
-    requests = new Requests(out, jobs, health, shutdown);
+    poolers = new Poolers(out);
+    requests = new Requests(out, jobs, health, shutdown, poolers);
     receivers = new Receivers(out);
     history = new PromotionHistory(out, lock);
     roster = new RosterKeeper(out, keptRoster);

@@ -127,6 +127,9 @@ final class Election {
       if (self.impairments().isEmpty() != rival.impairments().isEmpty()) {
         return rival.impairments().isEmpty();
       }
+      if (self.traits().priority() != rival.traits().priority()) {
+        return rival.traits().priority() > self.traits().priority();
+      }
     }
     return rival.name().compareTo(seen.node()) < 0;
   }

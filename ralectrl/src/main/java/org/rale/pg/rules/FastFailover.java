@@ -21,6 +21,9 @@ final class FastFailover {
   /** The extra time allows for clock drift, and for freezing the primary. */
   private static final long WAIT_MS = Action.ShortLease.LENGTH_MS + 100;
 
+  /** How long after a challenge the standbys with a higher priority may delay a failover. */
+  private static final long PRIORITY_MS = WAIT_MS + 1000;
+
   /** The revision of {@link Key#SUSPECT}, and when this agent first read it. */
   record Challenge(long revision, long seenAt) {}
 
@@ -151,7 +154,9 @@ final class FastFailover {
       return false;
     }
     phase.enter(new Detached(challenge));
-    return isMostAdvanced(seen, challenge) && !yieldsToFitter(seen, challenge);
+    return isMostAdvanced(seen, challenge)
+        && !yieldsToFitter(seen, challenge)
+        && !yieldsToPriority(seen, challenge);
   }
 
   /** Returns whether a healthier standby has as much WAL, and has not had its time yet. */
@@ -168,6 +173,21 @@ final class FastFailover {
                         && other.mayLead()
                         && other.revoked() == challenge.revision()
                         && other.lsn() >= own);
+  }
+
+  /** Returns whether a healthy standby with a higher priority has, or may have, as much WAL. */
+  private static boolean yieldsToPriority(Observation seen, Challenge challenge) {
+    long own = seen.data().wal().endOn(seen.cluster().position().timeline());
+    return seen.since(challenge.seenAt()) < PRIORITY_MS
+        && seen.cluster().members().stream()
+            .anyMatch(
+                other ->
+                    other.traits().priority() > seen.policy().traits().priority()
+                        && seen.cluster().quorum().contains(other.name())
+                        && other.state() == Member.State.REPLICA
+                        && other.disk() == DiskState.OK
+                        && other.mayLead()
+                        && (other.revoked() != challenge.revision() || other.lsn() >= own));
   }
 
   private boolean suspectsPrimary(Observation seen) {

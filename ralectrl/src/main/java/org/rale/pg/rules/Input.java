@@ -64,6 +64,12 @@ public sealed interface Input {
    */
   record Reloaded(Policy policy, Answer answer) implements Input {}
 
+  /**
+   * @param problem why the action failed, and what to do; empty if it succeeded
+   * @param mayBePaused false if it is certain that this agent has left none of them paused
+   */
+  record PoolersAnswered(String problem, boolean mayBePaused) implements Input {}
+
   /** The configuration is to be reloaded. */
   record ReloadRequested() implements Input {}
 

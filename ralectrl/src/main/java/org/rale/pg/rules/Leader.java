@@ -85,6 +85,11 @@ final class Leader implements Role {
     phase = new StateMachine<>(out, new Starting());
   }
 
+  @Override
+  public boolean holdsClients() {
+    return switchover.holdsClients();
+  }
+
   long token() {
     return token;
   }

@@ -3,13 +3,28 @@ package org.rale.pg.rules;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
+import org.rale.postgres.Successors;
 import org.rale.postgres.Update;
 
 /** The last role of an agent: it stops PostgreSQL, then hands the lock back. */
 final class Leaving implements Role {
   private static final long STANDBY_WAIT_MS = 5000;
 
+  /** The primary's other duties rest while it prepares, so that must not take long. */
+  private static final long CHECKPOINT_MS = 30_000;
+
+  private static final long POOLERS_MS = 3000;
+
   sealed interface Phase {}
+
+  sealed interface Preparing extends Phase {}
+
+  record Beginning() implements Preparing {}
+
+  /** As in a switchover, the shutdown is to have little left to write. */
+  record Checkpointing(long since) implements Preparing {}
+
+  record Pausing(long since) implements Preparing {}
 
   record Stopping() implements Phase {}
 
@@ -24,6 +39,8 @@ final class Leaving implements Role {
   private final Lock lock;
   private final JobSlot jobs;
   private final Shutdown shutdown;
+  private final Poolers poolers;
+  private final Election election;
   private final int exitCode;
   private final StateMachine<Phase> phase;
 
@@ -32,8 +49,10 @@ final class Leaving implements Role {
     lock = parts.lock;
     jobs = parts.jobs;
     shutdown = parts.shutdown;
+    poolers = parts.poolers;
+    election = parts.election;
     this.exitCode = exitCode;
-    phase = new StateMachine<>(out, new Stopping());
+    phase = new StateMachine<>(out, new Beginning());
   }
 
   @Override
@@ -44,19 +63,69 @@ final class Leaving implements Role {
   @Override
   public void step(Observation seen) {
     out.pollSoon();
+    if (prepare(seen)) {
+      return;
+    }
     jobs.cancel();
     if (seen.running()) {
       shutdown.begin(seen, "rale-pg is stopping");
     } else if (phase.get() instanceof Exiting exiting) {
-      out.exit(exitCode, exiting.keepsLock() ? 0 : lock.lease());
+      exit(seen, exiting.keepsLock() ? 0 : lock.lease());
     } else if (!lock.held()) {
-      out.exit(exitCode, lock.lease());
+      exit(seen, lock.lease());
     } else if (seen.fresh()) {
       leaveLock(seen);
     } else {
       // Without the store, it is not known whether a standby has everything.
-      out.exit(exitCode, 0);
+      exit(seen, 0);
     }
+  }
+
+  private void exit(Observation seen, long revoke) {
+    boolean awaitsPrimary =
+        seen.fresh()
+            && !lock.held()
+            && seen.cluster().members().stream().anyMatch(each -> !each.name().equals(seen.node()));
+    if (poolers.finish(seen, awaitsPrimary)) {
+      out.exit(exitCode, revoke);
+    }
+  }
+
+  @Override
+  public boolean holdsClients() {
+    return phase.get() instanceof Pausing;
+  }
+
+  /** Keeps the outage short for a primary that has a successor. Returns false when that is over. */
+  private boolean prepare(Observation seen) {
+    boolean handsOver =
+        lock.held()
+            && seen.fresh()
+            && !seen.paused()
+            && seen.server() instanceof Server.Primary
+            && !Successors.ready(seen.cluster()).isEmpty();
+    if (phase.get() instanceof Beginning && handsOver) {
+      phase.enter(new Checkpointing(seen.now()));
+      if (jobs.isFree()) {
+        jobs.run(new Job.Checkpoint(1), (later, result) -> {});
+      }
+    }
+    if (phase.get() instanceof Checkpointing checkpointing && handsOver) {
+      if (!jobs.isFree() && seen.since(checkpointing.since()) < CHECKPOINT_MS) {
+        return true;
+      }
+      phase.enter(new Pausing(seen.now()));
+    }
+    if (phase.get() instanceof Pausing pausing
+        && handsOver
+        && seen.since(pausing.since()) < POOLERS_MS
+        && !poolers.hold(seen)) {
+      return true;
+    }
+    if (phase.get() instanceof Preparing) {
+      phase.enter(new Stopping());
+    }
+    return false;
   }
 
   private void leaveLock(Observation seen) {
@@ -67,6 +136,11 @@ final class Leaving implements Role {
                 ChangeCause.Code.AGENT_STOPPED, "rale-pg was stopped on " + seen.node()));
     if (!wouldLoseCommits(seen)) {
       phase.enter(new Exiting(false));
+      if (!poolers.isIdle()) {
+        // The agent stays to resume them, so the lock can't end with its lease.
+        election.noteFailure(seen);
+        update = update.delete(Key.PRIMARY);
+      }
       out.write(seen, update);
     } else if (!(phase.get() instanceof AwaitingStandby waiting)) {
       phase.enter(new AwaitingStandby(seen.now()));

@@ -1,6 +1,7 @@
 package org.rale.pg.rules;
 
 import org.rale.postgres.Address;
+import org.rale.postgres.Traits;
 
 /**
  * The settings that decisions depend on. docs/POSTGRESQL.md explains each.
@@ -8,6 +9,7 @@ import org.rale.postgres.Address;
  * @param address where the other servers reach this one
  * @param maximumLag in bytes
  * @param fast whether failover is fast; never in mode off
+ * @param poolers a hash of the setting pgbouncers; empty if that lists none
  */
 public record Policy(
     String node,
@@ -20,7 +22,9 @@ public record Policy(
     long startTimeoutMs,
     long maximumLag,
     boolean mayLead,
-    boolean fast) {
+    boolean fast,
+    Traits traits,
+    String poolers) {
 
   /** Returns from when on a sync or a confirmation counts as slow. */
   long slowMs() {

@@ -153,10 +153,26 @@ final class Publisher {
       // An agent of release 0.2 does not record itself.
       if (cluster.server(member.name()) == null && member.address() != null) {
         String path = ClusterState.SERVER + member.name();
-        KnownServer server = new KnownServer(member.name(), member.address(), Position.ZERO);
+        KnownServer server =
+            new KnownServer(member.name(), member.address(), member.traits().zone(), Position.ZERO);
         out.write(seen, Update.NONE.ifUnchanged(cluster, path).put(server));
         return;
       }
+    }
+    KnownServer own = cluster.server(seen.node());
+    String zone = seen.policy().traits().zone();
+    // The record of the last primary proves its position by its revision, so it changes only with
+    // that.
+    if (own != null
+        && !(seen.policy().address().equals(own.address()) && zone.equals(own.zone()))
+        && !own.equals(cluster.reporter())
+        && !cluster.isRestored()) {
+      out.write(
+          seen,
+          Update.NONE
+              .ifUnchanged(cluster, ClusterState.SERVER + own.name())
+              .put(new KnownServer(own.name(), seen.policy().address(), zone, own.acknowledged())));
+      return;
     }
     long timeline = seen.position().timeline();
     if (cluster.has(Key.TIMELINE)
@@ -213,7 +229,8 @@ final class Publisher {
         seen.report().notes().accessRules(),
         new AgentStatus(stateName, out.problem(), warnings),
         seen.report().notes().durabilityRisks(),
-        seen.report().notes().slots());
+        seen.report().notes().slots(),
+        seen.policy().traits());
   }
 
   private Member.State state(Observation seen) {

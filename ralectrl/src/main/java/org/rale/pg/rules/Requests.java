@@ -11,6 +11,8 @@ final class Requests {
   /** After two failed starts, the agent has returned to the configuration that last worked. */
   private static final int MAX_FAILED_STARTS = 4;
 
+  private static final long POOLERS_MS = 15_000;
+
   sealed interface Phase {}
 
   record Idle() implements Phase {}
@@ -25,6 +27,9 @@ final class Requests {
   /** A checkpoint precedes a restart, so that the shutdown has little left to write. */
   record Checkpointing() implements Phase {}
 
+  /** A primary's clients are to wait in their poolers. */
+  record Pausing(long since) implements Phase {}
+
   /** The store is told first, so that the next agent does not restart PostgreSQL a second time. */
   record Recorded() implements Phase {}
 
@@ -34,17 +39,23 @@ final class Requests {
   private final JobSlot jobs;
   private final ServerHealth health;
   private final Shutdown shutdown;
+  private final Poolers poolers;
   private final StateMachine<Phase> phase;
 
   /** The content of {@link Key#REQUEST} that the state belongs to. */
   private @Nullable Entry served;
 
-  Requests(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
+  Requests(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown, Poolers poolers) {
     this.out = out;
     this.jobs = jobs;
     this.health = health;
     this.shutdown = shutdown;
+    this.poolers = poolers;
     phase = new StateMachine<>(out, new Idle());
+  }
+
+  boolean holdsClients() {
+    return phase.get() instanceof Pausing || phase.get() instanceof Recorded;
   }
 
   void reloaded(Answer answer) {
@@ -107,13 +118,29 @@ final class Requests {
           "nothing was done: PostgreSQL is not running; see rale-pg status");
     } else if (phase.get() instanceof Answering refusal) {
       out.write(seen, request.answer(seen.cluster(), refusal.answer()));
+    } else if (phase.get() instanceof Pausing pausing) {
+      // A restart has no --force, and may be the cure for whatever keeps the poolers busy.
+      if (!health.isServing(seen)
+          || seen.since(pausing.since()) >= POOLERS_MS
+          || poolers.hold(seen)) {
+        record(seen, request);
+      }
     } else if (jobs.isFree() && phase.get() instanceof Checkpointing) {
-      out.write(seen, request.beginRestart(seen.cluster()), later -> phase.enter(new Recorded()));
+      if (health.isServing(seen) && !seen.policy().poolers().isEmpty()) {
+        phase.enter(new Pausing(seen.now()));
+        out.pollSoon();
+      } else {
+        record(seen, request);
+      }
     } else if (jobs.isFree()) {
       // A trial that was canceled is repeated.
       phase.enter(new Testing());
       jobs.run(new Job.TrialStart(), (later, result) -> trialEnded(result));
     }
+  }
+
+  private void record(Observation seen, ServerRequest request) {
+    out.write(seen, request.beginRestart(seen.cluster()), later -> phase.enter(new Recorded()));
   }
 
   /** A trial that could not be made, as on a full disk, is no reason to refuse. */

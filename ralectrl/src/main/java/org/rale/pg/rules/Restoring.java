@@ -120,7 +120,7 @@ final class Restoring implements Role {
     Update update = Update.NONE;
     for (Map.Entry<String, Address> each : roster.get().servers().entrySet()) {
       if (cluster.server(each.getKey()) == null) {
-        KnownServer server = new KnownServer(each.getKey(), each.getValue(), Position.ZERO);
+        KnownServer server = new KnownServer(each.getKey(), each.getValue(), "", Position.ZERO);
         update = update.put(server);
       }
     }
@@ -230,7 +230,8 @@ final class Restoring implements Role {
           "turn may_lead on for a server that has it, or accept the loss with " + command);
     } else if (best.name().equals(seen.node()) && !needed.isAfter(own)) {
       out.log("of all servers, this one has the most WAL: up to " + own);
-      KnownServer self = new KnownServer(seen.node(), seen.policy().address(), own);
+      KnownServer self =
+          new KnownServer(seen.node(), seen.policy().address(), seen.policy().traits().zone(), own);
       out.write(
           seen,
           replacement(seen, cluster.get(Key.TIMELINE).number())

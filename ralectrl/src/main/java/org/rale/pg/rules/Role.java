@@ -17,4 +17,9 @@ sealed interface Role permits Joining, Follower, Candidate, Leader, Restoring, L
   default String phase() {
     return "";
   }
+
+  /** Returns whether it is pausing the poolers for a shutdown that has not begun. */
+  default boolean holdsClients() {
+    return false;
+  }
 }

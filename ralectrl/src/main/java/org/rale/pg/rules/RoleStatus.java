@@ -1,5 +1,6 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import org.rale.postgres.Key;
 import org.rale.postgres.Position;
 
@@ -12,6 +13,7 @@ import org.rale.postgres.Position;
  * @param quorum whether it is one of several synchronous standbys
  * @param replayed the end of a standby's replayed WAL, in bytes
  * @param lagBytes how much of the WAL that the primary last reported a standby has not replayed
+ * @param forks see {@link Wal}
  */
 public record RoleStatus(
     boolean primary,
@@ -21,4 +23,6 @@ public record RoleStatus(
     boolean quorum,
     Position position,
     long replayed,
-    long lagBytes) {}
+    long lagBytes,
+    boolean pendingRestart,
+    List<Position> forks) {}

@@ -22,6 +22,7 @@ final class Roles {
   private final FastFailover failover;
   private final Repair repair;
   private final Requests requests;
+  private final Poolers poolers;
   private final PromotionHistory history;
   private final RosterKeeper roster;
   private final Publisher publisher;
@@ -41,6 +42,7 @@ final class Roles {
     failover = parts.failover;
     repair = parts.repair;
     requests = parts.requests;
+    poolers = parts.poolers;
     history = parts.history;
     roster = parts.roster;
     publisher = new Publisher(parts);
@@ -90,6 +92,12 @@ final class Roles {
       // A standby can't follow anyone now, but it can answer queries.
       recovery.startWithoutSource(seen);
     }
+    poolers.step(
+        seen,
+        role.get().holdsClients() || (role.get() instanceof Leader && requests.holdsClients()),
+        health.isServing(seen)
+            && seen.server() instanceof Server.Primary
+            && !shutdown.isUnderWay());
     if (seen.fresh() && !out.hasActed() && seen.namesake() == null) {
       publisher.step(seen, stateName(), revoked(seen));
     }

@@ -7,8 +7,8 @@ import java.util.TreeSet;
 final class Shutdown {
   private static final long STALL_MS = 20_000;
 
-  /** How long receivers of WAL that are not standbys get to fetch the rest. */
-  private static final long SENDERS_MS = 1000;
+  /** How long a shutdown gets to begin, and receivers that are not standbys to fetch the rest. */
+  private static final long URGE_MS = 1000;
 
   private static final long FENCE_AGAIN_MS = 1000;
 
@@ -19,7 +19,7 @@ final class Shutdown {
   /**
    * @param standbys the servers that must receive the last record
    */
-  record Stopping(long since, Set<String> standbys, boolean waitsForArchive, long sendersEndedAt)
+  record Stopping(long since, Set<String> standbys, boolean waitsForArchive, long urgedAt)
       implements Phase {}
 
   record Fencing(long orderedAt) implements Phase {}
@@ -60,6 +60,10 @@ final class Shutdown {
     }
   }
 
+  boolean isUnderWay() {
+    return !(phase.get() instanceof Idle);
+  }
+
   boolean isFencing() {
     return phase.get() instanceof Fencing;
   }
@@ -76,20 +80,23 @@ final class Shutdown {
     } else if (isFencing()) {
       fence(seen, "it is still running");
     }
-    return !(phase.get() instanceof Idle);
+    return isUnderWay();
   }
 
   private void await(Observation seen, Stopping stopping) {
+    boolean answers =
+        seen.server() instanceof Server.Primary || seen.server() instanceof Server.Standby;
     if (health.stalledMs(seen, stopping.since()) >= STALL_MS) {
       fence(seen, "its shutdown has made no progress for " + STALL_MS / 1000 + " s");
     } else if (!stopping.waitsForArchive() && seen.isUnavailable(Server.Cause.ARCHIVING)) {
       fence(seen, "it has shut down, and the switchover does not wait for the archive");
-    } else if (seen.writable() && seen.since(stopping.sendersEndedAt()) >= SENDERS_MS) {
-      // A client of logical decoding may never confirm the last position.
+    } else if (seen.since(stopping.urgedAt()) >= URGE_MS && (answers || seen.writable())) {
       phase.enter(
           new Stopping(
               stopping.since(), stopping.standbys(), stopping.waitsForArchive(), seen.now()));
-      out.command(new Command.EndSenders(stopping.standbys()));
+      // A server that still answers has missed the request. Otherwise a client of logical decoding
+      // may be in the way, which may never confirm the last position.
+      out.command(answers ? new Command.Stop() : new Command.EndSenders(stopping.standbys()));
     }
   }
 }

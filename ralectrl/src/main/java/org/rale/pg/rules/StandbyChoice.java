@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.Quorum;
+import org.rale.postgres.SwitchoverRequest;
+import org.rale.postgres.Traits;
 
 /** Chooses the standbys that a primary's commits should wait for. */
 final class StandbyChoice {
@@ -42,6 +44,7 @@ final class StandbyChoice {
       Quorum recorded,
       boolean fast) {
     List<String> standbys = standbys(seen.cluster(), primary);
+    standbys.removeIf(name -> isBarredByZone(seen, name));
     // Commits wait for a name that an impostor uses only if there is no other, and the key
     // omits it.
     boolean hasUndisputed = !standbys.stream().allMatch(name -> receivers.isDisputed(seen, name));
@@ -61,13 +64,14 @@ final class StandbyChoice {
         if (primary.sender(name) != null
             && !(mayGoAlone && progress.isStalled(name))
             && receivers.isConnected(seen, name)
-            && (member == null || member.mayLead())) {
+            && (member == null || (member.mayLead() && !isBarredByZone(seen, name)))) {
           return Quorum.of(List.of(name));
         }
       }
       return Quorum.NONE;
     }
     String target = seen.cluster().switchoverTarget();
+    preferOtherZones(seen, standbys, target);
     List<String> preferred = new ArrayList<>(standbys);
     preferred.removeIf(
         name -> !name.equals(target) && wouldDelayFailover(seen.cluster().member(name), fast));
@@ -80,12 +84,55 @@ final class StandbyChoice {
       }
       standbys.retainAll(preferred);
     }
+    if (!standbys.contains(target)) {
+      keepHighestPriority(seen.cluster(), standbys);
+    }
     String present = primary.syncNames();
     return Quorum.of(
         List.of(
             standbys.contains(target)
                 ? target
                 : standbys.contains(present) ? present : standbys.get(0)));
+  }
+
+  /**
+   * Mode strict rather waits than acknowledge a commit in only one zone, unless no server is in
+   * another, or a forced switchover needs this standby.
+   */
+  static boolean isBarredByZone(Observation seen, String standby) {
+    ClusterState cluster = seen.cluster();
+    Traits own = seen.policy().traits();
+    return seen.policy().mode() == Policy.Mode.STRICT
+        && !own.zone().isEmpty()
+        && !isApart(seen, standby)
+        && !(SwitchoverRequest.isForced(cluster) && cluster.switchoverTarget().equals(standby))
+        && (cluster.servers().stream()
+                .anyMatch(server -> !server.zone().isEmpty() && !server.zone().equals(own.zone()))
+            || cluster.members().stream().anyMatch(member -> member.traits().isApartFrom(own)));
+  }
+
+  /**
+   * Keeps only the target and the standbys in other zones than the primary's, if there are such.
+   */
+  static void preferOtherZones(Observation seen, List<String> standbys, String target) {
+    if (standbys.stream().anyMatch(name -> isApart(seen, name))) {
+      standbys.removeIf(name -> !name.equals(target) && !isApart(seen, name));
+    }
+  }
+
+  private static boolean isApart(Observation seen, String standby) {
+    Member member = seen.cluster().member(standby);
+    return member != null && member.traits().isApartFrom(seen.policy().traits());
+  }
+
+  static void keepHighestPriority(ClusterState cluster, List<String> standbys) {
+    long highest = standbys.stream().mapToLong(name -> priority(cluster, name)).max().orElse(0);
+    standbys.removeIf(name -> priority(cluster, name) < highest);
+  }
+
+  private static long priority(ClusterState cluster, String name) {
+    Member member = cluster.member(name);
+    return member == null ? 0 : member.traits().priority();
   }
 
   /** Removes the standbys on which applications would fail, unless that would leave none. */

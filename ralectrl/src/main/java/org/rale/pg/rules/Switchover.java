@@ -16,6 +16,7 @@ import org.rale.postgres.Update;
 final class Switchover {
   private static final long CONFIRMATION_MS = 10_000;
   private static final long HANDOVER_MS = 10_000;
+  private static final long POOLERS_MS = 15_000;
   private static final Problem MAINTENANCE =
       Problem.of(
           ProblemCode.BLOCKED_BY_MAINTENANCE,
@@ -24,7 +25,8 @@ final class Switchover {
 
   /**
    * @param revision that of {@link Key#SWITCHOVER}
-   * @param forced whether a gap in the archive, or a target that is not ready, is accepted
+   * @param forced whether a gap in the archive, a target that is not ready, or a pooler that does
+   *     not pause is accepted
    */
   record Request(long revision, boolean forced) {}
 
@@ -42,6 +44,9 @@ final class Switchover {
   record Checking(Request request, SwitchoverChecks checks, boolean checkpointed)
       implements BeforeShutdown {}
 
+  /** All checks have passed, and are repeated until the poolers hold back their clients. */
+  record Pausing(Request request, SwitchoverChecks checks, long since) implements BeforeShutdown {}
+
   record Refusing(Request request, Problem reason) implements BeforeShutdown {}
 
   record Stopping(Request request, String successor) implements AfterShutdown {}
@@ -57,6 +62,7 @@ final class Switchover {
   private final Lock lock;
   private final JobSlot jobs;
   private final Shutdown shutdown;
+  private final Poolers poolers;
   private final StateMachine<Phase> phase;
 
   Switchover(Components parts) {
@@ -64,6 +70,7 @@ final class Switchover {
     lock = parts.lock;
     jobs = parts.jobs;
     shutdown = parts.shutdown;
+    poolers = parts.poolers;
     phase = new StateMachine<>(out, new Idle());
   }
 
@@ -71,6 +78,10 @@ final class Switchover {
   static boolean hasShutdownRecord(Observation seen, Member standby) {
     return standby.timeline() == seen.position().timeline()
         && standby.lsn() > seen.position().lsn();
+  }
+
+  boolean holdsClients() {
+    return phase.get() instanceof Pausing;
   }
 
   boolean hasStoppedServer() {
@@ -100,6 +111,8 @@ final class Switchover {
     }
     if (phase.get() instanceof Checking checking) {
       check(seen, primary, checking);
+    } else if (phase.get() instanceof Pausing pausing) {
+      pause(seen, primary, pausing);
     } else if (phase.get() instanceof Refusing refusing) {
       refuse(seen, refusing.request(), refusing.reason());
     }
@@ -123,14 +136,36 @@ final class Switchover {
     } else if (!checking.checkpointed()) {
       // The shutdown then has little left to write.
       jobs.run(new Job.Checkpoint(1), (later, result) -> checkpointEnded(result));
+    } else if (seen.policy().poolers().isEmpty()) {
+      stop(seen, request, target);
     } else {
-      phase.enter(new Stopping(request, target));
-      shutdown.begin(
-          seen,
-          "switchover to " + target,
-          Set.of(target),
-          /* waitsForArchive= */ !request.forced());
+      phase.enter(new Pausing(request, checks, checks.beginPause(seen)));
     }
+  }
+
+  private void pause(Observation seen, Server.Primary primary, Pausing pausing) {
+    Request request = pausing.request();
+    String target = SwitchoverChecks.target(seen, primary);
+    Problem failure = poolers.failureSince(pausing.since());
+    if (seen.paused() || pausing.checks().obstacle(seen, primary, target) != null) {
+      pausing.checks().noteProgress(seen);
+      phase.enter(new Checking(request, pausing.checks(), true));
+    } else if ((failure != null && request.forced()) || poolers.hold(seen)) {
+      stop(seen, request, target);
+    } else if (failure != null && seen.since(pausing.since()) >= POOLERS_MS) {
+      phase.enter(
+          new Refusing(
+              request,
+              Problem.of(failure.code(), failure.message(), "try again later, or use --force")));
+    } else if (failure != null) {
+      out.reportQuietly(failure.causing("the switchover is waiting"));
+    }
+  }
+
+  private void stop(Observation seen, Request request, String target) {
+    phase.enter(new Stopping(request, target));
+    shutdown.begin(
+        seen, "switchover to " + target, Set.of(target), /* waitsForArchive= */ !request.forced());
   }
 
   private void checkpointEnded(Job.Result result) {

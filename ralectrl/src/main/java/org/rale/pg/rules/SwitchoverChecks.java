@@ -40,6 +40,8 @@ final class SwitchoverChecks {
 
   private long markedAt;
 
+  private long firstPauseAt = Long.MAX_VALUE;
+
   SwitchoverChecks(Observation seen, boolean forced) {
     this.forced = forced;
     advancedAt = seen.now();
@@ -52,12 +54,17 @@ final class SwitchoverChecks {
       return target;
     }
     List<String> standbys = StandbyChoice.standbys(seen.cluster(), primary);
+    // As in the choice of the synchronous standby, the zone comes first.
+    if (seen.policy().mode() != Policy.Mode.OFF) {
+      StandbyChoice.preferOtherZones(seen, standbys, "");
+    }
     List<String> fit =
         seen.cluster().members().stream().filter(Member::isFit).map(Member::name).toList();
     if (standbys.stream().anyMatch(fit::contains)) {
       standbys.retainAll(fit);
     }
     StandbyChoice.dropImpaired(seen.cluster(), standbys);
+    StandbyChoice.keepHighestPriority(seen.cluster(), standbys);
     if (standbys.contains(primary.syncNames())) {
       return primary.syncNames();
     }
@@ -88,6 +95,17 @@ final class SwitchoverChecks {
               ProblemCode.SWITCHOVER_TARGET_NOT_READY,
               target + " is not ready: " + impairment.message(),
               impairment.hint() + ", or use --force"));
+    }
+    if (StandbyChoice.isBarredByZone(seen, target)) {
+      return new Obstacle(
+          Check.READY,
+          0,
+          Problem.of(
+              ProblemCode.SWITCHOVER_TARGET_NOT_READY,
+              target
+                  + " is not in another zone, so the last commits before the switchover could be in"
+                  + " only one",
+              "choose another standby, or name this one with --to and use --force"));
     }
     if (seen.policy().mode() != Policy.Mode.OFF && !seen.cluster().quorum().contains(target)) {
       return new Obstacle(
@@ -140,6 +158,14 @@ final class SwitchoverChecks {
   /** Makes the target replay the WAL that was written since it was last found ready. */
   void recheckReplay() {
     mark = 0;
+  }
+
+  /**
+   * Returns when the first attempt to pause the poolers began, however often a check intervened.
+   */
+  long beginPause(Observation seen) {
+    firstPauseAt = Math.min(firstPauseAt, seen.now());
+    return firstPauseAt;
   }
 
   void noteProgress(Observation seen) {

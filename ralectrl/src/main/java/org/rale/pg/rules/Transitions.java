@@ -83,6 +83,21 @@ final class Transitions {
           new Rule("follower", ANY, Follower.Connecting.class, "the standby has stopped streaming"),
           new Rule(
               "leaving",
+              from(Leaving.Beginning.class),
+              Leaving.Checkpointing.class,
+              "a standby could take over"),
+          new Rule(
+              "leaving",
+              from(Leaving.Checkpointing.class),
+              Leaving.Pausing.class,
+              "the checkpoint has ended"),
+          new Rule(
+              "leaving",
+              from(Leaving.Beginning.class, Leaving.Checkpointing.class, Leaving.Pausing.class),
+              Leaving.Stopping.class,
+              "nothing is left to prepare"),
+          new Rule(
+              "leaving",
               from(Leaving.Stopping.class),
               Leaving.AwaitingStandby.class,
               "no standby has the end of the WAL yet"),
@@ -131,12 +146,17 @@ final class Transitions {
           new Rule("sync", ANY, SyncStandby.Idle.class, "the change is complete or obsolete"),
           new Rule(
               "switchover",
-              from(Switchover.Idle.class),
+              from(Switchover.Idle.class, Switchover.Pausing.class),
               Switchover.Checking.class,
-              "a switchover was requested"),
+              "a switchover was requested, or must wait again"),
           new Rule(
               "switchover",
               from(Switchover.Checking.class),
+              Switchover.Pausing.class,
+              "the poolers must be paused"),
+          new Rule(
+              "switchover",
+              from(Switchover.Checking.class, Switchover.Pausing.class),
               Switchover.Stopping.class,
               "the target is ready"),
           new Rule(
@@ -151,7 +171,7 @@ final class Transitions {
               "the target has the shutdown record"),
           new Rule(
               "switchover",
-              from(Switchover.Idle.class, Switchover.Checking.class),
+              from(Switchover.Idle.class, Switchover.Checking.class, Switchover.Pausing.class),
               Switchover.Refusing.class,
               "a check has failed"),
           new Rule(
@@ -162,9 +182,28 @@ final class Transitions {
           new Rule(
               "switchover",
               from(
-                  Switchover.Checking.class, Switchover.Refusing.class, Switchover.Canceling.class),
+                  Switchover.Checking.class,
+                  Switchover.Pausing.class,
+                  Switchover.Refusing.class,
+                  Switchover.Canceling.class),
               Switchover.Idle.class,
               "the request has ended"),
+          new Rule(
+              "poolers",
+              from(Poolers.Idle.class),
+              Poolers.Pausing.class,
+              "the store has recorded the pause"),
+          new Rule(
+              "poolers",
+              from(Poolers.Pausing.class),
+              Poolers.Paused.class,
+              "all clients are between transactions"),
+          new Rule(
+              "poolers",
+              ANY,
+              Poolers.Resuming.class,
+              "a primary serves, or the pause has failed or expired"),
+          new Rule("poolers", ANY, Poolers.Idle.class, "no pooler is paused"),
           new Rule(
               "repair", ANY, Repair.Rewinding.class, "the server has WAL that the primary lacks"),
           new Rule("repair", ANY, Repair.Cloning.class, "the server has no usable data"),
@@ -200,6 +239,11 @@ final class Transitions {
           new Rule(
               "request",
               from(Requests.Checkpointing.class),
+              Requests.Pausing.class,
+              "the poolers must be paused"),
+          new Rule(
+              "request",
+              from(Requests.Checkpointing.class, Requests.Pausing.class),
               Requests.Recorded.class,
               "the store has recorded the restart"),
           new Rule(

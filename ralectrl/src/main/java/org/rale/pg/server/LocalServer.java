@@ -51,10 +51,13 @@ public final class LocalServer implements AutoCloseable {
   private final Replacement replacement;
   private final ConfigurationKeeper configuration;
   private final ServerPoller poller;
+  private final PgBouncers pgbouncers;
+  private final SharedFiles sharedFiles;
   private final Executor polls = worker("poll");
   private final Executor fences = worker("fence");
   private final Executor probes = worker("probe");
   private final Executor jobs = worker("job");
+  private final Executor poolers = worker("poolers");
   private final Executor background = pool("background");
   private final Thread priority;
   private volatile @Nullable JobRun job;
@@ -76,6 +79,8 @@ public final class LocalServer implements AutoCloseable {
     this.replacement = new Replacement(host);
     replacement.recover();
     this.configuration = new ConfigurationKeeper(host);
+    this.pgbouncers = new PgBouncers(host, background);
+    this.sharedFiles = new SharedFiles(host, configuration, () -> replacingData);
     SessionPriority sessions = new SessionPriority(host, guard);
     this.poller =
         new ServerPoller(
@@ -255,6 +260,21 @@ public final class LocalServer implements AutoCloseable {
   /** See {@link Action.ProbeDisk}. */
   public void probeDisk() {
     probes.execute(() -> inputs.accept(probe.run(replacingData)));
+  }
+
+  /** See {@link Action.PausePoolers}. */
+  public void pausePoolers(long notAfter) {
+    poolers.execute(() -> inputs.accept(pgbouncers.pause(notAfter)));
+  }
+
+  /** See {@link Action.ResumePoolers}. */
+  public void resumePoolers() {
+    poolers.execute(() -> inputs.accept(pgbouncers.resume()));
+  }
+
+  /** Returns the files that hold the shared configuration. Their methods block. */
+  public SharedFiles sharedFiles() {
+    return sharedFiles;
   }
 
   /** See {@link Action.Run}. */

@@ -257,7 +257,7 @@ final class Rehearsal {
       found.add(
           Problem.of(
               ProblemCode.FILE_UNREADABLE,
-              "%s cannot read %s, so a rewind or a clone would fail"
+              "%s cannot read %s as a regular file, so a rewind or a clone would fail"
                   .formatted(Host.user(), unreadable.get(0)),
               "move it out of the data directory, or change its owner"));
     }
@@ -274,7 +274,10 @@ final class Rehearsal {
   private List<Path> unreadable(Path directory, int depth) throws IOException {
     List<Path> unreadable = new ArrayList<>();
     for (Path entry : Disk.list(directory)) {
-      if (!Files.isReadable(entry) && Files.exists(entry)) {
+      // pg_rewind hangs on a named pipe at its source, and fails on a socket.
+      boolean copyable =
+          Files.isReadable(entry) && (Files.isRegularFile(entry) || Files.isDirectory(entry));
+      if (!copyable && Files.exists(entry)) {
         unreadable.add(entry);
       } else if (depth > 1 && Files.isDirectory(entry) && !Files.isSymbolicLink(entry)) {
         unreadable.addAll(

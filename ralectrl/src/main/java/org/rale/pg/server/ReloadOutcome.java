@@ -96,7 +96,10 @@ record ReloadOutcome(List<String> errors, List<String> notes) {
     for (SqlSession.Row row : rows) {
       String name = row.text(2);
       String reason = name.isEmpty() ? row.text(3) : name + ": " + row.text(3);
-      if (row.text(3).equals(NOT_APPLIED)) {
+      if (row.text(0).isEmpty() && startupErrors.isEmpty()) {
+        // A setting that needs a restart was removed, so no file has it.
+        continue;
+      } else if (row.text(3).equals(NOT_APPLIED)) {
         String logged = messageAbout(name, startupErrors);
         if (logged.isEmpty() && row.isTrue(4)) {
           continue;

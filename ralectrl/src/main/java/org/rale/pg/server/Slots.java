@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.SlotLimits;
 import org.rale.pg.rules.Report;
 import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.AutoConf;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.jobs.Source;
 import org.rale.pg.server.session.SqlSession;
@@ -32,9 +32,6 @@ import org.rale.postgres.ProblemCode;
  * follow a failover. Only the poll thread uses it.
  */
 final class Slots {
-  /** Lists rale-pg's slots in postgresql.auto.conf, since others may use the same prefix. */
-  private static final String REGISTER = "rale.slots";
-
   private static final long EVICTION_WARNING_MS = 30_000;
 
   private static final String FACTS =
@@ -100,9 +97,7 @@ final class Slots {
 
   /** Starts from the data directory, so that a primary's first report names its slots. */
   void forget() {
-    String register = Objects.requireNonNullElse(host.data().autoConf().get(REGISTER), "");
-    own = new TreeSet<>(List.of(register.split(",")));
-    own.removeIf(name -> !name.matches(SlotPlan.PREFIX + "[a-z0-9_]+"));
+    own = new TreeSet<>(host.data().autoConf().ownSlots());
     Path directory = host.data().file("pg_replslot");
     kept =
         new KeptSlots(
@@ -248,9 +243,9 @@ final class Slots {
       }
     }
     own = names;
-    if (!names.isEmpty() || host.data().autoConf().get(REGISTER) != null) {
+    if (!names.isEmpty() || host.data().autoConf().get(AutoConf.SLOTS) != null) {
       try {
-        host.data().autoConf().set(REGISTER, String.join(",", names));
+        host.data().autoConf().set(AutoConf.SLOTS, String.join(",", names));
       } catch (IOException e) {
         // Slots must be dropped even when the disk is full. The next call tries again.
       }

@@ -109,6 +109,7 @@ final class Starter {
       throw new OperationException(
           "cannot start PostgreSQL while its previous processes are running");
     }
+    data.restrictPermissions();
     new UserFiles(data.path()).putBack();
     ControlFile control = requireStartable();
     data.removeLockFiles();

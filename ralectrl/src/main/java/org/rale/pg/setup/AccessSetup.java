@@ -26,6 +26,7 @@ record AccessSetup(
     DraftSettings draft, Account postgres, LocalRaled raled, Path scripts, SetupListener listener) {
   private static final SecureRandom RANDOM = new SecureRandom();
 
+  private static final Path PACKAGED_AUTHORITY = Path.of("/var/lib/rale/tls");
   private static final String CLIENT_RULES =
       """
       local   all         all                 peer
@@ -82,7 +83,7 @@ record AccessSetup(
   void useCertificates(@Nullable Path supplied) throws Failure {
     Path authority = supplied == null ? raled.authority() : null;
     if (authority != null) {
-      joinGroupOfRaled();
+      exposeCertificates();
     }
     Path ca = readableCa();
     for (Identity identity : identities()) {
@@ -128,11 +129,15 @@ record AccessSetup(
     for (Identity identity : identities()) {
       Path certificate = draft.path(identity.prefix + "_cert_file");
       if (authority != null && authority.equals(certificate.getParent())) {
-        joinGroupOfRaled();
+        exposeCertificates();
         Path key = draft.path(identity.prefix + "_key_file");
-        if (!Files.exists(certificate) || !Files.exists(key)) {
+        if (!Files.exists(certificate)
+            || !Files.exists(key)
+            || (draft.moved && !identity.hosts.isEmpty())) {
           issue(identity, key, certificate);
         }
+      } else if (draft.moved && certificate.isAbsolute() && !identity.hosts.isEmpty()) {
+        listener.warn("replace " + certificate + " by a certificate for " + draft.get("host"));
       }
     }
     if (draft.get("replication_user").equals(role())
@@ -144,11 +149,16 @@ record AccessSetup(
     }
   }
 
-  private void joinGroupOfRaled() throws Failure {
-    String group = raled.account().group();
-    if (!group.isEmpty() && !group.equals("0") && !postgres.test("-r", raled.caFile())) {
-      Account.SELF.require("usermod", "-aG", group, postgres.name());
-      listener.changed("added the user " + postgres.name() + " to raled's group");
+  /**
+   * PostgreSQL's user may pass through raled's directories, where only certificates are readable.
+   */
+  private void exposeCertificates() throws Failure {
+    Path authority = Objects.requireNonNull(raled.authority());
+    if (authority.equals(PACKAGED_AUTHORITY) && !postgres.test("-r", raled.caFile())) {
+      raled
+          .account()
+          .require("chmod", "o+x", Disk.parent(authority).toString(), authority.toString());
+      listener.changed("let other users read the certificates in " + authority);
     }
   }
 
@@ -198,6 +208,24 @@ record AccessSetup(
     providePassfile(supplied);
     String user = userIn(postgres.read(draft.path("passfile")));
     draft.set("replication_user", user);
+    listener.warn(
+        "PostgreSQL gets no certificate: unless its own configuration has TLS, replication and"
+            + " clients are not encrypted");
+    useStorePassword();
+  }
+
+  /** Keeps the passwords that the servers have used so far; the text may be empty. */
+  void useImportedPasswords(String passfile) throws Failure {
+    if (!passfile.isEmpty()) {
+      draft.set("passfile", draft.home.resolve("pgpass"));
+      put(
+          draft.path("passfile"),
+          new String(passfile.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+    }
+    useStorePassword();
+  }
+
+  private void useStorePassword() throws Failure {
     if (raled.hasTls()) {
       draft.set("rale_ca_file", readableCa());
     } else {
@@ -205,9 +233,7 @@ record AccessSetup(
           "raled has no TLS, so its traffic and its logins can be read on the network: see"
               + " SECURITY.md");
     }
-    listener.warn(
-        "PostgreSQL gets no certificate: unless its own configuration has TLS, replication and"
-            + " clients are not encrypted");
+
     draft.set("rale_login_file", draft.home.resolve("raled_login"));
     if (!Files.exists(draft.path("rale_login_file"))) {
       // A user of its own, because a new password for an existing one could lock out a primary.

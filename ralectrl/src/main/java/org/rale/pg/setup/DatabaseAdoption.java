@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.rale.pg.others.DebianCluster;
+import org.rale.pg.others.Program;
 import org.rale.pg.server.host.Disk;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.os.Subprocess;
@@ -21,10 +22,10 @@ record DatabaseAdoption(Database database) {
       Pattern.compile(
           "(?im)^[ \\t]*(data_directory|stats_temp_directory|(hba|ident|external_pid)_file)\\b");
 
-  /** The agent overrides these. PostgreSQL would forever show a restart as pending for them. */
+  /** The agent overrides these. PostgreSQL would forever show a restart as pending for some. */
   private static final Pattern OVERRIDDEN =
       Pattern.compile(
-          "(?im)^\\h*(cluster_name|listen_addresses|unix_socket_directories|hot_standby)\\b");
+          "(?im)^\\h*(cluster_name|listen_addresses|unix_socket_directories|hot_standby|primary_conninfo|synchronous_standby_names)\\b");
 
   /** Files that are written one by one, or that only Debian's tools read. */
   private static final Set<String> NOT_COPIED =
@@ -145,6 +146,9 @@ record DatabaseAdoption(Database database) {
         listener);
     Path main = source.resolve("postgresql.conf");
     String settings = relocated(postgres.read(main), main);
+    if (Program.PATRONI.hasUsed(data)) {
+      settings = settings.replaceAll("(?im)^\\h*primary_slot_name\\b", "#$0");
+    }
     String keep = "\nwal_keep_size = '256MB'\n";
     boolean lacksIt = database.setting("wal_keep_size").equals("0") && !settings.contains(keep);
     put(data.resolve("postgresql.conf"), lacksIt ? settings + keep : settings, listener);
@@ -158,6 +162,10 @@ record DatabaseAdoption(Database database) {
             "Remove that setting from postgresql.auto.conf, or from the included file that has"
                 + " it.");
       }
+    }
+    if (database.isRunning()) {
+      // Clients can't write during the shutdown, so it should have little left to do.
+      var unused = database.query("postgres", "checkpoint");
     }
     database.retire(listener);
   }

@@ -5,14 +5,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.server.host.Disk;
+import org.rale.postgres.Address;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.NodeInfo;
 
@@ -53,13 +57,22 @@ final class DraftSettings {
   /** The directory for keys and the like, and for the data of a new database. */
   final Path home;
 
+  /** Whether the file still has the address that this machine and its raled had before a MOVE. */
+  final boolean moved;
+
   private final Map<String, String> values = new LinkedHashMap<>();
 
   /**
    * @param options by name, with absolute paths
+   * @param imported settings that replace the usual choices for a new file
    * @throws Failure with exit code 2 if the settings are invalid, or contradict the options
    */
-  DraftSettings(Path file, Map<String, String> options, NodeInfo raled, Account postgres)
+  DraftSettings(
+      Path file,
+      Map<String, String> options,
+      Map<String, String> imported,
+      NodeInfo raled,
+      Account postgres)
       throws Failure {
     this.file = file;
     fresh = !Files.exists(file) || isTemplate(file);
@@ -69,6 +82,7 @@ final class DraftSettings {
     home = Path.of(options.getOrDefault("--directory", Account.isRoot() ? standard : beside));
     if (fresh) {
       choose(cluster, raled, postgres);
+      values.putAll(imported);
     } else {
       SettingsFile existing = SettingsFile.read(file);
       Settings parsed = check(existing);
@@ -78,6 +92,15 @@ final class DraftSettings {
       values.put("port", Integer.toString(parsed.address().port()));
       values.put("data_directory", parsed.dataDirectory().toString());
       values.put("bin_directory", parsed.binDirectory().toString());
+    }
+    moved =
+        !fresh
+            && raled.host().equals(options.get("--host"))
+            && !raled.host().equals(get("host"))
+            && get("rale").equals(new Address(get("host"), raled.dstorePort()).toString());
+    if (moved) {
+      values.put("host", raled.host());
+      values.put("rale", raled.host() + ":" + raled.dstorePort());
     }
     for (Map.Entry<String, String> option : OPTIONS.entrySet()) {
       String given = options.get(option.getKey());
@@ -91,6 +114,21 @@ final class DraftSettings {
       }
     }
     var unused = settings();
+  }
+
+  /**
+   * Returns the file for a set-up. A further cluster on a machine gets its own beside the first.
+   */
+  static Path fileFor(Path file, @Nullable String cluster) throws Failure {
+    if (cluster == null || !file.equals(Path.of(Settings.DEFAULT_FILE))) {
+      return file;
+    }
+    Path own = file.resolveSibling("pg-" + cluster + ".conf");
+    boolean taken =
+        Files.exists(file)
+            && !isTemplate(file)
+            && !cluster.equals(SettingsFile.read(file).values().get("cluster"));
+    return taken || Files.exists(own) ? own : file;
   }
 
   static boolean isTemplate(Path file) {
@@ -111,9 +149,10 @@ final class DraftSettings {
     set("port", "5432");
     set("data_directory", home.resolve("data"));
     set("bin_directory", "/usr/bin");
-    if (Service.isUnit(file)) {
-      set("state_directory", "/run/rale-pg");
-    }
+    Service.unitOf(file)
+        .ifPresent(
+            unit ->
+                set("state_directory", "/run/" + unit.replace(".service", "").replace('@', '-')));
     if (!postgres.test("-w", Path.of("/var/run/postgresql"))) {
       set("socket_directory", home);
     }
@@ -131,6 +170,10 @@ final class DraftSettings {
   /** Returns a value; empty if a fresh draft lacks it. */
   String get(String key) {
     return values.getOrDefault(key, "");
+  }
+
+  Map<String, String> values() {
+    return Collections.unmodifiableMap(values);
   }
 
   Path path(String key) {
@@ -163,9 +206,17 @@ final class DraftSettings {
     }
   }
 
-  /** Writes the file, unless it exists. */
+  /** Writes the file, unless it exists. After a move, it corrects the addresses. */
   void save(SetupListener listener) throws Failure {
-    if (fresh) {
+    if (moved) {
+      Account owner = Account.owning(Disk.parent(file));
+      String text = owner.read(file);
+      for (String key : List.of("host", "rale")) {
+        text = text.replaceAll("(?im)^\\h*" + key + "\\h*=.*", key + " = " + get(key));
+      }
+      owner.write(file, text, /* secret= */ false);
+      listener.changed("changed the address in " + file + " to " + get("host"));
+    } else if (fresh) {
       var unused = settings();
       StringBuilder text = new StringBuilder(HEADER);
       values.forEach((key, value) -> text.append(key + " = " + value + "\n"));

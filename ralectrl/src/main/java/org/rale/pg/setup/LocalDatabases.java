@@ -25,6 +25,9 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
   static final String IGNORE_LOCAL = "--ignore-local";
   static final String REPLACE = "--replace";
 
+  /** Stands among the options for the directory of a postgresql.conf that is outside the data. */
+  static final String CONFIGURATION = "configuration";
+
   /**
    * @param founds whether this server makes the cluster's database
    * @param system the system identifier of the cluster's database; empty if it has none
@@ -82,7 +85,7 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
           packaged.stream()
               .filter(each -> each.data().equals(data))
               .findFirst()
-              .orElse(new Database(postgres, programs, data, data, null));
+              .orElse(new Database(postgres, programs, data, configurationOf(data, options), null));
       adoption = adoptionOf(local, draft, founds, system, options.containsKey(REPLACE));
       if (adoption != null) {
         managers.requireNone(local);
@@ -106,6 +109,12 @@ record LocalDatabases(@Nullable DatabaseAdoption adoption, List<Database> inTheW
       }
     }
     return new LocalDatabases(adoption, holders, version);
+  }
+
+  private static Path configurationOf(Path data, Map<String, String> options) {
+    return options.containsKey(CONFIGURATION)
+        ? Disk.real(Path.of(options.get(CONFIGURATION)))
+        : data;
   }
 
   private static Failure hasData(Database database, DraftSettings draft, boolean founds) {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
@@ -36,6 +37,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
   private final NodeConfiguration configuration;
   private final SingleServerClient client;
   private final Path workingDirectory;
+  private final boolean requiresLogin;
 
   LocalRaled(NodeConfiguration configuration) throws Failure {
     this.configuration = configuration;
@@ -53,6 +55,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
               "Run this as root, after ralectrl INIT or ralectrl JOIN; see systemctl status raled.")
           .with(e.details());
     }
+    requiresLogin = "true".equals(status.get("require_auth"));
     long id = Text.number(status.getOrDefault("node_id", ""));
     self =
         members.stream()
@@ -71,6 +74,25 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
   @Override
   public Response ask(Request request) throws Failure {
     return client.ask(request).response();
+  }
+
+  boolean requiresLogin() {
+    return requiresLogin;
+  }
+
+  Path socket() {
+    return configuration.socket().path();
+  }
+
+  /** Lets a role read the shared configuration, if it exists. Returns whether that is new. */
+  boolean shareConfigurationWith(String role, String cluster) throws Failure {
+
+    AccessRight read =
+        new AccessRight(AccessRight.Kind.READ, Bytes.utf8(ConfigurationStore.prefix(cluster)));
+    return rights(role) != null
+        && ensure(
+            new AccessRequest.GrantRights(role, List.of(read)),
+            () -> Objects.requireNonNullElse(rights(role), List.<AccessRight>of()).contains(read));
   }
 
   boolean hasTls() {
@@ -117,6 +139,7 @@ final class LocalRaled implements ClusterStore.Channel, AutoCloseable {
             () ->
                 Objects.requireNonNullElse(rights(role), List.<AccessRight>of())
                     .containsAll(rights));
+    changed |= shareConfigurationWith(role, cluster);
     changed |= ensure(new AccessRequest.AddUser(user, password, role), () -> roles(user) != null);
     changed |=
         ensure(

@@ -12,8 +12,13 @@ import org.rale.pg.server.host.Processes;
 import org.rale.postgres.Text;
 import org.rale.ralectrl.output.Failure;
 
-/** Refuses a set-up while another manager would restart the server, or promote a standby. */
-record ManagerCheck(DraftSettings draft, LocalRaled raled, SetupListener listener) {
+/**
+ * Refuses a set-up while another manager would restart the server, or promote a standby.
+ *
+ * @param patroniStopped whether a {@link PatroniTakeover} has made sure of the other servers
+ */
+record ManagerCheck(
+    DraftSettings draft, LocalRaled raled, SetupListener listener, boolean patroniStopped) {
   /** These become the parent of a daemon without supervising it. */
   private static final Set<String> REAPERS =
       Set.of("systemd", "init", "tini", "docker-init", "dumb-init");
@@ -47,7 +52,7 @@ record ManagerCheck(DraftSettings draft, LocalRaled raled, SetupListener listene
             session + " is connected to " + database, "Stop and disable it on every server.");
       }
     }
-    if (Program.PATRONI.hasUsed(database.data())) {
+    if (!patroniStopped && Program.PATRONI.hasUsed(database.data())) {
       List<String> members = new RemotePatroni(database, raled).running();
       if (!members.isEmpty()) {
         throw refusal(
@@ -56,7 +61,7 @@ record ManagerCheck(DraftSettings draft, LocalRaled raled, SetupListener listene
       }
     }
     for (Program program : Program.values()) {
-      if (program.hasUsed(database.data())) {
+      if (program.hasUsed(database.data()) && !(patroniStopped && program == Program.PATRONI)) {
         listener.warn(
             program.title
                 + " has managed this database: it must be stopped and disabled on all other servers"

@@ -4,7 +4,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.Settings;
 import org.rale.pg.server.host.Disk;
@@ -15,7 +18,7 @@ import org.rale.ralectrl.output.Failure;
 
 /** The agent's process: the unit rale-pg, or without systemd a process in the background. */
 final class Service {
-  private static final String UNIT = "rale-pg.service";
+  private static final Duration STOP = Duration.ofHours(1);
   private static final String LOG_LINES = "3";
 
   private final DraftSettings draft;
@@ -29,11 +32,49 @@ final class Service {
     this.listener = listener;
   }
 
-  /** Returns whether systemd runs the agent that has this configuration. */
-  static boolean isUnit(Path config) {
-    return Account.isRoot()
-        && config.equals(Path.of(Settings.DEFAULT_FILE))
-        && Files.isDirectory(Path.of("/run/systemd/system"));
+  /**
+   * Returns the unit for the agent that has this configuration; empty if systemd does not run it.
+   */
+  static Optional<String> unitOf(Path config) {
+    Path standard = Path.of(Settings.DEFAULT_FILE);
+    String name = Disk.name(config);
+    if (!Account.isRoot()
+        || !Files.isDirectory(Path.of("/run/systemd/system"))
+        || !config.equals(standard.resolveSibling(name))
+        || !name.matches("[\\w-]+\\.conf")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        config.equals(standard)
+            ? "rale-pg.service"
+            : "rale-pg@" + name.replace(".conf", ".service"));
+  }
+
+  /** Stops and disables an agent, and with it PostgreSQL. Returns whether it was running. */
+  static boolean stop(Path config, Path data, Account postgres) throws Failure {
+    boolean running = agentOf(data, postgres) > 0;
+    Optional<String> unit = unitOf(config);
+    if (unit.isPresent()) {
+      Account.SELF.require("systemctl", "disable", "--now", unit.get());
+    }
+    long pid = agentOf(data, postgres);
+    if (pid > 0) {
+      postgres.require("sh", "-c", "kill \"$1\"", "sh", Long.toString(pid));
+      if (!Processes.await(STOP.toMillis(), 20, () -> !isAgent(pid))) {
+        throw Failure.failed("the agent, process " + pid + ", has not stopped", "See its log.");
+      }
+    }
+    return running;
+  }
+
+  /** Returns the process ID of the agent of these data; 0 if none is running. */
+  private static long agentOf(Path data, Account postgres) throws Failure {
+    long pid = Text.number(postgres.readIfPresent(lockFile(data)).strip());
+    return isAgent(pid) ? pid : 0;
+  }
+
+  private static boolean isAgent(long pid) {
+    return Processes.commandLine(pid).matches(".* org\\.rale\\.pg\\.Main( .*)? (?i:run)( .*)?");
   }
 
   /** Returns the file in which an agent leaves its process ID. */
@@ -46,8 +87,7 @@ final class Service {
   }
 
   boolean isRunning() throws Failure {
-    long pid = Text.number(postgres.readIfPresent(lockFile(draft.path("data_directory"))).strip());
-    return Processes.commandLine(pid).matches(".* org\\.rale\\.pg\\.Main( .*)? (?i:run)( .*)?");
+    return agentOf(draft.path("data_directory"), postgres) > 0;
   }
 
   /** Starts the agent unless it runs. */
@@ -57,8 +97,9 @@ final class Service {
           "the user %s can't read %s".formatted(postgres.name(), draft.file),
           "Change the permissions of that file, or of the directories above it.");
     }
-    if (isUnit(draft.file)) {
-      startUnit();
+    Optional<String> unit = unitOf(draft.file);
+    if (unit.isPresent()) {
+      startUnit(unit.get());
       return;
     }
     if (!isRunning()) {
@@ -95,40 +136,66 @@ final class Service {
             .formatted(postgres.name(), launcher, draft.file));
   }
 
-  private void startUnit() throws Failure {
+  private void startUnit(String unit) throws Failure {
     Account root = Account.SELF;
     Path data = draft.path("data_directory");
-    Path dropIn = Path.of("/etc/systemd/system", UNIT + ".d", "data.conf");
-    if (!data.startsWith("/var/lib/postgresql/rale") && !Disk.exists(dropIn)) {
-      root.require("install", "-d", Disk.parent(dropIn).toString());
-      root.write(dropIn, "[Unit]\nRequiresMountsFor=" + data + "\n", /* secret= */ false);
-      root.require("systemctl", "daemon-reload");
-      listener.changed("wrote " + dropIn);
+    if (unit.contains("@") || !data.startsWith("/var/lib/postgresql/rale")) {
+      addDropIn(unit, "data.conf", "[Unit]\nRequiresMountsFor=" + data + "\n");
     }
-    if (!root.run("systemctl", "is-enabled", UNIT).out().strip().equals("enabled")) {
-      root.require("systemctl", "enable", UNIT);
-      listener.changed("enabled " + UNIT);
+    // That group may use raled's control socket, and PostgreSQL's superusers can run programs.
+    if (!draft.get("rale").contains("unix:")
+        && !List.of(postgres.require("id", "-Gn").strip().split(" ")).contains("rale")
+        && canReadCredentials()) {
+      addDropIn(unit, "groups.conf", "[Service]\nSupplementaryGroups=\n");
     }
-    if (!isRunning() && !unitRuns()) {
-      root.require("systemctl", "restart", UNIT);
-      listener.changed("started " + UNIT);
+    if (!root.run("systemctl", "is-enabled", unit).out().strip().equals("enabled")) {
+      root.require("systemctl", "enable", unit);
+      listener.changed("enabled " + unit);
+    }
+    if (!isRunning() && !unitRuns(unit)) {
+      root.require("systemctl", "restart", unit);
+      listener.changed("started " + unit);
     }
   }
 
-  private static boolean unitRuns() throws Failure {
-    return Account.SELF.run("systemctl", "is-active", "--quiet", UNIT).succeeded();
+  /** A configuration that was written by hand may rely on the unit's group for these files. */
+  private boolean canReadCredentials() throws Failure {
+    for (Map.Entry<String, String> setting : draft.values().entrySet()) {
+      if (setting.getKey().matches(".*(ca|cert|key|login)_file")
+          && !setting.getValue().isEmpty()
+          && !postgres.test("-r", Path.of(setting.getValue()))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void addDropIn(String unit, String name, String text) throws Failure {
+    Path file = Path.of("/etc/systemd/system", unit + ".d", name);
+    if (!Disk.exists(file)) {
+      Account.SELF.require("install", "-d", Disk.parent(file).toString());
+      Account.SELF.write(file, text, /* secret= */ false);
+      Account.SELF.require("systemctl", "daemon-reload");
+      listener.changed("wrote " + file);
+    }
+  }
+
+  private static boolean unitRuns(String unit) throws Failure {
+    return Account.SELF.run("systemctl", "is-active", "--quiet", unit).succeeded();
   }
 
   /** Fails, with the end of its log, if the agent has ended. */
   void requireAlive() throws Failure {
-    boolean unit = isUnit(draft.file);
-    if ((started != null && started.isAlive()) || isRunning() || (unit && unitRuns())) {
+    Optional<String> unit = unitOf(draft.file);
+    if ((started != null && started.isAlive())
+        || isRunning()
+        || (unit.isPresent() && unitRuns(unit.get()))) {
       return;
     }
     Subprocess.Result log =
-        unit
+        unit.isPresent()
             ? Account.SELF.run(
-                "journalctl", "-q", "-o", "cat", "-n", LOG_LINES, "_SYSTEMD_UNIT=" + UNIT)
+                "journalctl", "-q", "-o", "cat", "-n", LOG_LINES, "_SYSTEMD_UNIT=" + unit.get())
             : postgres.run("tail", "-n", LOG_LINES, logFile().toString());
     throw Failure.failed(
         "the agent has ended: " + String.join("; ", log.out().lines().toList()), hint());
@@ -136,6 +203,9 @@ final class Service {
 
   String hint() {
     return "See %s, correct the cause, and run rale-pg setup again."
-        .formatted(isUnit(draft.file) ? "journalctl -u rale-pg" : logFile());
+        .formatted(
+            unitOf(draft.file)
+                .map(unit -> "journalctl -u " + unit.replace(".service", ""))
+                .orElse(logFile().toString()));
   }
 }

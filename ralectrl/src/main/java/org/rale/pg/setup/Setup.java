@@ -2,15 +2,19 @@ package org.rale.pg.setup;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.rale.pg.config.MembersFile;
+import org.rale.pg.config.StoreSettings;
 import org.rale.pg.others.DebianCluster;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.ralectrl.config.NodeConfiguration;
@@ -28,6 +32,7 @@ public final class Setup {
   private final Path scripts;
   private final LocalRaled raled;
   private final Account postgres;
+  private final @Nullable PatroniTakeover patroni;
   private final Set<String> agreed = new HashSet<>();
 
   /**
@@ -51,12 +56,18 @@ public final class Setup {
       Path scripts,
       LocalRaled raled)
       throws Failure {
-    this.config = config.toAbsolutePath().normalize();
-    this.options = options;
+
     this.listener = listener;
     this.scripts = scripts.toAbsolutePath();
     this.raled = raled;
     this.postgres = Account.named("postgres");
+    Path patroniFile = path(options, "--from-patroni");
+    this.patroni =
+        patroniFile == null ? null : new PatroniTakeover(patroniFile, postgres, listener);
+    this.options = new HashMap<>(patroni == null ? Map.of() : patroni.settings.options());
+    this.options.putAll(options);
+    this.config =
+        DraftSettings.fileFor(config.toAbsolutePath().normalize(), this.options.get("--cluster"));
   }
 
   /**
@@ -68,11 +79,78 @@ public final class Setup {
   public static Summary run(
       Path config, Map<String, String> options, SetupListener listener, Path scripts)
       throws Failure, InterruptedException {
-    try (LocalRaled raled =
-        new LocalRaled(NodeConfiguration.read(path(options, "--raled-config"), System.getenv()))) {
+    try (LocalRaled raled = connect(path(options, "--raled-config"))) {
       Setup setup = new Setup(config, options, listener, scripts, raled);
-      return setup.carryOut(setup.plan());
+      return setup.patroni == null ? setup.carryOut(setup.plan()) : setup.takeOver(setup.patroni);
     }
+  }
+
+  /** Checks what {@link #run} would do with --from-patroni, and changes nothing. */
+  public static TakeoverPlan planTakeover(
+      Path config, Map<String, String> options, SetupListener listener, Path scripts)
+      throws Failure {
+    try (LocalRaled raled = connect(path(options, "--raled-config"))) {
+      Setup setup = new Setup(config, options, listener, scripts, raled);
+      DraftSettings draft = setup.draft();
+      return Objects.requireNonNull(setup.patroni).plan(draft, setup.store(draft).read());
+    }
+  }
+
+  /**
+   * Returns the way to this machine's raled as an administrator.
+   *
+   * @param system the system identifier that the cluster must have there
+   * @param grant whether to let the agents of an older set-up read the shared configuration
+   */
+  public static StoreSettings administrator(
+      @Nullable Path raledConfig, String cluster, String system, boolean grant) throws Failure {
+    try (LocalRaled raled = connect(raledConfig)) {
+      if (!new ClusterStore(raled, cluster).read().system().equals(system)) {
+        throw Failure.failed("this machine's raled belongs to another cluster", null);
+      }
+      if (grant) {
+        raled.shareConfigurationWith("rale_" + cluster, cluster);
+      }
+      return new StoreSettings(List.of("unix:" + raled.socket().toAbsolutePath()), null, null);
+    }
+  }
+
+  private static LocalRaled connect(@Nullable Path raledConfig) throws Failure {
+    return new LocalRaled(NodeConfiguration.read(raledConfig, System.getenv()));
+  }
+
+  private DraftSettings draft() throws Failure {
+    DraftSettings draft =
+        new DraftSettings(
+            config,
+            options,
+            patroni == null ? Map.of() : patroni.settings.settings(),
+            raled.self,
+            postgres);
+    // Without logins, any client of raled could make PostgreSQL run a program.
+    if (raled.requiresLogin()) {
+      draft.set("shared_configuration", "on");
+    }
+    return draft;
+  }
+
+  private ClusterStore store(DraftSettings draft) {
+    return new ClusterStore(raled, draft.get("cluster"));
+  }
+
+  private Summary takeOver(PatroniTakeover takeover) throws Failure, InterruptedException {
+    DraftSettings draft = draft();
+    TakeoverPlan plan = takeover.plan(draft, store(draft).read());
+    if (options.putIfAbsent("--yes", "true") == null) {
+      listener.confirm(plan.text());
+    }
+    plan.untranslated().forEach(listener::warn);
+    if (!new Service(draft, postgres, listener).isRunning()) {
+      takeover.prepare(draft, store(draft));
+    }
+    Summary summary = carryOut(plan());
+    takeover.finish(summary);
+    return summary;
   }
 
   private static @Nullable Path path(Map<String, String> options, String name) {
@@ -82,14 +160,14 @@ public final class Setup {
 
   private Plan plan() throws Failure {
     while (true) {
-      DraftSettings draft = new DraftSettings(config, options, raled.self, postgres);
+      DraftSettings draft = draft();
       String cluster = draft.get("cluster");
       ClusterStore store = new ClusterStore(raled, cluster);
       ClusterState state = store.read();
       Founder founder = Founder.read(raled, cluster);
       boolean founds = founder.admits(draft.get("node"), state);
       List<Installation> installations = installations(draft);
-      ManagerCheck managers = new ManagerCheck(draft, raled, listener);
+      ManagerCheck managers = new ManagerCheck(draft, raled, listener, patroni != null);
       LocalDatabases databases;
       if (new Service(draft, postgres, listener).isRunning()) {
         managers.requireNone(draft.path("data_directory"));
@@ -109,7 +187,8 @@ public final class Setup {
       DatabaseReplacement replacement =
           founds || adoption == null ? null : DatabaseReplacement.of(adoption.database(), state);
       var unused = draft.settings();
-      boolean certificates = choosesCertificates(draft, databases, founder, founds);
+      boolean certificates =
+          patroni == null && choosesCertificates(draft, databases, founder, founds);
       if (draft.fresh && certificates) {
         access(draft).checkCertificates(path(options, "--certificates"));
       }
@@ -204,6 +283,9 @@ public final class Setup {
     ClusterWaiter waiter =
         new ClusterWaiter(
             new ClusterStore(raled, draft.get("cluster")), draft, postgres, service, listener);
+    if (draft.moved && Service.stop(draft.file, draft.path("data_directory"), postgres)) {
+      listener.changed("stopped the agent and PostgreSQL, which use the former address");
+    }
     waiter.forName();
     provideFiles(plan);
     int version = plan.databases().version();
@@ -223,7 +305,11 @@ public final class Setup {
             "the cluster's certificate replaces the database's own: give your clients "
                 + raled.caFile());
       }
-      adoption.carryOut(access(draft).replicationRules(), listener);
+      adoption.carryOut(
+          patroni == null
+              ? access(draft).replicationRules()
+              : patroni.rewindRules(adoption.database()),
+          listener);
     }
     for (DebianCluster each : DebianCluster.all()) {
       // If Debian has taken the database back, the agent refuses it, and says what to do.
@@ -237,7 +323,8 @@ public final class Setup {
     }
     service.start(scripts.resolve("rale-pg"));
     ClusterState state = waiter.forService();
-    if (!plan.certificates()
+    if (patroni == null
+        && !plan.certificates()
         && !draft.get("passfile").isEmpty()
         && state.holder().equals(draft.get("node"))) {
       waiter.forPassword(programs);
@@ -269,12 +356,18 @@ public final class Setup {
         access.providePassfile(path(options, "--passfile"));
       }
     } else {
-      if (plan.certificates()) {
+      if (patroni != null) {
+        access.useImportedPasswords(patroni.settings.passfile());
+      } else if (plan.certificates()) {
         access.useCertificates(path(options, "--certificates"));
       } else {
         access.usePasswords(path(options, "--passfile"));
       }
       access.put(draft.path("rale_members_file"), MembersFile.text(raled.members));
+      if (plan.founds()) {
+        // An earlier database of this name may have left its settings.
+        new ConfigurationStore(raled, draft.get("cluster")).deleteAll();
+      }
     }
     if (plan.founds() && plan.databases().version() == Installation.NEWEST) {
       access.provideRules();

@@ -18,6 +18,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.dstore.TxnResult;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
@@ -75,8 +76,12 @@ public final class ClusterStore {
   private @Nullable Version lastVersion;
 
   public ClusterStore(Channel channel, String cluster) {
+    this(channel, ClusterState.ROOT, cluster);
+  }
+
+  ClusterStore(Channel channel, String root, String cluster) {
     this.channel = channel;
-    this.prefix = prefix(cluster);
+    this.prefix = root + cluster + "/";
   }
 
   /** Returns the beginning of all keys of a cluster. */
@@ -127,6 +132,28 @@ public final class ClusterStore {
     return settings;
   }
 
+  /** Returns the reports of the servers that obey the shared configuration, by server. */
+  public Map<String, ConfigurationReport> configurationReports(Collection<Member> members)
+      throws Failure {
+    Map<String, Entry> entries =
+        get(members.stream().map(member -> ConfigurationReport.path(member.name())).toList())
+            .entries();
+    Map<String, ConfigurationReport> reports = new TreeMap<>();
+    for (Member member : members) {
+      Entry entry = entries.get(ConfigurationReport.path(member.name()));
+      ConfigurationReport report = entry == null ? null : ConfigurationReport.parse(entry.value());
+      if (report != null) {
+        reports.put(member.name(), report);
+      }
+    }
+    return reports;
+  }
+
+  /** Returns the keys that exist, with values that are neither checked nor cleaned. */
+  Map<String, Entry> getExact(List<String> paths) throws Failure {
+    return get(paths, /* clean= */ false).entries();
+  }
+
   /** Returns the recorded promotions, the oldest first. */
   public List<PrimaryChange> history() throws Failure {
     List<PrimaryChange> changes = new ArrayList<>();
@@ -142,6 +169,21 @@ public final class ClusterStore {
   public boolean write(Update update) throws Failure {
     lastVersion = null;
     return ask(new Request.Change(prepare(update)), Response.Txn.class).succeeded();
+  }
+
+  /** Deletes all keys of the cluster, in several steps. */
+  public void deleteAll() throws Failure {
+    while (true) {
+      List<Bytes> keys = ask(new Request.Keys(key(""), MAX_STEPS), Response.KeyList.class).keys();
+      if (keys.isEmpty()) {
+        return;
+      }
+      List<TxnOp> steps = keys.stream().<TxnOp>map(TxnOp.Delete::new).toList();
+      lastVersion = null;
+      ask(
+          new Request.Change(new StoreCommand.Txn(Origin.NONE, List.of(), steps, List.of())),
+          Response.Txn.class);
+    }
   }
 
   /** Returns the update as a transaction, after granting the leases that it asks for. */
@@ -190,8 +232,12 @@ public final class ClusterStore {
     channel.ask(new Request.Change(new StoreCommand.LeaseRevoke(Origin.NONE, lease)));
   }
 
-  /** One transaction reads all keys, unless they exceed its 128 steps or its 1 MiB of values. */
   private Values get(List<String> paths) throws Failure {
+    return get(paths, /* clean= */ true);
+  }
+
+  /** One transaction reads all keys, unless they exceed its 128 steps or its 1 MiB of values. */
+  private Values get(List<String> paths, boolean clean) throws Failure {
     Version version = null;
     Map<String, Entry> entries = new HashMap<>();
     Deque<String> unread = new ArrayDeque<>(paths);
@@ -216,7 +262,10 @@ public final class ClusterStore {
         Bytes value = got.value();
         if (value != null) {
           entries.put(
-              batch.get(index), Entry.read(batch.get(index), got.revision(), value.toText()));
+              batch.get(index),
+              clean
+                  ? Entry.read(batch.get(index), got.revision(), value.toText())
+                  : new Entry(got.revision(), value.toText()));
         } else if (got.found()) {
           unread.addLast(batch.get(index));
         }
@@ -229,7 +278,7 @@ public final class ClusterStore {
   }
 
   /** Returns the paths in these directories, without those that can't belong to a server. */
-  private List<String> list(String... directories) throws Failure {
+  List<String> list(String... directories) throws Failure {
     List<String> paths = new ArrayList<>();
     for (String directory : directories) {
       Response.KeyList list =

@@ -28,8 +28,13 @@ public final class StoreWatch implements Closeable {
   private long pauseMs;
 
   public StoreWatch(Supplier<StoreChannel> channel, String cluster) {
+    this(channel, Bytes.utf8(ClusterStore.prefix(cluster)));
+  }
+
+  /** Watches the keys that begin with a prefix. */
+  public StoreWatch(Supplier<StoreChannel> channel, Bytes prefix) {
     this.channel = channel;
-    this.prefix = Bytes.utf8(ClusterStore.prefix(cluster));
+    this.prefix = prefix;
   }
 
   /**

@@ -28,6 +28,7 @@ public final class Catalog {
           "INIT",
           "TOKEN",
           "JOIN",
+          "MOVE",
           "ADD",
           "REMOVE",
           "TRANSFER",
@@ -69,6 +70,7 @@ public final class Catalog {
       case "INIT" -> new InitCommand();
       case "TOKEN" -> new TokenCommand();
       case "JOIN" -> new JoinCommand();
+      case "MOVE" -> new MoveCommand();
       case "ADD" -> new AddCommand();
       case "REMOVE" -> new RemoveCommand();
       case "TRANSFER" -> new TransferCommand();

@@ -1,15 +1,9 @@
 package org.rale.ralectrl.commands;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import org.rale.clusterdb.ClusterDbException;
-import org.rale.clusterdb.ClusterDbFile;
-import org.rale.clusterdb.Survey;
 import org.rale.ralectrl.client.ServerAddress;
 import org.rale.ralectrl.config.ConfigFile;
 import org.rale.ralectrl.config.DefaultNode;
@@ -96,26 +90,8 @@ final class DoctorCommand implements Subcommand {
         config == null
             ? null
             : ConfigFile.read(config, context.environment()).setting(List.of("path", "data_dir"));
-    Path path = data == null ? null : Path.of(data, "cluster.db");
-    List<ServerAddress> others = new ArrayList<>();
-    if (path == null || !Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
-      return others;
-    }
-    try (ClusterDbFile file = ClusterDbFile.open(path)) {
-      // A survey holds all the data in memory.
-      Survey.Held held =
-          file.size() < Runtime.getRuntime().maxMemory() / 8
-              ? file.survey(/* applyLog= */ false).held()
-              : null;
-      if (held != null) {
-        held.membership().members().stream()
-            .filter(member -> member.id() != file.identity().nodeId())
-            .forEach(
-                member -> others.add(new ServerAddress.Tcp(member.host(), member.dstorePort())));
-      }
-    } catch (IOException | ClusterDbException ignored) {
-      // The failure to reach the node is reported instead, with the advice to use --server.
-    }
-    return others;
+    return data == null
+        ? List.of()
+        : RecordedMembers.others(Path.of(data, "cluster.db")).orElse(List.of());
   }
 }

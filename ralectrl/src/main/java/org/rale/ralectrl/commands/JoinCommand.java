@@ -13,13 +13,13 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.JoinClient;
 import org.rale.ralectrl.setup.Machine;
 import org.rale.ralectrl.setup.NodeFile;
+import org.rale.ralectrl.setup.NodeSecurity;
 import org.rale.ralectrl.setup.SetupProgress.Step;
 import org.rale.ralectrl.syntax.Option;
 import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.Syntax;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.ralectrl.tls.TlsContext;
-import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
@@ -120,15 +120,7 @@ final class JoinCommand implements Subcommand {
       replaced = writeFiles(setup, members, token, replace);
     }
     NodeFile node = setup.startUnfinished();
-    members.add(
-        node,
-        TlsContext.of(new TlsFiles(authority, machine.tls("node.crt"), machine.tls("node.key"))),
-        machine
-            .run("", "cat", machine.tls("secret").toString())
-            .lines()
-            .map(SecretLine::secret)
-            .filter(secret -> !secret.isEmpty())
-            .toList());
+    members.add(node, new NodeSecurity(machine.credentials(), machine.secrets()));
     setup.awaitLeader(machine.timeout());
     report(setup, node, replaced);
     setup.progress().end();

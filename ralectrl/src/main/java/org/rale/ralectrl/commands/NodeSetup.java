@@ -303,7 +303,10 @@ record NodeSetup(
   private Failure otherOptions() throws Failure, IOException {
     return refusal(
         "this machine is already a node, with other settings than the options say",
-        "See " + machine.config() + ". " + startOver());
+        "See "
+            + machine.config()
+            + ". If its address has changed, run ralectrl MOVE. "
+            + startOver());
   }
 
   String startOver() throws Failure, IOException {

@@ -55,6 +55,10 @@ public record Doctor(ConnectionSecurity access, Duration timeout) {
                   node -> node.answers() ? ask(node.member(), node.server(), id) : node));
     }
     List<Finding> findings = new ArrayList<>(checkNodes(cluster, Instant.now()));
+    if (first.server() instanceof ServerAddress.Unix socket
+        && socket.path().startsWith("/run/rale")) {
+      findings.addAll(GroupCheck.ofThisMachine());
+    }
     if (cluster.leaderId() < 0) {
       findings.addAll(PostgresCheck.withoutLeader());
     } else {

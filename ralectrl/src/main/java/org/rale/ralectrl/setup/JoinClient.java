@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.rale.ralectrl.client.AccessClient;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.Deadline;
@@ -74,7 +73,7 @@ public final class JoinClient {
 
   /** Sends the token's secret, but only to a server that the token's authority has certified. */
   public AccessResponse.Admitted join(AccessRequest.Join request) throws Failure {
-    ConnectionSecurity pinned = new Security(TlsContext.pinnedBy(token), List.of());
+    ConnectionSecurity pinned = new NodeSecurity(TlsContext.pinnedBy(token), List.of());
     return ask(
         1,
         "Check that raled runs there, and that no firewall blocks its port. If those members are"
@@ -86,13 +85,8 @@ public final class JoinClient {
                     .response());
   }
 
-  /**
-   * Makes the running node a voter.
-   *
-   * @param tls has the node's certificate
-   */
-  public void add(NodeFile node, TlsContext tls, List<String> secrets) throws Failure {
-    ConnectionSecurity security = new Security(tls, secrets);
+  /** Makes the running node a voter. */
+  public void add(NodeFile node, NodeSecurity security) throws Failure {
     ask(
         ADD_ROUNDS,
         "Repeat the command when the members can be reached. If they are gone, use a new token.",
@@ -215,17 +209,5 @@ public final class JoinClient {
 
   private static boolean anyOf(List<Failure> refusals, Set<ErrorCode> codes) {
     return refusals.stream().anyMatch(refusal -> codes.contains(refusal.code()));
-  }
-
-  private record Security(TlsContext tls, List<String> secrets) implements ConnectionSecurity {
-    @Override
-    public AccessRequest.@Nullable Login login() {
-      return null;
-    }
-
-    @Override
-    public void refused(ServerAddress server, String reason) {
-      throw new IllegalStateException("there is no login");
-    }
   }
 }

@@ -27,7 +27,10 @@ import org.rale.owner.Root;
 import org.rale.ralectrl.os.Subprocess;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.tls.TlsContext;
+import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.ErrorCode;
+import org.rale.settings.SecretLine;
 
 /**
  * The paths, the user and the service of the node that is being set up.
@@ -153,7 +156,8 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
     }
     run("", "mkdir", "-p", "-m", "750", home.toString(), tls("").toString());
     if (packaged) {
-      run("", "chmod", "750", home.toString(), tls("").toString());
+      // PostgreSQL's user reads its certificates there.
+      run("", "chmod", "751", home.toString(), tls("").toString());
     }
     run(
         "",
@@ -277,6 +281,32 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
         config.toString(),
         "--pid-file",
         runtime("raled.pid").toString());
+  }
+
+  /** Runs rale-pg as the caller. */
+  public void agentCommand(String... arguments) throws Failure, IOException {
+    Path bin = raled.toRealPath().resolveSibling("");
+    Path program =
+        bin.resolve(Files.exists(bin.resolve("rale-pg")) ? "rale-pg" : "postgresql/rale-pg");
+    execute(
+        List.of(program.toString()),
+        List.of(arguments),
+        "",
+        "rale-pg " + String.join(" ", arguments));
+  }
+
+  /** Returns the shared secrets. */
+  public List<String> secrets() throws Failure, IOException {
+    return run("", "cat", tls("secret").toString())
+        .lines()
+        .map(SecretLine::secret)
+        .filter(secret -> !secret.isEmpty())
+        .toList();
+  }
+
+  /** Returns the node's certificate and authority. */
+  public TlsContext credentials() throws Failure {
+    return TlsContext.of(new TlsFiles(tls("ca.crt"), tls("node.crt"), tls("node.key")));
   }
 
   public void systemctl(String... arguments) throws Failure, IOException {

@@ -120,6 +120,14 @@ public record NodeFile(
     machine.writeConfig(withHeader(text));
   }
 
+  /** Changes only the address in the configuration, whether that was edited or not. */
+  public static void changeAddress(Machine machine, String address) throws Failure, IOException {
+    boolean unedited = author(machine) == Author.SETUP;
+    String text =
+        read(machine.config()).replaceAll("(?im)^\\h*node_ip\\h*=.*", "node_ip = " + address);
+    machine.writeConfig(unedited ? withHeader(text.substring(text.indexOf('\n') + 1)) : text);
+  }
+
   private static String quoted(Path path) {
     String text = path.toString();
     return text.matches("[A-Za-z0-9/._-]+")

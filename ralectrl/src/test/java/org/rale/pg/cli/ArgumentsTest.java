@@ -24,7 +24,8 @@ class ArgumentsTest {
   void optionsMayStandAnywhere() throws Exception {
     assertThat(parse("--to pg2 switchover --force --output text --config a"))
         .isEqualTo(
-            new Arguments("switchover", Path.of("a"), Map.of("--to", "pg2", "--force", "true")));
+            new Arguments(
+                "switchover", Path.of("a"), Map.of("--to", "pg2", "--force", "true"), List.of()));
     assertThat(parse("status").config()).isEqualTo(Path.of("default.conf"));
     assertThat(parse("--config a _clone db1 5432").verb()).isEqualTo("_clone");
   }

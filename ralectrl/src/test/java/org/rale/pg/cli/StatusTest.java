@@ -31,7 +31,7 @@ class StatusTest {
   }
 
   private static StatusOutput status(ClusterState state) {
-    return new StatusOutput("main", state, Map.of());
+    return new StatusOutput("main", state, Map.of(), Map.of(), Map.of());
   }
 
   @Test
@@ -40,7 +40,9 @@ class StatusTest {
         new StatusOutput(
             "main",
             healthy(STANDBY + " pending=port,wal_level"),
-            Map.of("pg1", Map.of("work_mem", "8MB", "jit", "off"), "pg2", Map.of("jit", "off")));
+            Map.of("pg1", Map.of("work_mem", "8MB", "jit", "off"), "pg2", Map.of("jit", "off")),
+            Map.of(),
+            Map.of());
 
     assertThat(status.text())
         .isEqualTo(

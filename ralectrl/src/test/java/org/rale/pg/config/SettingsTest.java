@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Traits;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.AccessRequest;
 import org.rale.request.Secret;
@@ -55,7 +56,9 @@ class SettingsTest {
                 30_000,
                 1 << 20,
                 true,
-                false));
+                false,
+                Traits.DEFAULT,
+                ""));
     assertThat(settings.fixed())
         .isEqualTo(
             "main pg1 /srv/data %s 127.0.0.1 5432 * /var/run/postgresql /srv/data.rale 10 1500 postgres off replicator"

@@ -13,18 +13,21 @@ import org.rale.postgres.Position;
 
 class ChecksTest {
   private static final Position AT = new Position(2, 9000);
-  static final RoleStatus PRIMARY = new RoleStatus(true, false, false, false, false, AT, 0, 0);
+  static final RoleStatus PRIMARY =
+      new RoleStatus(true, false, false, false, false, AT, 0, 0, false, List.of());
   private static final Map<String, RoleStatus> SERVERS =
       Map.of(
           "primary", PRIMARY,
-          "sync", new RoleStatus(false, true, true, true, false, AT, 9000, 0),
-          "quorum", new RoleStatus(false, true, true, true, true, AT, 9000, 0),
-          "async", new RoleStatus(false, true, true, false, false, AT, 6952, 2048),
-          "detached", new RoleStatus(false, true, false, false, false, AT, 9000, 0),
+          "sync", new RoleStatus(false, true, true, true, false, AT, 9000, 0, false, List.of()),
+          "quorum", new RoleStatus(false, true, true, true, true, AT, 9000, 0, false, List.of()),
+          "async", new RoleStatus(false, true, true, false, false, AT, 6952, 2048, true, List.of()),
+          "detached",
+              new RoleStatus(false, true, false, false, false, AT, 9000, 0, false, List.of()),
           "down", Checks.DOWN);
 
   private static String ask(String server, String line) {
-    Reply reply = new Checks("main", "pg1", SERVERS.get(server), true).answer(line);
+    Reply reply =
+        new Checks("main", "pg1", SERVERS.get(server), true, ClusterView.UNKNOWN).answer(line);
     return new String(reply.encode(), StandardCharsets.US_ASCII);
   }
 
@@ -37,6 +40,8 @@ class ChecksTest {
           /replica /replica?lag=2048 /replica?lag=2kB /replica?lag=0.5MB | sync quorum async detached
           /replica?lag= /replica?lag=soon /replica?lag=999999999999999999TB | sync quorum async detached
           /replica?lag=2047 /replica?a&lag=1kB /replica?lag=1%20kB | sync quorum detached
+          /replica?replication_state=streaming | sync quorum async
+          /cluster /history /replica?replication_state=other | ''
           /sync /synchronous | sync
           /quorum | quorum
           /async /asynchronous | async detached

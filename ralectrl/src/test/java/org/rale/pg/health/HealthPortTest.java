@@ -76,7 +76,7 @@ class HealthPortTest {
   void aPrimaryFailsWhileItIsFrozenOrItsAgentHangs() throws Exception {
     listen();
     assertThat(get("/primary")).isEqualTo("503");
-    health.publish(ChecksTest.PRIMARY);
+    health.publish(ChecksTest.PRIMARY, null, List.of());
     assertThat(get("/primary")).isEqualTo("200");
     frozen.set(true);
     assertThat(List.of(get("/primary"), get("/health"), get("/liveness")))

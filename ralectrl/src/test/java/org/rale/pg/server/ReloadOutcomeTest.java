@@ -49,4 +49,17 @@ class ReloadOutcomeTest {
     Files.writeString(file, "=\n");
     assertThat(ReloadOutcome.errors(rows, List.of())).containsExactly(file + ":1: syntax error");
   }
+
+  @Test
+  void removingASettingThatNeedsARestartIsNoError() {
+    SqlSession.Row removed =
+        new SqlSession.Row(
+            List.of(
+                "",
+                "",
+                "",
+                "parameter \"ssl\" cannot be changed without restarting the server",
+                ""));
+    assertThat(ReloadOutcome.errors(List.of(removed), List.of())).isEmpty();
+  }
 }

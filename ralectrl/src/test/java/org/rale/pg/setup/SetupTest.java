@@ -50,7 +50,7 @@ class SetupTest {
       };
 
   private DraftSettings draft(Map<String, String> options) throws Failure {
-    return new DraftSettings(home.resolve("pg.conf"), options, RALED, Account.SELF);
+    return new DraftSettings(home.resolve("pg.conf"), options, Map.of(), RALED, Account.SELF);
   }
 
   @Test

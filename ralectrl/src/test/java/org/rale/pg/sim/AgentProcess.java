@@ -142,6 +142,10 @@ final class AgentProcess {
         fence();
       } else if (action instanceof Action.Run run) {
         jobs.begin(run.job());
+      } else if (action instanceof Action.PausePoolers pause) {
+        world.pooler.pause(this, pause.notAfter());
+      } else if (action instanceof Action.ResumePoolers) {
+        world.pooler.resume(this);
       } else if (action instanceof Action.Cancel) {
         jobs.cancel();
       } else if (action instanceof Action.Promoted && machine.postgres != null) {

@@ -42,10 +42,13 @@ final class FastTrials {
     return true;
   }
 
-  /** Returns whether all standbys are in the quorum, grant the lease, and are asked for it. */
+  /**
+   * Returns whether the right standbys are in the quorum, grant the lease, and are asked for it.
+   */
   boolean isInEffect(Machine primary) {
     ClusterState state = world.store.state();
-    int standbys = world.machines.size() - 1;
+    List<Machine> wanted = world.standbysToAwait(primary);
+    int standbys = wanted.size();
     if (state.term() != state.get(Key.PRIMARY).revision()
         || state.has(Key.SUSPECT)
         || state.quorum().standbys().size() != standbys
@@ -54,7 +57,7 @@ final class FastTrials {
     }
     for (Machine machine : world.machines) {
       Grantor grantor = machine.postgres.grantor;
-      if (machine != primary
+      if (wanted.contains(machine)
           && (grantor.term() != state.term()
               || grantor.callSilentMs() < 0
               || !primary.postgres.syncCommit.counts(machine.name))) {

@@ -77,7 +77,15 @@ enum Fault {
   /** The store is restored from a backup, forced from a node that lags, or emptied. */
   STORE_RESTORED,
   /** See {@link Impostor}. */
-  IMPOSTOR;
+  IMPOSTOR,
+  COMMANDS_FAIL(Trouble.COMMANDS_FAIL),
+  COMMANDS_IGNORED(Trouble.COMMANDS_IGNORED),
+  /** A client keeps its connection, so that PAUSE does not end. */
+  POOLER_BUSY(Trouble.POOLER_BUSY),
+  POOLER_CUT(Trouble.POOLER_CUT);
+
+  /** The faults that only certain seeds have. */
+  static final Set<Fault> RARE = EnumSet.range(COMMANDS_FAIL, POOLER_CUT);
 
   static final long LONGEST_PAUSE_MS = 3000;
 

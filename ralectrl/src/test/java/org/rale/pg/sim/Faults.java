@@ -22,6 +22,7 @@ final class Faults {
     CHALLENGED,
     DETACHING,
     SWITCHING,
+    POOLERS,
     SHUT_DOWN,
     PROMOTING,
     PROMOTED,
@@ -106,6 +107,9 @@ final class Faults {
     }
     if (changed(before, after, Key.SWITCHOVER) || changed(before, after, Key.HANDOVER)) {
       aim(Moment.SWITCHING, world.machine(after.holder()));
+    }
+    if (changed(before, after, Key.POOLERS)) {
+      aim(Moment.POOLERS, world.machine(after.holder()));
     }
     if (changed(before, after, Key.SWITCHOVER_REFUSAL)) {
       world.saw(Seen.SWITCHOVER_REFUSED);

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.Address;
+import org.rale.postgres.Traits;
 import org.rale.sim.Dice;
 
 /**
@@ -16,6 +17,8 @@ import org.rale.sim.Dice;
  * @param archive whether WAL is archived
  * @param fast whether fast failover is configured
  * @param slowServer the index of a server that lacks fast failover all the same; -1 if none does
+ * @param zones a letter for each server; empty if they have none
+ * @param priorities a digit for each server; empty if all are equal
  */
 record Plan(
     long seed,
@@ -31,7 +34,10 @@ record Plan(
     double writeChance,
     boolean archive,
     boolean fast,
-    int slowServer) {
+    int slowServer,
+    boolean poolers,
+    String zones,
+    String priorities) {
   static final long HEALTH_TIMEOUT_MS = 10_000;
   static final long STALL_TIMEOUT_MS = 1500;
   static final long START_TIMEOUT_MS = 15_000;
@@ -47,6 +53,7 @@ record Plan(
     for (Fault fault : Fault.values()) {
       if (fault != Fault.STORE_RESTORED
           && fault != Fault.IMPOSTOR
+          && !Fault.RARE.contains(fault)
           && (Fault.FAST.contains(fault) ? fast && dice.chance(share + 0.1) : dice.chance(share))) {
         faults.add(fault);
       }
@@ -58,6 +65,11 @@ record Plan(
     }
     if (seed % 2000 >= 1200 && seed % 2000 < 1500) {
       faults.addAll(Collections.nCopies(1 + faults.size() / 4, Fault.IMPOSTOR));
+    }
+    if (seed % 2000 >= 900 && seed % 2000 < 1100) {
+      faults.addAll(
+          Collections.nCopies(
+              1 + faults.size() / 4, seed % 2 == 0 ? Fault.COMMANDS_FAIL : Fault.COMMANDS_IGNORED));
     }
     if (faults.contains(Fault.CLOCK_WRONG)) {
       // Mode off and forced failovers keep the old primary out by its clock alone.
@@ -82,13 +94,40 @@ record Plan(
         dice.pick(List.of(0.02, 0.2, 0.6)),
         theme != null ? theme.archive : dice.chance(0.6),
         fast,
-        theme == null && dice.chance(0.1) ? dice.below(2) : -1);
+        theme == null && dice.chance(0.1) ? dice.below(2) : -1,
+        theme == Theme.POOLERS || seed % 7 == 3,
+        seed % 11 == 5 ? List.of("xyxyz", "xxyyz", "xyzxy").get((int) (seed / 11 % 3)) : "",
+        seed % 13 == 6 ? List.of("12345", "31221").get((int) (seed / 13 % 2)) : "");
   }
 
   /** Returns the plan of a {@link Scenario}: rale-pg's default settings, and no random faults. */
-  static Plan scripted(long seed, int servers, Policy.Mode mode, boolean archive, boolean fast) {
+  static Plan scripted(
+      long seed,
+      int servers,
+      Policy.Mode mode,
+      boolean archive,
+      boolean fast,
+      boolean poolers,
+      String zones,
+      String priorities) {
     return new Plan(
-        seed, servers, mode, 10_000, 1500, 1L << 20, List.of(), 0, 0, 0, 0, archive, fast, -1);
+        seed,
+        servers,
+        mode,
+        10_000,
+        1500,
+        1L << 20,
+        List.of(),
+        0,
+        0,
+        0,
+        0,
+        archive,
+        fast,
+        -1,
+        poolers,
+        zones,
+        priorities);
   }
 
   /** Returns whether the standbys reach the primary through a proxy. */
@@ -98,6 +137,14 @@ record Plan(
 
   boolean isFast(int server) {
     return fast && server != slowServer;
+  }
+
+  private Traits traits(String node) {
+    int index = node.charAt(0) - 'a';
+    return new Traits(
+        zones.isEmpty() ? "" : zones.substring(index, index + 1),
+        priorities.isEmpty() ? 1 : priorities.charAt(index) - '0',
+        0);
   }
 
   Policy policy(String node, Policy.Mode ownMode, boolean mayLead, boolean ownFast) {
@@ -112,6 +159,8 @@ record Plan(
         START_TIMEOUT_MS,
         maximumLag,
         mayLead,
-        ownFast && ownMode != Policy.Mode.OFF);
+        ownFast && ownMode != Policy.Mode.OFF,
+        traits(node),
+        poolers ? "list" : "");
   }
 }

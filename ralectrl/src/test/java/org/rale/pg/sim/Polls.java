@@ -38,6 +38,8 @@ final class Polls {
     if (machine.has(Trouble.POLLS_HANG) && world.dice.chance(0.5)) {
       world.saw(Seen.POLL_HUNG);
       hang(step);
+    } else if (machine.has(Trouble.COMMANDS_FAIL) && world.dice.chance(0.1)) {
+      agent.after(world.dice.between(100, 2000), step);
     } else if (isFrozen()) {
       awaitThaw(step, world.now() + 1000);
     } else {
@@ -105,8 +107,16 @@ final class Polls {
   }
 
   private String execute(Command command, Postgres postgres) {
+    if (machine.has(Trouble.COMMANDS_FAIL) && world.dice.chance(0.5)) {
+      return "PostgreSQL refuses the command";
+    } else if (machine.has(Trouble.COMMANDS_IGNORED) && world.dice.chance(0.5)) {
+      return "";
+    }
     Startup recovery = postgres.recovery;
     if (command instanceof Command.Stop) {
+      if (postgres.isWritable()) {
+        world.pooler.primaryStops();
+      }
       agent.contracts.interrupts(postgres);
       postgres.stop();
     } else if (command instanceof Command.EndSenders end) {

@@ -24,6 +24,10 @@ final class Restores {
     return pending;
   }
 
+  boolean wasEverRestored() {
+    return count > 0;
+  }
+
   boolean isStoreEmpty() {
     return pending && !world.store.state().has(Key.SYSTEM);
   }

@@ -96,17 +96,31 @@ final class Scenario {
 
   private static Plan plan(List<String> words, long seed) {
     int servers = 0;
+    String zones = "";
+    String priorities = "";
     Policy.Mode mode = Policy.Mode.ON;
     for (String word : words.subList(1, words.size())) {
       if (word.equals(Character.toString('a' + servers))) {
         servers++;
       } else if (word.startsWith("mode=")) {
         mode = constant(Policy.Mode.class, word.substring("mode=".length()));
-      } else if (!word.equals("fast") && !word.equals("archive")) {
+      } else if (word.startsWith("zones=")) {
+        zones = word.substring("zones=".length());
+      } else if (word.startsWith("priorities=")) {
+        priorities = word.substring("priorities=".length());
+      } else if (!List.of("fast", "archive", "pooler").contains(word)) {
         throw new IllegalArgumentException("unknown option " + word);
       }
     }
-    return Plan.scripted(seed, servers, mode, words.contains("archive"), words.contains("fast"));
+    return Plan.scripted(
+        seed,
+        servers,
+        mode,
+        words.contains("archive"),
+        words.contains("fast"),
+        words.contains("pooler"),
+        zones,
+        priorities);
   }
 
   private void execute(String verb, List<String> words) {
@@ -118,6 +132,7 @@ final class Scenario {
       case "wait" -> world.await(millis(words.get(0)), () -> false);
       case "clients" -> world.clientsAreBusy = words.get(0).equals("write");
       case "pause" -> world.operator.pause(FOREVER_MS);
+      case "switchover-any" -> world.operator.switchover("any");
       case "resume" -> world.operator.resume();
       case "back-up-store" -> backup = world.store.changes();
       case "restore-store" -> world.restores.restore(backup, 0);

@@ -35,6 +35,8 @@ final class ScenarioConditions {
         BooleanSupplier condition = parse(rest);
         yield () -> !condition.getAsBoolean();
       }
+      case "pooler-paused" -> () -> world.pooler.paused;
+      case "clients-failed" -> () -> world.pooler.clientsFailed;
       case "key" -> () -> state().has(Scenario.constant(Key.class, rest.get(0)));
       case "synchronous" ->
           () -> state().quorum().standbys().equals(rest.equals(List.of("none")) ? List.of() : rest);

@@ -12,6 +12,7 @@ enum Seen implements Coverage.Situation {
   FAILOVER_WITH_LOSS("failovers that were allowed to lose commits"),
   FORCED("forced failovers"),
   SWITCHOVER("switchovers"),
+  POOLER_PAUSED("a pooler was paused"),
   SWITCHOVER_REFUSED("switchovers refused"),
   SHUTDOWN_HELD("ticks in which a logical WAL sender held a shutdown"),
   SYNC_CHANGED("changes of the key sync"),

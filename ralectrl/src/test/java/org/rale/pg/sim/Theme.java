@@ -55,7 +55,20 @@ enum Theme {
       Fault.NETWORK_CUT,
       Fault.POSTGRES_KILLED),
   IMPOSTORS(Policy.Mode.STRICT, false, Fault.IMPOSTOR, Fault.SLOW_LINK),
-  QUORUM_IMPOSTORS(Policy.Mode.ON, false, Fault.IMPOSTOR, Fault.SLOW_LINK, Fault.SLOW_SIGNALS);
+  QUORUM_IMPOSTORS(Policy.Mode.ON, false, Fault.IMPOSTOR, Fault.SLOW_LINK, Fault.SLOW_SIGNALS),
+  POOLERS(
+      Policy.Mode.ON,
+      false,
+      Fault.SWITCHOVER,
+      Fault.SWITCHOVER,
+      Fault.RESTART,
+      Fault.SERVICE_STOPPED,
+      Fault.AGENT_KILLED,
+      Fault.AGENT_STOPPED,
+      Fault.POWER_LOST,
+      Fault.STORE_FLAKY,
+      Fault.POOLER_BUSY,
+      Fault.POOLER_CUT);
 
   final Policy.Mode mode;
   final boolean archive;

@@ -55,6 +55,7 @@ final class Trials {
         || !state.holder().equals(primary.name)
         || world.restores.isPending()
         || state.has(Key.SWITCHOVER)
+        || state.has(Key.POOLERS)
         || state.request() != null
         || world.now() - primary.postgres.lastAcknowledgedAt > 500
         || primary.postgres.lastAcknowledgedAt < 0) {
@@ -75,6 +76,11 @@ final class Trials {
               : !isCaughtUp(machine, primary) || !member.streaming())) {
         return false;
       }
+    }
+    if (!state.quorum().standbys().stream()
+        .map(world::machine)
+        .allMatch(world.standbysToAwait(primary)::contains)) {
+      return false;
     }
     if (fast.isWanted()) {
       return fast.isInEffect(primary);
@@ -114,11 +120,13 @@ final class Trials {
   /** Tries one piece of daily work. */
   void maintain() {
     long choice = world.plan.seed() % 9;
-    if (choice > 2 && choice < 7 && fast.isWanted()) {
+    // These trials expect every standby to be in the quorum.
+    boolean timed = fast.isWanted() && world.plan.zones().isEmpty();
+    if (choice > 2 && choice < 7 && timed) {
       fast.disturb(calmDown(), choice - 3);
       return;
     }
-    if (choice >= 7 && fast.isWanted()) {
+    if (choice >= 7 && timed) {
       new SingleFaults(world).judge(calmDown());
     }
     if (choice > 3) {
@@ -126,6 +134,7 @@ final class Trials {
     }
     Machine primary = calmDown();
     world.trace("trial", "of daily work", choice);
+    world.pooler.clientsFailed = false;
     Postgres before = primary.postgres;
     if (choice == 0) {
       // A higher number, as after a promotion by hand, rules out continuing the timeline.
@@ -156,6 +165,10 @@ final class Trials {
       require(
           !world.await(35_000, () -> standby.postgres != serving),
           "a standby with good data is stopped");
+    }
+    if (world.plan.poolers()) {
+      require(!world.pooler.clientsFailed, "the primary is stopped while the pooler is not paused");
+      require(world.await(5_000, () -> !world.pooler.paused), "the pooler stays paused");
     }
   }
 
@@ -225,7 +238,13 @@ final class Trials {
     Postgres promoted = next.postgres;
     // In mode strict, commits also wait for a standby, which may need a rewind or a long replay.
     boolean canFollow =
-        standbys.stream().anyMatch(each -> each != next && next.disk.log.contains(each.disk.log));
+        standbys.stream()
+            .anyMatch(
+                each ->
+                    each != next
+                        && next.disk.log.contains(each.disk.log)
+                        && (world.plan.zones().isEmpty()
+                            || each.policy.traits().isApartFrom(next.policy.traits())));
     if (next.policy.mode() != Policy.Mode.STRICT || (canFollow && fault != Fault.SLOW_REPLAY)) {
       require(
           world.await(end - world.now(), () -> promoted.lastAcknowledgedAt >= 0),

@@ -38,6 +38,12 @@ enum Trouble {
   DISK_CRAWLS,
   /** recovery_min_apply_delay holds up replay until a promotion. */
   APPLY_DELAYED,
+  /** PostgreSQL refuses or delays about half of the agent's commands. */
+  COMMANDS_FAIL,
+  /** About half of the agent's commands have no effect, and no error. */
+  COMMANDS_IGNORED,
+  POOLER_BUSY,
+  POOLER_CUT,
   /** No process runs, but the clock does. */
   SUSPENDED;
 

@@ -36,6 +36,7 @@ final class World {
   final Timelines timelines = new Timelines(this);
   final Operator operator = new Operator(this);
   final Restores restores = new Restores(this);
+  final Pooler pooler = new Pooler(this);
   final Faults faults;
 
   /** The events so far; null if the run is not traced. */
@@ -91,6 +92,7 @@ final class World {
       machine.tick();
     }
     store.expireLeases();
+    pooler.judge();
   }
 
   /** Advances until the condition holds, and returns false if the time runs out first. */
@@ -146,6 +148,15 @@ final class World {
       }
     }
     return primary;
+  }
+
+  /** Returns the standbys in other zones than the primary's, or all if there are none. */
+  List<Machine> standbysToAwait(Machine primary) {
+    List<Machine> apart =
+        machines.stream()
+            .filter(each -> each.policy.traits().isApartFrom(primary.policy.traits()))
+            .toList();
+    return apart.isEmpty() ? machines.stream().filter(each -> each != primary).toList() : apart;
   }
 
   /** Returns the WAL that an agent's primary wrote up to a position; null if none did. */

@@ -54,6 +54,8 @@ final class ConfigKeys {
   private static final Section SECURITY = new Section("Security");
   private static final Section NO_EFFECT = new Section("No effect");
 
+  static final String NO_ZONE = "none";
+
   static final ConfigKey<Integer> NODE_ID =
       NODE.define(
           "node_id",
@@ -78,6 +80,13 @@ final class ConfigKeys {
           "The node with the highest priority tends to become leader: it starts elections"
               + " first, and a leader with a lower priority transfers leadership once the node has"
               + " kept up for 10 s.");
+  static final ConfigKey<String> NODE_ZONE =
+      NODE.define(
+          "node_zone",
+          Kinds.NODE_NAME,
+          NO_ZONE,
+          "The failure domain of a witness, so that rale-pg status can tell whether a majority"
+              + " would survive the loss of a zone.");
   static final ConfigKey<String> BIND_IP =
       NODE.define(
           "bind_ip",

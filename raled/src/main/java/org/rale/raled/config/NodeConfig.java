@@ -155,6 +155,11 @@ public record NodeConfig(
         : Optional.of(httpIp);
   }
 
+  public Optional<String> zone() {
+    return Optional.of(settings.get(ConfigKeys.NODE_ZONE))
+        .filter(zone -> !zone.equals(ConfigKeys.NO_ZONE));
+  }
+
   /** The additional host names that browsers may use for {@code http_port}; reloadable. */
   public List<String> httpHostNames() {
     return settings.get(ConfigKeys.HTTP_HOST_NAMES);

@@ -1,5 +1,6 @@
 package org.rale.raled.page;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ final class OverviewHtml {
   private static final int FEW = 4;
 
   private static final int MAX_FINDINGS = 10;
+  private static final long RECENT_MS = Duration.ofDays(7).toMillis();
 
   /** Servers and clusters are only counted once the page is longer than this. */
   private static final int MAX_CHARS = 512 << 10;
@@ -48,9 +50,10 @@ final class OverviewHtml {
     OverviewHtml html = new OverviewHtml(overview);
     html.where();
     html.answer();
+    html.databaseFigures();
+    html.postgres();
     html.figures();
     html.nodes();
-    html.postgres();
     return new Rendered(html.headline() + " · " + overview.node(), html.html.toString());
   }
 
@@ -131,10 +134,50 @@ final class OverviewHtml {
     if (count == 0) {
       return nodes;
     }
-    return nodes
-        + " "
-        + (count <= 2 ? primaries : "All " + count + " PostgreSQL clusters have a primary")
-        + ".";
+    return (count <= 2 ? primaries : "All " + count + " PostgreSQL clusters have a primary")
+        + ". In the store, "
+        + nodes;
+  }
+
+  /** With several clusters, the summary line of each has to do. */
+  private void databaseFigures() {
+    if (overview.postgres().size() != 1) {
+      return;
+    }
+    PostgresCluster cluster = overview.postgres().get(0);
+    html.add("<dl class=\"figures\">");
+    figure(
+        "Primary",
+        cluster.primary().map(Server::name).orElse("none"),
+        overview.postgresIsOld() ? "when last known" : "of " + cluster.name());
+    List<String> candidates =
+        cluster.servers().stream().filter(Server::candidate).map(Server::name).toList();
+    if (overview.postgresIsOld()) {
+      figure("Failover", "unknown", "without the store");
+    } else if (cluster.paused() || candidates.isEmpty() || !cluster.hasPrimary()) {
+      figure(
+          "Failover",
+          "not ready",
+          cluster.paused() ? "paused" : cluster.hasPrimary() ? "no standby could take over" : "");
+    } else {
+      figure(
+          "Failover",
+          "ready",
+          candidates.size() == 1
+              ? "to " + candidates.get(0)
+              : "to one of " + candidates.size() + " standbys");
+    }
+    long now = overview.at().toInstant().toEpochMilli();
+    cluster.history().stream()
+        .filter(each -> !each.planned() && each.epochMs() >= 0 && now - each.epochMs() < RECENT_MS)
+        .findFirst()
+        .ifPresent(
+            each ->
+                figure(
+                    "Last failover",
+                    Numbers.duration(Math.max(0, now - each.epochMs())) + " ago",
+                    each.to().isEmpty() ? "" : "to " + each.to()));
+    html.add("</dl>\n");
   }
 
   private void figures() {
@@ -145,7 +188,7 @@ final class OverviewHtml {
     Optional<Member> leader = cluster.leader();
     html.add("<dl class=\"figures\">");
     figure(
-        "Leader",
+        overview.postgres().isEmpty() ? "Leader" : "Store's leader",
         leader.map(Member::name).orElse("none"),
         cluster.leaderKnownMs() < 0 ? "" : "for " + Numbers.duration(cluster.leaderKnownMs()));
     figure("Voters", cluster.votersPresent() + " of " + cluster.voters(), "online");

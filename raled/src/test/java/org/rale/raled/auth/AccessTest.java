@@ -103,6 +103,16 @@ final class AccessTest {
   }
 
   @Test
+  void onlyAdministratorsWriteTheSharedConfiguration() throws Exception {
+    done("ROLE GRANT app READWRITE pg");
+    Client bob = node.client("bob", "b1");
+    succeeds(node.client("alice", "a1"), "PUT pg-config/main/current x");
+    succeeds(bob, "PUT pg/main/pause x", "GET pg-config/main/current");
+    isRefused(bob, "PUT pg-config/main/current y", "user bob is not an administrator");
+    isRefused(bob, "DELETE pg-config/main/current", "user bob is not an administrator");
+  }
+
+  @Test
   void keysAreNotHandedOutToUsersOrWithoutTls() throws Exception {
     isRefused(node.client("bob", "b1"), "TOKEN 60", "user bob is not an administrator");
     assertThat(

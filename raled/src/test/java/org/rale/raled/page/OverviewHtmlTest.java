@@ -79,4 +79,12 @@ class OverviewHtmlTest {
     assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
         .contains("pg3 missing", "2023-11-14 22:13:20 Z timeline 3 pg2 → pg1 12 s The lock ended.");
   }
+
+  @Test
+  void theDatabaseComesBeforeTheStore() throws Exception {
+    PostgresCluster cluster = new FakeTable().healthy().cluster();
+    assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
+        .containsSubsequence("Primary pg1", "Failover ready to pg2", "Store&#39;s leader")
+        .doesNotContain("Last failover");
+  }
 }

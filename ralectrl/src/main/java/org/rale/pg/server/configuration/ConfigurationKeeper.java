@@ -1,6 +1,7 @@
 package org.rale.pg.server.configuration;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,7 +142,7 @@ public final class ConfigurationKeeper {
           Problem.of(
               ProblemCode.TASK_FAILED, "could not test PostgreSQL's configuration: " + e.text()));
     }
-    if (!Disk.list(Reversion.rejected(data)).isEmpty()) {
+    if (hasReverted()) {
       found.add(
           Problem.of(
               ProblemCode.CONFIGURATION_REVERTED,
@@ -160,6 +161,47 @@ public final class ConfigurationKeeper {
    */
   public Optional<Problem> testForRestart(Runner runner) throws IOException, OperationException {
     return test(runner, /* besideServer= */ true).map(ConfigurationKeeper::describe);
+  }
+
+  /** Returns the path of pg_hba.conf. */
+  public Path rulesFile() throws IOException {
+    return Snapshot.accessFiles(data, read().configuration()).get(0);
+  }
+
+  /** Returns the settings that the files have now. */
+  public ServerConfiguration settings() throws IOException {
+    return read().configuration();
+  }
+
+  /**
+   * Tests other contents of postgresql.conf and pg_hba.conf, and returns why they don't work. They
+   * are written beside the originals meanwhile, so that relative paths in them mean the same.
+   */
+  public Optional<String> testInstead(byte[] settings, byte[] rules)
+      throws IOException, OperationException {
+    synchronized (trialLock) {
+      Path settingsFile = data.file("postgresql.conf.proposed");
+      Path rulesFile = Disk.withSuffix(rulesFile(), ".proposed");
+      try {
+        Disk.replace(settingsFile, settings);
+        Disk.replace(rulesFile, rules);
+        ServerConfiguration proposed =
+            ServerConfiguration.of(List.of(settingsFile, data.autoConf().file()));
+        return new Trial(host, new Runner(host), proposed, settingsFile, rulesFile)
+            .run(/* besideServer= */ true)
+            .map(Trial.Failure::reason);
+      } finally {
+        Files.deleteIfExists(settingsFile);
+        Files.deleteIfExists(rulesFile);
+      }
+    }
+  }
+
+  /**
+   * Returns whether the agent has reverted an edit, and the administrator has yet to clear that.
+   */
+  public boolean hasReverted() throws IOException {
+    return !Disk.list(Reversion.rejected(data)).isEmpty();
   }
 
   /** Makes the next {@link #test} repeat a trial that has failed. */

@@ -60,12 +60,31 @@ final class Trial {
   private final Host host;
   private final Runner runner;
   private final ServerConfiguration configuration;
+  private final Path settingsFile;
+  private final Path rulesFile;
   private final Path directory;
   private final String password;
 
   record Failure(Part part, String reason) {}
 
   Trial(Host host, Runner runner, ServerConfiguration configuration) {
+    this(
+        host,
+        runner,
+        configuration,
+        host.data().file("postgresql.conf"),
+        Snapshot.accessFiles(host.data(), configuration).get(0));
+  }
+
+  /** Tests other files in place of postgresql.conf and pg_hba.conf. */
+  Trial(
+      Host host,
+      Runner runner,
+      ServerConfiguration configuration,
+      Path settingsFile,
+      Path rulesFile) {
+    this.settingsFile = settingsFile;
+    this.rulesFile = rulesFile;
     this.host = host;
     this.runner = runner;
     this.configuration = configuration;
@@ -90,7 +109,7 @@ final class Trial {
       create();
       List<String> options = options(besideServer);
       List<Path> access = Snapshot.accessFiles(host.data(), configuration);
-      Optional<String> error = start(options, access.get(0), access.get(1));
+      Optional<String> error = start(options, rulesFile, access.get(1));
       if (error.isEmpty()) {
         return Optional.empty();
       }
@@ -132,7 +151,7 @@ final class Trial {
   private List<String> options(boolean besideServer) {
     Path data = host.data().path();
     List<String> options = new ArrayList<>(ISOLATION);
-    options.add("config_file=" + data.resolve("postgresql.conf"));
+    options.add("config_file=" + settingsFile);
     options.add("data_directory=" + directory);
     options.add(host.version() >= 15 ? "archive_library=" : "stats_temp_directory=pg_stat_tmp");
     if (besideServer) {

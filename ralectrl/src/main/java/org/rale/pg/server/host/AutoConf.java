@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Edits postgresql.auto.conf directly, because ALTER SYSTEM needs a running server. */
@@ -19,6 +22,9 @@ public final class AutoConf {
   /** The settings that rale-pg writes without a note. */
   private static final Set<String> OWN =
       Set.of("primary_conninfo", "synchronous_standby_names", "wal_log_hints", "full_page_writes");
+
+  /** Lists rale-pg's slots, since others may use the same prefix. */
+  public static final String SLOTS = "rale.slots";
 
   private static final Pattern NAME_END = Pattern.compile("[ \\t=']");
 
@@ -127,6 +133,23 @@ public final class AutoConf {
     String line = name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'\n";
     String added = new String(line.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     return rest + (rest.isEmpty() || rest.endsWith("\n") ? "" : "\n") + added;
+  }
+
+  /** Returns the slots that rale-pg has created. */
+  public List<String> ownSlots() {
+    return Stream.of(Objects.requireNonNullElse(get(SLOTS), "").split(","))
+        .filter(name -> name.matches("rale_[a-z0-9_]+"))
+        .toList();
+  }
+
+  /** Removes what only works with an agent. A standby keeps its primary_conninfo. */
+  public synchronized void release(boolean standby) throws IOException {
+    String text =
+        with(
+            with(usersLines(), "wal_log_hints", "on"),
+            "primary_conninfo",
+            standby ? get("primary_conninfo") : null);
+    write(text);
   }
 
   /** Replaces a text wherever it occurs. */

@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -235,6 +237,15 @@ public final class DataDirectory {
     // The second line is the data directory, which may be that of another server.
     if (Files.isReadable(socketLock) && (lines.length < 3 || lines[1].equals(path.toString()))) {
       Files.deleteIfExists(socketLock);
+    }
+  }
+
+  /** Takes away the permissions with which PostgreSQL would refuse to start. */
+  public void restrictPermissions() throws IOException {
+    Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(path);
+    if (permissions.retainAll(PosixFilePermissions.fromString("rwxr-x---"))) {
+      Files.setPosixFilePermissions(path, permissions);
+      host.log("restricted the permissions of " + path + ", as PostgreSQL requires");
     }
   }
 

@@ -80,6 +80,7 @@ public final class JobRun {
     } else if (job instanceof Job.Rewind rewind) {
       // pg_rewind may have to run crash recovery, which reads the configuration.
       configuration.ensureLoadable();
+      host.data().restrictPermissions();
       return new Rewind(host, runner, rewind).run(divergence);
     } else if (job instanceof Job.Clone clone) {
       return new Clone(host, runner, replacement, clone).run(divergence);

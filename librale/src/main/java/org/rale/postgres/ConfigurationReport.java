@@ -1,0 +1,98 @@
+package org.rale.postgres;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
+import org.rale.bytes.MalformedException;
+import org.rale.protocol.JsonLine;
+import org.rale.protocol.JsonObject;
+
+/**
+ * What an agent has made of the {@link SharedConfiguration}. Only agents that obey it write this
+ * key, on their lease.
+ *
+ * @param current its result for the current version
+ * @param proposal its result for the latest proposal
+ * @param pendingRestart the settings that waited for a restart just after it applied the version
+ * @param overrides the shared settings that have another value on this server
+ * @param localRules the number of access rules that are neither shared nor for replication
+ */
+public record ConfigurationReport(
+    Result current,
+    Result proposal,
+    List<String> pendingRestart,
+    List<String> overrides,
+    long localRules) {
+  private static final int VERSION = 1;
+  private static final int MAX_ERROR_CHARS = 1200;
+  private static final int MAX_NAMES = 200;
+
+  /**
+   * @param revision that of the key; 0 if there is none, or it could not be read
+   * @param error why that version does not work here; empty if it does
+   */
+  public record Result(long revision, String error) {
+    public static final Result NONE = new Result(0, "");
+
+    public Result {
+      error = Text.printable(error, MAX_ERROR_CHARS);
+    }
+  }
+
+  public ConfigurationReport {
+    pendingRestart = names(pendingRestart);
+    overrides = names(overrides);
+  }
+
+  private static List<String> names(List<String> names) {
+    return names.stream().limit(MAX_NAMES).map(name -> Text.printable(name, 80)).toList();
+  }
+
+  /** Returns the name of a server's key below {@code pg/CLUSTER/}. */
+  public static String path(String node) {
+    return Details.path("config/" + node);
+  }
+
+  /** Returns the value for the store. */
+  public String encode() {
+    return JsonLine.object()
+        .field("version", VERSION)
+        .field("current", current.revision)
+        .field("current_error", current.error)
+        .field("proposal", proposal.revision)
+        .field("proposal_error", proposal.error)
+        .strings("pending_restart", pendingRestart)
+        .strings("overrides", overrides)
+        .field("local_rules", localRules)
+        .end();
+  }
+
+  /** Returns null if the value is malformed or of another version. */
+  public static @Nullable ConfigurationReport parse(String value) {
+    try {
+      JsonObject json = JsonObject.parse(Bytes.utf8(value).shared());
+      return json.number("version") != VERSION
+          ? null
+          : new ConfigurationReport(
+              new Result(json.number("current"), json.text("current_error")),
+              new Result(json.number("proposal"), json.text("proposal_error")),
+              json.texts("pending_restart"),
+              json.texts("overrides"),
+              json.number("local_rules"));
+    } catch (MalformedException e) {
+      return null;
+    }
+  }
+
+  /** Describes what overrides the shared configuration; empty if nothing does. */
+  public String overridesNote() {
+    List<String> all = new ArrayList<>(overrides);
+    if (localRules > 0) {
+      all.add(localRules + (localRules == 1 ? " rule" : " rules") + " in pg_hba.conf");
+    }
+    return all.isEmpty()
+        ? ""
+        : "local overrides of the shared configuration: " + String.join(", ", all);
+  }
+}

@@ -1,0 +1,79 @@
+package org.rale.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.bytes.MalformedException;
+
+class SharedConfigurationTest {
+  private static SharedConfiguration with(String name, String value) {
+    return SharedConfiguration.NONE.with(Map.of(name, value), List.of());
+  }
+
+  @Test
+  void version1StaysReadable() throws MalformedException {
+    String stored =
+        """
+        {"version":1,"number":3,"at":1700000000000,"author":"root on pg1",\
+        "settings":{"work_mem":"16MB"},"rules":["local all all peer"]}\
+        """;
+    SharedConfiguration expected =
+        new SharedConfiguration(
+            3,
+            1_700_000_000_000L,
+            "root on pg1",
+            Map.of("work_mem", "16MB"),
+            List.of("local all all peer"));
+    assertThat(SharedConfiguration.parse(stored)).isEqualTo(expected);
+    assertThat(expected.encode()).isEqualTo(stored);
+    assertThatThrownBy(
+            () -> SharedConfiguration.parse(stored.replace("\"version\":1", "\"version\":2")))
+        .hasMessageContaining("later release");
+  }
+
+  @Test
+  void aValueCannotEndItsLine() {
+    assertThat(with("archive_command", "a'\\' # b").settingLines())
+        .containsExactly("archive_command = 'a''\\\\'' # b'");
+    assertThatThrownBy(() -> SharedConfiguration.parse(with("work_mem", "1\nport = 1").encode()))
+        .hasMessageContaining("control character");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "port",
+        "include",
+        "include_dir",
+        "hba_file",
+        "recovery_target_lsn",
+        "rale.x",
+        "a = 1 #",
+        ""
+      })
+  void someSettingsAreNeverShared(String name) {
+    assertThat(with(name, "1").fault()).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "local all all peer\n# END rale-pg config",
+        "local all all \\",
+        "# END rale-pg config"
+      })
+  void aRuleIsOneLine(String rule) {
+    assertThat(SharedConfiguration.NONE.with(Map.of(), List.of(rule)).fault()).isPresent();
+  }
+
+  @Test
+  void sizeIsBounded() {
+    assertThat(with("a.b", "x".repeat(200_000)).fault()).isEmpty();
+    assertThat(with("a.b", "x".repeat(SharedConfiguration.MAX_BYTES)).fault()).isPresent();
+  }
+}

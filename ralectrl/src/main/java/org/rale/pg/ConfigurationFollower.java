@@ -1,0 +1,171 @@
+package org.rale.pg;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.rale.bytes.Bytes;
+import org.rale.pg.config.Settings;
+import org.rale.pg.config.StoreSettings;
+import org.rale.pg.server.SharedFiles;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.pg.store.StoreWatch;
+import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.ConfigurationReport.Result;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The agent's thread for {@code rale-pg config}: it tests proposals, applies the current version,
+ * and reports both. No decision of the agent waits for it.
+ */
+final class ConfigurationFollower {
+  /** How often the files are compared with the current version. */
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  /** Most failures pass, as when the server is starting, and are no warning until they repeat. */
+  private static final int TOLERATED_FAILURES = 2;
+
+  /**
+   * A version that has failed often is tried only every so many rounds, since a trial is costly.
+   */
+  private static final int ROUNDS_PER_RETRY = 6;
+
+  private final SharedFiles files;
+  private final Consumer<String> log;
+  private final Semaphore reconfigured = new Semaphore(0);
+  private volatile Settings settings;
+  private volatile long lease;
+  private volatile List<Problem> warnings = List.of();
+
+  private @Nullable Connection connection;
+  private Result current = Result.NONE;
+  private Result proposal = Result.NONE;
+  private int failures;
+  private String reported = "";
+  private long reportedOn;
+
+  private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
+
+  ConfigurationFollower(Settings settings, SharedFiles files, Consumer<String> log) {
+    this.settings = settings;
+    this.files = files;
+    this.log = log;
+  }
+
+  /**
+   * Takes the agent's lease. The thread starts with the first, when the store is known to answer.
+   */
+  void useLease(long next) {
+    boolean first = lease == 0;
+    lease = next;
+    if (first) {
+      StoreThreads.repeat("shared-configuration", this::round);
+    }
+  }
+
+  void configure(Settings reloaded) {
+    settings = reloaded;
+    reconfigured.release();
+  }
+
+  List<Problem> warnings() {
+    return warnings;
+  }
+
+  private void round() throws InterruptedException {
+    Settings now = settings;
+    if (!now.sharedConfiguration() && reported.isEmpty()) {
+      warnings = List.of();
+      reconfigured.acquire();
+      return;
+    }
+    Connection open = connect(now);
+    ClusterStore cluster = new ClusterStore(open.channel(), now.cluster());
+    String path = ConfigurationReport.path(now.node());
+    try {
+      long held = lease;
+      String report =
+          now.sharedConfiguration()
+              ? follow(new ConfigurationStore(open.channel(), now.cluster())).encode()
+              : "";
+      if (!report.equals(reported) || held != reportedOn) {
+        cluster.write(
+            report.isEmpty() ? Update.NONE.delete(path) : Update.NONE.put(path, report, held));
+        reported = report;
+        reportedOn = held;
+      }
+    } catch (Failure e) {
+      // The agent reports an unreachable store by itself.
+    }
+    open.watch().await(INTERVAL);
+  }
+
+  private Connection connect(Settings now) {
+    StoreSettings wanted = now.storeWithMembers();
+    if (connection != null && !connection.settings().equals(wanted)) {
+      connection.watch().close();
+      connection.channel().close();
+      connection = null;
+    }
+    if (connection == null) {
+      StoreChannel channel = new StoreChannel(wanted, warning -> {});
+      connection =
+          new Connection(
+              wanted,
+              channel,
+              new StoreWatch(() -> channel, Bytes.utf8(ConfigurationStore.prefix(now.cluster()))));
+    }
+    return connection;
+  }
+
+  private ConfigurationReport follow(ConfigurationStore store) {
+    SharedConfiguration version = SharedConfiguration.NONE;
+    try {
+      ConfigurationStore.Stored stored = store.current();
+      version = stored.version();
+      if (stored.revision() != current.revision()) {
+        failures = 0;
+      }
+      if (stored.revision() == 0) {
+        files.disown();
+        current = Result.NONE;
+      } else if (failures <= TOLERATED_FAILURES || failures % ROUNDS_PER_RETRY == 0) {
+        current = new Result(stored.revision(), files.apply(version));
+      }
+      ConfigurationStore.Stored proposed = store.proposal();
+      if (proposed.revision() != 0 && proposed.revision() != proposal.revision()) {
+        proposal = new Result(proposed.revision(), files.test(proposed.version()));
+      }
+    } catch (Failure e) {
+      current = new Result(0, e.sentence());
+    }
+    failures = current.error().isEmpty() ? 0 : failures + 1;
+    warn();
+    return files.report(version, current, proposal);
+  }
+
+  private void warn() {
+    List<Problem> found =
+        failures <= TOLERATED_FAILURES
+            ? List.of()
+            : List.of(
+                Problem.of(
+                    ProblemCode.SHARED_CONFIGURATION_NOT_APPLIED,
+                    "the shared configuration is not applied here (" + current.error() + ")",
+                    current.revision() == 0
+                        ? "if raled refuses the agent, let its role read "
+                            + ConfigurationStore.prefix(settings.cluster())
+                        : "correct the cause, or run rale-pg config rollback"));
+    if (warnings.isEmpty()) {
+      found.forEach(problem -> log.accept(problem.text()));
+    }
+    warnings = found;
+  }
+}

@@ -1,0 +1,176 @@
+package org.rale.pg.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.rale.pg.store.ConfigurationStore;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.Member;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/** Has all running servers test a new version of the shared configuration, and then apply it. */
+public final class ConfigurationChange {
+  /** Longer than the two starts of a trial can take. */
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+  /** An agent that has just started or reloaded needs a moment for its first report. */
+  private static final Duration FIRST_REPORT = Duration.ofSeconds(3);
+
+  /** An agent repeats a failed step after 5 s, as when PostgreSQL was starting. */
+  private static final Duration SECOND_ATTEMPT = Duration.ofSeconds(8);
+
+  private static final Set<Member.State> WITHOUT_FILES =
+      EnumSet.of(
+          Member.State.EMPTY,
+          Member.State.FOREIGN,
+          Member.State.INITDB,
+          Member.State.CLONE,
+          Member.State.REWIND);
+
+  private final ClusterAdmin admin;
+  private final ConfigurationStore store;
+  private final boolean force;
+  private final Set<String> servers = new TreeSet<>();
+
+  /**
+   * @param force whether to leave out the servers that don't obey the shared configuration
+   * @throws Failure if there is such a server, or no server that could test a change
+   */
+  public ConfigurationChange(ClusterAdmin admin, boolean force)
+      throws Failure, InterruptedException {
+    this.admin = admin;
+    this.store = admin.configuration();
+    this.force = force;
+    findServers();
+  }
+
+  private void findServers() throws Failure, InterruptedException {
+    servers.clear();
+    Deadline deadline = Deadline.in(FIRST_REPORT);
+    ClusterState state = admin.state();
+    Set<String> others;
+    while (true) {
+      others = new TreeSet<>(state.members().stream().map(Member::name).toList());
+      others.removeAll(admin.configurationReports(state).keySet());
+      if (others.isEmpty() || deadline.isOver()) {
+        break;
+      }
+      state = admin.next();
+    }
+    for (Member member : state.members()) {
+      if (!others.contains(member.name()) && !WITHOUT_FILES.contains(member.state())) {
+        servers.add(member.name());
+      }
+    }
+    if (!others.isEmpty() && (!force || servers.isEmpty())) {
+      throw Failure.failed(
+          "the shared configuration is not enabled on " + String.join(", ", others),
+          "Set shared_configuration = on in rale-pg.conf there, and run rale-pg reload --all. To"
+              + " leave those servers out, use --force.");
+    } else if (servers.isEmpty()) {
+      throw Failure.failed(
+          "no server is running that could test the change", "See rale-pg status.");
+    }
+  }
+
+  /** Has the servers test the version, and makes it the current one unless this is a dry run. */
+  public void submit(ConfigurationStore.Stored base, SharedConfiguration next, boolean dryRun)
+      throws Failure, InterruptedException {
+    // The user may have spent a long time in the editor.
+    findServers();
+    try (RequestLease lease = new RequestLease(admin)) {
+      if (!store.propose(base, next, lease.id())) {
+        throw Failure.failed(
+            "another change of the configuration is under way, or was made meanwhile",
+            "See rale-pg config show, and try again.");
+      }
+      ConfigurationStore.Stored proposal = store.proposal();
+      Map<String, ConfigurationReport> reports =
+          await(
+              "test",
+              report -> report.proposal().revision() == proposal.revision(),
+              lease::keepAlive);
+      List<String> errors = errors(reports, ConfigurationReport::proposal);
+      if (!errors.isEmpty() || reports.isEmpty()) {
+        throw Failure.failed(
+                "the change was not made, because it has not passed the test",
+                "Correct it, and try again.")
+            .with(errors);
+      } else if (!dryRun && !(proposal.version().equals(next) && store.commit(base, proposal))) {
+        throw Failure.failed(
+            "the change was not made, because its proposal has expired", "Try again.");
+      }
+    }
+  }
+
+  /** Waits until the servers have applied the current version, and returns their reports. */
+  public Map<String, ConfigurationReport> awaitApplied() throws Failure, InterruptedException {
+    long revision = store.current().revision();
+    Deadline retries = Deadline.in(SECOND_ATTEMPT);
+    Map<String, ConfigurationReport> reports =
+        await(
+            "apply",
+            report ->
+                report.current().revision() >= revision
+                    && (report.current().error().isEmpty() || retries.isOver()),
+            () -> {});
+    List<String> errors = errors(reports, ConfigurationReport::current);
+    if (!errors.isEmpty()) {
+      throw Failure.failed(
+              "the change is stored, but not every server has applied it",
+              "The agents keep trying; see rale-pg status.")
+          .with(errors);
+    }
+    return reports;
+  }
+
+  /** A server that goes away meanwhile is left out. It gets the version when it returns. */
+  private Map<String, ConfigurationReport> await(
+      String verb, Predicate<ConfigurationReport> done, Runnable meanwhile)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(PATIENCE);
+    Deadline quiet = Deadline.in(FIRST_REPORT);
+    for (ClusterState state = admin.state(); ; state = admin.next()) {
+      Map<String, ConfigurationReport> reports = admin.configurationReports(state);
+      reports.keySet().retainAll(servers);
+      List<String> late = new ArrayList<>();
+      reports.forEach(
+          (server, report) -> {
+            if (!done.test(report)) {
+              late.add(
+                  server
+                      + (report.current().error().isEmpty()
+                          ? ""
+                          : " (" + report.current().error() + ")"));
+            }
+          });
+      String waiting = "waiting for %s to %s the change".formatted(String.join(", ", late), verb);
+      if (late.isEmpty()) {
+        return reports;
+      } else if (deadline.isOver()) {
+        throw Failure.failed("gave up " + waiting, "See rale-pg config show, and the agent's log.");
+      } else if (quiet.isOver()) {
+        admin.progress(waiting);
+      }
+      meanwhile.run();
+    }
+  }
+
+  private static List<String> errors(
+      Map<String, ConfigurationReport> reports,
+      Function<ConfigurationReport, ConfigurationReport.Result> result) {
+    return reports.entrySet().stream()
+        .filter(each -> !result.apply(each.getValue()).error().isEmpty())
+        .map(each -> each.getKey() + ": " + result.apply(each.getValue()).error())
+        .toList();
+  }
+}

@@ -1,0 +1,321 @@
+package org.rale.pg.cli;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.admin.AgentRequests;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.ConfigurationChange;
+import org.rale.pg.admin.ConfigurationText;
+import org.rale.pg.config.ClientSettings;
+import org.rale.pg.config.Settings;
+import org.rale.pg.setup.Setup;
+import org.rale.pg.store.ConfigurationStore;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.Member;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.Text;
+import org.rale.ralectrl.config.ConfigFile;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ProgramSyntax;
+import org.rale.ralectrl.syntax.ValueParser;
+import org.rale.settings.EditorText;
+import org.rale.settings.Place;
+import org.rale.settings.Problem;
+
+/** The command config: shows and changes the shared configuration. */
+final class ConfigCommand {
+  private static final List<String> ACTIONS =
+      List.of("show", "set", "reset", "edit", "apply", "import", "history", "rollback");
+
+  private final Arguments arguments;
+  private final Terminal terminal;
+  private final ClientSettings settings;
+  private final ClusterAdmin.Listener listener;
+  private final String action;
+  private final List<String> operands;
+  private final ConfigOutput output;
+
+  /** The editor's file, which is kept unless the change succeeds. */
+  private @Nullable Path edited;
+
+  ConfigCommand(
+      Arguments arguments,
+      Terminal terminal,
+      ClientSettings settings,
+      ClusterAdmin.Listener listener) {
+    this.arguments = arguments;
+    this.terminal = terminal;
+    this.settings = settings;
+    this.listener = listener;
+    List<String> words = arguments.operands();
+    this.action = words.isEmpty() ? "show" : words.get(0).toLowerCase(Locale.ROOT);
+    this.operands = words.isEmpty() ? words : words.subList(1, words.size());
+    this.output = new ConfigOutput(settings.cluster(), terminal, arguments.json());
+  }
+
+  void run(ClusterAdmin admin) throws Failure, InterruptedException {
+    checkUsage();
+    try {
+      ClientSettings privileged = privileged(admin);
+      try (ClusterAdmin used = new ClusterAdmin(privileged, listener)) {
+        dispatch(used);
+      }
+    } catch (Failure e) {
+      output.failure(e);
+      if (edited != null) {
+        terminal.note("your edit is kept in " + edited + ", for rale-pg config apply");
+      }
+      throw e;
+    }
+  }
+
+  private boolean changes() {
+    return !action.equals("show") && !action.equals("history");
+  }
+
+  private void checkUsage() throws Failure {
+    if (!ACTIONS.contains(action)) {
+      throw Failure.usage(
+          "config has no action \"" + action + "\"",
+          ProgramSyntax.suggestion(action, ACTIONS)
+              + "The actions are "
+              + String.join(", ", ACTIONS)
+              + ".");
+    }
+    String expected =
+        switch (action) {
+          case "set" ->
+              !operands.isEmpty() && operands.stream().allMatch(word -> word.contains("="))
+                  ? ""
+                  : "one or more NAME=VALUE";
+          case "reset" -> operands.isEmpty() ? "one or more names of settings" : "";
+          case "apply" -> operands.size() == 1 ? "" : "one FILE";
+          case "show", "rollback" ->
+              operands.isEmpty() || (operands.size() == 1 && Text.number(operands.get(0)) >= 0)
+                  ? ""
+                  : "at most the number of a version";
+          default -> operands.isEmpty() ? "" : "no arguments";
+        };
+    if (!expected.isEmpty()) {
+      throw Arguments.usage("config", "config " + action + " takes " + expected);
+    }
+    for (Option option : List.of(CommandTable.RESTART, CommandTable.DRY_RUN, CommandTable.FORCE)) {
+      if (!changes() && arguments.has(option)) {
+        throw Arguments.usage("config", option.name() + " is not for config " + action);
+      }
+    }
+  }
+
+  /**
+   * The login in rale-pg.conf is usually the agent's, and then raled's control socket is needed.
+   */
+  private ClientSettings privileged(ClusterAdmin admin) throws Failure {
+    String system = admin.state().system();
+    try {
+      if (changes()) {
+        admin.configuration().requireWritable();
+      } else {
+        admin.configuration().current();
+      }
+      return settings;
+    } catch (Failure refusal) {
+      try {
+        String named = arguments.options().get(CommandTable.RALED_CONFIG.name());
+        Path config =
+            named == null ? null : ValueParser.path(CommandTable.RALED_CONFIG.name(), named);
+        return new ClientSettings(
+            settings.file(),
+            settings.cluster(),
+            settings.node(),
+            Setup.administrator(
+                config,
+                settings.cluster(),
+                system,
+                changes() && !arguments.has(CommandTable.DRY_RUN)));
+      } catch (Failure e) {
+        throw Failure.failed(
+                "rale-pg config needs an administrator of raled",
+                "Run it as root on a node, if necessary with --raled-config FILE.")
+            .with(List.of(refusal.text(), e.text()));
+      }
+    }
+  }
+
+  private void dispatch(ClusterAdmin admin) throws Failure, InterruptedException {
+    ConfigurationStore store = admin.configuration();
+    if (action.equals("history")) {
+      output.history(store.history());
+    } else if (action.equals("show")) {
+      output.show(
+          operands.isEmpty()
+              ? store.current().version()
+              : version(store, Text.number(operands.get(0))));
+    } else {
+      change(admin, store.current());
+      deleteEdited();
+    }
+  }
+
+  private void change(ClusterAdmin admin, ConfigurationStore.Stored base)
+      throws Failure, InterruptedException {
+    ConfigurationChange change = new ConfigurationChange(admin, arguments.force());
+    SharedConfiguration wanted = wanted(admin, base.version());
+    String user = System.getenv().getOrDefault("SUDO_USER", System.getProperty("user.name"));
+    SharedConfiguration next =
+        new SharedConfiguration(
+            base.version().number() + 1,
+            System.currentTimeMillis(),
+            Text.isName(user)
+                ? user + (settings.node().isEmpty() ? "" : "@" + settings.node())
+                : "unknown",
+            wanted.settings(),
+            wanted.rules());
+    Optional<String> fault = next.fault();
+    if (fault.isPresent()) {
+      throw Failure.usage(
+          fault.get(), "Leave it out. POSTGRESQL.md says where such settings belong.");
+    }
+    List<String> difference = ConfigurationText.difference(base.version(), next);
+    output.difference(difference);
+    boolean dryRun = arguments.has(CommandTable.DRY_RUN);
+    if (!difference.isEmpty()) {
+      if (!arguments.yes() && !dryRun) {
+        terminal.confirm("Apply this to all servers?");
+      }
+      change.submit(base, next, dryRun);
+    }
+    if (dryRun || (difference.isEmpty() && base.revision() == 0)) {
+      output.unchanged(base.version(), difference);
+      return;
+    }
+    Map<String, ConfigurationReport> reports = change.awaitApplied();
+    ClusterState state = admin.state();
+    Map<String, List<String>> pending = new TreeMap<>();
+    for (Member member : state.members()) {
+      ConfigurationReport report = reports.get(member.name());
+      // A report knows nothing of later restarts.
+      pending.put(
+          member.name(),
+          report == null || difference.isEmpty()
+              ? member.pendingRestart()
+              : report.pendingRestart());
+    }
+    pending.values().removeIf(List::isEmpty);
+    if (!pending.isEmpty() && arguments.has(CommandTable.RESTART)) {
+      new ServerRequests(admin, output::progress)
+          .restartAll(AgentRequests.order(state), arguments.has(CommandTable.SWITCHOVER));
+      pending.clear();
+    }
+    output.applied(
+        difference.isEmpty() ? base.version() : next, difference, reports, pending, state);
+  }
+
+  private SharedConfiguration wanted(ClusterAdmin admin, SharedConfiguration base)
+      throws Failure, InterruptedException {
+    Map<String, String> values = new TreeMap<>(base.settings());
+    switch (action) {
+      case "set" ->
+          operands.stream()
+              .map(word -> word.split("=", 2))
+              .forEach(
+                  pair ->
+                      values.put(
+                          pair[0].strip().toLowerCase(Locale.ROOT),
+                          ConfigurationText.value(pair[1])));
+      case "reset" -> {
+        for (String name : operands) {
+          if (values.remove(name.toLowerCase(Locale.ROOT)) == null) {
+            terminal.note(name + " is not among the shared settings");
+          }
+        }
+      }
+      case "rollback" -> {
+        return version(
+            admin.configuration(),
+            operands.isEmpty() ? base.number() - 1 : Text.number(operands.get(0)));
+      }
+      case "import" -> {
+        requireAlike(admin);
+        return ConfigurationText.ofServer(Settings.read(settings.file()), base);
+      }
+      default -> {
+        String file = action.equals("edit") ? edit(base).toString() : operands.get(0);
+        return ConfigurationText.parse(file, read(file), base);
+      }
+    }
+    return base.with(values, base.rules());
+  }
+
+  /** An import would silently replace what the other servers have. */
+  private void requireAlike(ClusterAdmin admin) throws Failure {
+    Set<String> differing = StatusOutput.differences(admin.serverSettings(admin.state())).keySet();
+    if (!differing.isEmpty() && !arguments.force()) {
+      throw Failure.failed(
+          "the servers differ in " + String.join(", ", differing),
+          "See rale-pg status. Make them the same, or use --force to give them all this server's"
+              + " values.");
+    }
+  }
+
+  private static SharedConfiguration version(ConfigurationStore store, long number) throws Failure {
+    return number == 0
+        ? SharedConfiguration.NONE
+        : store.history().stream()
+            .filter(version -> version.number() == number)
+            .findAny()
+            .orElseThrow(
+                () -> Failure.failed("there is no such version", "See rale-pg config history."));
+  }
+
+  private String read(String file) throws Failure {
+    List<Problem> problems = new ArrayList<>();
+    try {
+      Optional<String> text =
+          file.equals("-")
+              ? EditorText.read(terminal.in(), new Place("standard input", 0), problems)
+              : EditorText.read(ValueParser.path("FILE", file), "Check its name.", problems);
+      return text.orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+    } catch (IOException e) {
+      throw Failure.failed("could not read standard input: " + e.getMessage(), null);
+    }
+  }
+
+  private Path edit(SharedConfiguration base) throws Failure, InterruptedException {
+    try {
+      Path file = Files.createTempFile("rale-pg-", ".conf");
+      Files.writeString(file, ConfigurationText.format(base));
+      edited = file;
+      Process editor =
+          new ProcessBuilder(
+                  "sh", "-c", "exec ${VISUAL:-${EDITOR:-vi}} \"$1\"", "sh", file.toString())
+              .inheritIO()
+              .start();
+      if (editor.waitFor() != 0) {
+        throw Failure.failed(
+            "the editor has failed, so nothing was changed", "Set EDITOR to choose another.");
+      }
+      return file;
+    } catch (IOException e) {
+      throw Failure.failed(
+          "could not run the editor: " + e.getMessage(),
+          "Use rale-pg config show and apply instead.");
+    }
+  }
+
+  private void deleteEdited() {
+    if (edited != null && (arguments.has(CommandTable.DRY_RUN) || !edited.toFile().delete())) {
+      terminal.note("your edit is kept in " + edited);
+    }
+  }
+}

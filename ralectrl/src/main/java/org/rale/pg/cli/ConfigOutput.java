@@ -1,0 +1,157 @@
+package org.rale.pg.cli;
+
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.rale.pg.admin.ConfigurationText;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Output;
+
+/**
+ * The output of config. With JSON, standard output gets one object, and progress goes to standard
+ * error.
+ */
+record ConfigOutput(String cluster, Terminal terminal, boolean json) {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ssxxx");
+
+  void show(SharedConfiguration version) {
+    if (json) {
+      print(describe(begin(), version));
+    } else {
+      line("# " + (version.number() == 0 ? "Nothing is shared yet." : heading(version)));
+      terminal.out().print(ConfigurationText.format(version));
+    }
+  }
+
+  void history(List<SharedConfiguration> versions) {
+    JsonLine all = begin().name("versions").open('[');
+    SharedConfiguration previous = SharedConfiguration.NONE;
+    for (SharedConfiguration version : versions) {
+      List<String> difference = ConfigurationText.difference(previous, version);
+      describe(all.open('{'), version).strings("diff", difference).close('}');
+      if (!json) {
+        line(heading(version));
+        difference.forEach(each -> line("  " + each));
+      }
+      previous = version;
+    }
+    if (json) {
+      print(all.close(']'));
+    } else if (versions.isEmpty()) {
+      line("nothing is shared yet");
+    }
+  }
+
+  void difference(List<String> lines) {
+    lines.forEach(this::progress);
+  }
+
+  void progress(String text) {
+    (json ? terminal.err() : terminal.out()).println(Output.printable(text));
+  }
+
+  void unchanged(SharedConfiguration version, List<String> difference) {
+    if (json) {
+      print(result(version, false, difference));
+    } else {
+      line(
+          difference.isEmpty()
+              ? "nothing was changed"
+              : "the change has passed the test, but was not made");
+    }
+  }
+
+  /**
+   * @param pending the settings that wait for a restart, by server
+   */
+  void applied(
+      SharedConfiguration version,
+      List<String> difference,
+      Map<String, ConfigurationReport> reports,
+      Map<String, List<String>> pending,
+      ClusterState state) {
+    List<String> others = new ArrayList<>(state.servers().stream().map(KnownServer::name).toList());
+    others.removeAll(reports.keySet());
+    if (json) {
+      JsonLine result =
+          result(version, !difference.isEmpty(), difference)
+              .strings("applied", List.copyOf(reports.keySet()))
+              .strings("not_applied", others);
+      result.name("pending_restart").open('{');
+      pending.forEach(result::strings);
+      result.close('}').name("overrides").open('{');
+      reports.forEach((server, report) -> result.strings(server, report.overrides()));
+      print(result.close('}'));
+      return;
+    }
+    line(
+        (difference.isEmpty() ? "nothing was changed; " : "")
+            + "version "
+            + version.number()
+            + " is applied on "
+            + String.join(", ", reports.keySet()));
+    others.forEach(
+        server -> line(server + ": gets it when it is running with shared_configuration = on"));
+    reports.forEach(
+        (server, report) -> {
+          if (!report.overridesNote().isEmpty()) {
+            line(server + ": " + report.overridesNote());
+          }
+        });
+    pending.forEach(
+        (server, names) -> line(server + ": a restart is pending for " + String.join(", ", names)));
+    if (!pending.isEmpty()) {
+      line("to complete the change, run rale-pg restart --all");
+    }
+  }
+
+  void failure(Failure failure) {
+    if (json) {
+      print(begin().field("error", failure.sentence()));
+    }
+  }
+
+  private JsonLine begin() {
+    return JsonLine.object().field("cluster", cluster);
+  }
+
+  private JsonLine result(SharedConfiguration version, boolean changed, List<String> difference) {
+    return begin()
+        .field("changed", changed)
+        .field("version", version.number())
+        .strings("diff", difference);
+  }
+
+  private static JsonLine describe(JsonLine json, SharedConfiguration version) {
+    return version.addTo(
+        json.field("version", version.number())
+            .fieldOrNull(
+                "time",
+                version.number() == 0 ? "" : Instant.ofEpochMilli(version.epochMs()).toString()));
+  }
+
+  private static String heading(SharedConfiguration version) {
+    return "version %d, %s, by %s"
+        .formatted(
+            version.number(),
+            TIME.format(Instant.ofEpochMilli(version.epochMs()).atZone(ZoneId.systemDefault())),
+            version.author());
+  }
+
+  private void print(JsonLine object) {
+    terminal.out().println(object.end());
+  }
+
+  private void line(String text) {
+    terminal.out().println(Output.printable(text));
+  }
+}

@@ -1,0 +1,207 @@
+package org.rale.pg.rules;
+
+import static org.rale.pg.rules.Observation.LONG_AGO;
+
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Problem;
+import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Update;
+
+/**
+ * Pauses the PgBouncers while the primary stops on purpose, so that their clients wait instead of
+ * failing (P-13). The pause is recorded in the store first, so that any agent can end it.
+ */
+final class Poolers {
+  /** After this time, waiting is worse for the clients than an error. */
+  static final long LONGEST_PAUSE_MS = 30_000;
+
+  /** Less than the shortest ttl, after which another agent may resume them. */
+  private static final long BEGIN_MS = 3000;
+
+  /** The clients that a failed attempt has held up get this long to catch up. */
+  private static final long RETRY_MS = 2000;
+
+  /** A load balancer behind the pooler needs a health check to find the new primary. */
+  private static final long BALANCER_MS = 200;
+
+  /** The other standbys leave it to the old and the new primary for this long. */
+  private static final long BYSTANDER_MS = 2000;
+
+  sealed interface Phase {}
+
+  record Idle() implements Phase {}
+
+  record Pausing() implements Phase {}
+
+  record Paused(long since) implements Phase {}
+
+  /**
+   * @param revision that of {@link Key#POOLERS} when the first attempt began
+   * @param retryAt {@link Long#MAX_VALUE} while an attempt is under way
+   */
+  record Resuming(long revision, long retryAt) implements Phase {}
+
+  private final Outbox out;
+  private final StateMachine<Phase> phase;
+
+  /** The revision of {@link Key#POOLERS}, and when this agent first read it. */
+  private long revision;
+
+  private long revisionSeenAt;
+
+  /** The last revision whose pause this agent has ended. */
+  private long resumed;
+
+  /** When there last was no primary to send the clients to. */
+  private long unservedAt;
+
+  private @Nullable Problem failure;
+  private long failedAt = LONG_AGO;
+
+  Poolers(Outbox out) {
+    this.out = out;
+    phase = new StateMachine<>(out, new Idle());
+  }
+
+  /** Works towards a pause, and returns whether the primary can stop without a client noticing. */
+  boolean hold(Observation seen) {
+    out.pollSoon();
+    if (phase.get() instanceof Idle
+        && !seen.policy().poolers().isEmpty()
+        && seen.fresh()
+        && seen.since(failedAt) >= RETRY_MS) {
+      // Any earlier record is replaced, so that a late deletion of it misses this one.
+      long decidedAt = seen.now();
+      out.write(
+          seen,
+          seen.asHolder()
+              .ifUnchanged(seen.cluster(), Key.POOLERS)
+              .put(Key.POOLERS, seen.node() + " " + seen.policy().poolers()),
+          later -> {
+            phase.enter(new Pausing());
+            out.emit(new Action.PausePoolers(decidedAt + BEGIN_MS));
+          });
+    }
+    return seen.policy().poolers().isEmpty() || phase.get() instanceof Paused;
+  }
+
+  boolean isIdle() {
+    return phase.get() instanceof Idle;
+  }
+
+  /**
+   * Works towards the agent's exit, and returns whether that would leave no pooler paused that this
+   * agent can resume. The others may have another list, or be stopping too.
+   *
+   * @param awaitsPrimary whether another server may soon take the clients
+   */
+  boolean finish(Observation seen, boolean awaitsPrimary) {
+    if (phase.get() instanceof Paused && !awaitsPrimary) {
+      resume(revision);
+    }
+    if (phase.get() instanceof Resuming resuming) {
+      return resuming.retryAt() != Long.MAX_VALUE;
+    }
+    return isIdle()
+        && !(isRecordObsolete(seen) && seen.cluster().poolersPausedBy().equals(seen.node()));
+  }
+
+  private boolean isRecordObsolete(Observation seen) {
+    return seen.fresh()
+        && resumed != 0
+        && resumed == seen.cluster().get(Key.POOLERS).revision()
+        && !seen.policy().poolers().isEmpty()
+        && isOwnList(seen);
+  }
+
+  /** Returns the latest failure, if there was one at or after this time. */
+  @Nullable Problem failureSince(long time) {
+    return failedAt >= time ? failure : null;
+  }
+
+  void answered(Observation seen, Input.PoolersAnswered answer) {
+    observe(seen);
+    if (!answer.problem().isEmpty()) {
+      Problem problem = Problem.of(ProblemCode.POOLER_FAILED, answer.problem());
+      if (!problem.equals(failureSince(seen.now() - LONGEST_PAUSE_MS))) {
+        out.log(problem.text());
+      }
+      failure = problem;
+      failedAt = seen.now();
+    }
+    if (!answer.mayBePaused()) {
+      resumed = phase.get() instanceof Resuming resuming ? resuming.revision() : revision;
+      phase.enter(new Idle());
+    } else if (phase.get() instanceof Resuming resuming) {
+      phase.enter(new Resuming(resuming.revision(), seen.now() + RETRY_MS));
+    } else if (answer.problem().isEmpty()) {
+      phase.enter(new Paused(seen.now()));
+    } else {
+      resume(revision);
+    }
+  }
+
+  /**
+   * Ends a pause that is no longer needed, whoever began it.
+   *
+   * @param wanted whether a procedure has yet to begin the shutdown that it pauses them for
+   * @param serving whether this server is the primary, and is not being stopped
+   */
+  void step(Observation seen, boolean wanted, boolean serving) {
+    observe(seen);
+    ClusterState cluster = seen.cluster();
+    if (!serving && !(cluster.hasPrimary() && !cluster.holder().equals(seen.node()))) {
+      unservedAt = seen.now();
+    }
+    if (phase.get() instanceof Resuming resuming && seen.now() >= resuming.retryAt()) {
+      if (revision != resuming.revision() && (revision == 0 || isOwnList(seen))) {
+        // Another agent has ended that pause. A late attempt could end its next one.
+        phase.enter(new Idle());
+      } else {
+        resume(resuming.revision());
+      }
+    } else if (phase.get() instanceof Paused paused) {
+      resumeIfDue(seen, paused.since(), !wanted, BALANCER_MS);
+    } else if (!(phase.get() instanceof Idle)
+        || revision == 0
+        || out.hasWrite()
+        || seen.policy().poolers().isEmpty()) {
+      return;
+    } else if (revision != resumed) {
+      boolean own = cluster.poolersPausedBy().equals(seen.node());
+      resumeIfDue(
+          seen,
+          revisionSeenAt,
+          own || seen.token() > revision,
+          own || serving ? BALANCER_MS : BYSTANDER_MS);
+    } else if (isRecordObsolete(seen) && !out.hasActed()) {
+      out.write(seen, Update.NONE.ifUnchanged(cluster, Key.POOLERS).delete(Key.POOLERS));
+    }
+  }
+
+  private static boolean isOwnList(Observation seen) {
+    return seen.cluster().poolersPausedBy().equals(seen.node())
+        || seen.cluster().get(Key.POOLERS).value().endsWith(" " + seen.policy().poolers());
+  }
+
+  private void observe(Observation seen) {
+    if (revision != seen.cluster().get(Key.POOLERS).revision()) {
+      revision = seen.cluster().get(Key.POOLERS).revision();
+      revisionSeenAt = seen.now();
+    }
+  }
+
+  private void resumeIfDue(Observation seen, long pausedAt, boolean over, long delayMs) {
+    out.pollSoon();
+    if ((over && seen.since(unservedAt) >= delayMs) || seen.since(pausedAt) >= LONGEST_PAUSE_MS) {
+      resume(revision);
+    }
+  }
+
+  private void resume(long recorded) {
+    phase.enter(new Resuming(recorded, Long.MAX_VALUE));
+    out.emit(new Action.ResumePoolers());
+  }
+}

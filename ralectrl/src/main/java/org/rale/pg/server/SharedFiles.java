@@ -1,0 +1,216 @@
+package org.rale.pg.server;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.configuration.SharedBlock;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.ConfigurationReport;
+import org.rale.postgres.SharedConfiguration;
+
+/**
+ * Keeps the shared configuration in the local server's postgresql.conf and pg_hba.conf. One thread
+ * may use it, and its methods may take seconds.
+ */
+public final class SharedFiles {
+  private static final long RELOAD_MS = 2000;
+
+  private final Host host;
+  private final ConfigurationKeeper keeper;
+  private final BooleanSupplier replacingData;
+
+  /** The last version that this agent has written. */
+  private SharedConfiguration written = SharedConfiguration.NONE;
+
+  private boolean reloadDue;
+  private List<String> pendingRestart = List.of();
+
+  /** The contents of both files, in Latin-1. */
+  private record Texts(String settings, String rules) {
+    Texts withoutMarkers() {
+      return new Texts(SharedBlock.withoutMarkers(settings), SharedBlock.withoutMarkers(rules));
+    }
+  }
+
+  SharedFiles(Host host, ConfigurationKeeper keeper, BooleanSupplier replacingData) {
+    this.host = host;
+    this.keeper = keeper;
+    this.replacingData = replacingData;
+  }
+
+  /** Returns why the server would not start with this version; empty if it would. */
+  public String test(SharedConfiguration shared) {
+    try {
+      requireWorking(with(read(), shared));
+      return "";
+    } catch (IOException e) {
+      return OperationException.of(e).text();
+    } catch (OperationException e) {
+      return e.text();
+    }
+  }
+
+  /**
+   * Makes the files and the running server have this version. Returns why not; empty if they do.
+   */
+  public String apply(SharedConfiguration shared) {
+    try {
+      Texts present = read();
+      Texts wanted = with(present, shared);
+      if (!wanted.equals(present)) {
+        if (shared.equals(written) && keeper.hasReverted()) {
+          return "PostgreSQL did not work with it, so the agent has returned to earlier files";
+        }
+        // A server that is about to start should get it now. If the start fails, it is reverted.
+        if (Files.exists(host.socket()) || shared.equals(written)) {
+          requireWorking(wanted);
+        }
+        write(present, wanted);
+        host.log("wrote version " + shared.number() + " of the shared configuration");
+      }
+      reloadDue |= !wanted.equals(present) || !shared.equals(written);
+      written = shared;
+      return reloadDue ? reload() : "";
+    } catch (IOException e) {
+      return OperationException.of(e).text();
+    } catch (OperationException e) {
+      return e.text();
+    }
+  }
+
+  /**
+   * Makes the shared lines the server's own, for a store that has no version. Otherwise its first
+   * version would remove them all, without showing that.
+   */
+  public void disown() {
+    try {
+      Texts present = read();
+      Texts own = present.withoutMarkers();
+      if (!own.equals(present)) {
+        write(present, own);
+        host.log("the store has no shared configuration, so its lines are now this server's own");
+      }
+    } catch (IOException | OperationException e) {
+      // The next round tries again.
+    }
+  }
+
+  /** Returns the report of an agent that has got these results. */
+  public ConfigurationReport report(
+      SharedConfiguration shared,
+      ConfigurationReport.Result current,
+      ConfigurationReport.Result proposal) {
+    List<String> overrides = List.of();
+    int localRules = 0;
+    try {
+      if (current.revision() != 0 && current.error().isEmpty()) {
+        ServerConfiguration local = keeper.settings();
+        overrides =
+            shared.settings().entrySet().stream()
+                .filter(setting -> !local.unescaped(setting.getKey()).equals(setting.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+        localRules =
+            shared.rules().isEmpty()
+                ? 0
+                : SharedBlock.localRules(read().rules(), host.settings().replicationUser()).size();
+      }
+    } catch (IOException | OperationException e) {
+      // The next call of apply reports the same.
+    }
+    return new ConfigurationReport(current, proposal, pendingRestart, overrides, localRules);
+  }
+
+  private Texts read() throws IOException, OperationException {
+    if (replacingData.getAsBoolean() || !host.data().hasDatabase()) {
+      throw new OperationException("the server has no database at the moment");
+    }
+    return new Texts(
+        Files.readString(host.data().file("postgresql.conf"), StandardCharsets.ISO_8859_1),
+        Files.readString(keeper.rulesFile(), StandardCharsets.ISO_8859_1));
+  }
+
+  private Texts with(Texts present, SharedConfiguration shared) throws OperationException {
+    Texts texts =
+        switch (SharedBlock.succession(present.settings(), shared)) {
+          case FOLLOWS -> present;
+          case UNRELATED -> present.withoutMarkers();
+          case OUTDATED ->
+              throw new OperationException(
+                  "the files have a later version than the store, as after its restore; keep that"
+                      + " with rale-pg config import, or discard it by deleting its block in"
+                      + " postgresql.conf");
+        };
+    return new Texts(
+        SharedBlock.withSettings(texts.settings(), shared),
+        SharedBlock.withRules(texts.rules(), shared, host.settings().replicationUser()));
+  }
+
+  private void requireWorking(Texts texts) throws IOException, OperationException {
+    Optional<String> failure = keeper.testInstead(bytes(texts.settings()), bytes(texts.rules()));
+    if (failure.isPresent()) {
+      throw new OperationException("PostgreSQL would not start: " + failure.get());
+    }
+  }
+
+  private void write(Texts present, Texts wanted) throws IOException, OperationException {
+    if (!read().equals(present)) {
+      throw new OperationException("the files were edited during the test");
+    }
+    Path rules = Disk.real(keeper.rulesFile());
+    if (!wanted.rules().equals(present.rules())) {
+      if (!SharedBlock.isIn(present.rules())) {
+        // Unlike the data directory, this place is not copied by a clone.
+        Disk.replace(
+            host.data().beside(".hba-" + System.currentTimeMillis() / 1000),
+            bytes(present.rules()));
+      }
+      Disk.replace(rules, bytes(wanted.rules()));
+    }
+    Disk.replace(Disk.real(host.data().file("postgresql.conf")), bytes(wanted.settings()));
+  }
+
+  /** Returns why the reload is not confirmed. A stopped server reads the files when it starts. */
+  private String reload() {
+    pendingRestart = List.of();
+    if (!Files.exists(host.socket())) {
+      return "";
+    }
+    try (SqlSession session = SqlSession.open(host, SqlSession.DATABASE)) {
+      String before =
+          session.row("select " + Configuration.LOADED_AT + ", pg_reload_conf()").text(0);
+      if (!Processes.await(RELOAD_MS, 10, () -> hasReloaded(session, before))) {
+        return "PostgreSQL has not reloaded its files";
+      }
+      pendingRestart = Configuration.read(session).pendingRestart();
+      reloadDue = false;
+      return "";
+    } catch (SQLException e) {
+      return "could not reload PostgreSQL: " + SqlSession.describe(e);
+    }
+  }
+
+  private static boolean hasReloaded(SqlSession session, String before) {
+    try {
+      return !session.row("select " + Configuration.LOADED_AT).text(0).equals(before);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(StandardCharsets.ISO_8859_1);
+  }
+}

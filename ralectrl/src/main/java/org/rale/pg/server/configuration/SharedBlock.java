@@ -1,0 +1,127 @@
+package org.rale.pg.server.configuration;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.rale.postgres.SharedConfiguration;
+
+/**
+ * The part of postgresql.conf and of pg_hba.conf that holds the shared configuration. The lines
+ * around it are the server's own. Texts are in Latin-1, which preserves every byte of a file.
+ */
+public final class SharedBlock {
+  private static final String BEGIN = "# BEGIN rale-pg config";
+  private static final String END = "# END rale-pg config";
+  private static final Pattern BLOCK =
+      Pattern.compile("(?dms)^" + BEGIN + "(?:(?!^" + BEGIN + ").)*?^" + END + "[^\n]*\n?");
+
+  private static final Pattern STAMP =
+      Pattern.compile("(?dm)^" + BEGIN + ", version (\\d{1,18}) of (\\d{1,18}):");
+
+  /** How a version relates to the one in the files. */
+  public enum Succession {
+    /** It is the same or a later one, or the files have none. */
+    FOLLOWS,
+    /** It was made earlier, as when the store was restored from a backup. */
+    OUTDATED,
+    /** It was made later, but in a store that had lost the one in the files. */
+    UNRELATED
+  }
+
+  private SharedBlock() {}
+
+  /** Compares a version with the one in this postgresql.conf. */
+  public static Succession succession(String file, SharedConfiguration shared) {
+    Matcher stamp = STAMP.matcher(file);
+    if (!stamp.find() || shared.number() > Long.parseLong(stamp.group(1))) {
+      return Succession.FOLLOWS;
+    }
+    long madeAt = Long.parseLong(stamp.group(2));
+    if (shared.epochMs() == madeAt) {
+      return Succession.FOLLOWS;
+    }
+    return shared.epochMs() < madeAt ? Succession.OUTDATED : Succession.UNRELATED;
+  }
+
+  /** Returns the file with the lines of the block as the server's own. */
+  public static String withoutMarkers(String file) {
+    return file.replaceAll("(?dm)^(" + BEGIN + "|" + END + ")[^\n]*\n?", "");
+  }
+
+  /**
+   * Returns postgresql.conf with these settings. A new block goes last, so that it takes effect.
+   */
+  public static String withSettings(String file, SharedConfiguration shared) {
+    String header =
+        ", version %d of %d: edits here are overwritten. Settings below this block override it."
+            .formatted(shared.number(), shared.epochMs());
+    return replace(file, file, block(header, shared.settingLines()));
+  }
+
+  /**
+   * Returns pg_hba.conf with these rules. A new block replaces all rules but those for replication,
+   * which stay first, so that no shared rule can lock the standbys out.
+   */
+  public static String withRules(String file, SharedConfiguration shared, String replicationUser) {
+    if (shared.rules().isEmpty()) {
+      return withoutMarkers(file);
+    }
+    StringBuilder own = new StringBuilder();
+    rules(file).stream()
+        .filter(rule -> isForReplication(rule, replicationUser))
+        .forEach(rule -> own.append(rule).append('\n'));
+    return replace(
+        file,
+        own.toString(),
+        block(
+            ": edits here are overwritten. Rules above this block take precedence.",
+            shared.rules()));
+  }
+
+  public static boolean isIn(String file) {
+    return BLOCK.matcher(file).find();
+  }
+
+  /** Returns the rules that are neither in the block nor for replication. */
+  public static List<String> localRules(String file, String replicationUser) {
+    return rules(BLOCK.matcher(file).replaceAll("")).stream()
+        .filter(rule -> !isForReplication(rule, replicationUser))
+        .toList();
+  }
+
+  /** Returns the rules of a pg_hba.conf, each on one line, without the lines that are comments. */
+  public static List<String> rules(String file) {
+    return file.replaceAll("\\\\\r?\n", "")
+        .lines()
+        .map(String::strip)
+        .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+        .toList();
+  }
+
+  /** Returns whether a rule concerns only replication, or only the role that standbys use. */
+  public static boolean isForReplication(String rule, String replicationUser) {
+    String[] fields = rule.split("\\s+", 4);
+    return fields.length == 4
+        && (fields[1].equals("replication") || fields[2].replace("\"", "").equals(replicationUser));
+  }
+
+  private static String block(String header, List<String> lines) {
+    String text =
+        BEGIN
+            + header
+            + "\n"
+            + lines.stream().map(line -> line + "\n").collect(Collectors.joining())
+            + END
+            + "\n";
+    return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+  }
+
+  private static String replace(String file, String beforeNewBlock, String block) {
+    Matcher present = BLOCK.matcher(file);
+    return present.find()
+        ? file.substring(0, present.start()) + block + file.substring(present.end())
+        : beforeNewBlock + (beforeNewBlock.endsWith("\n") ? "\n" : "\n\n") + block;
+  }
+}

@@ -1,0 +1,206 @@
+package org.rale.pg.setup;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.rale.pg.server.host.Disk;
+import org.rale.postgres.Text;
+import org.rale.settings.ValueSyntax;
+
+/**
+ * Translates Patroni's configuration. PostgreSQL's own settings need no translation, because
+ * Patroni has written them into the server's files.
+ *
+ * @param local Patroni's file on this server
+ * @param dynamic the configuration in its store, as it has saved that in the data directory
+ */
+record PatroniSettings(Yaml local, Yaml dynamic) {
+  private static final Set<String> KNOWN_TAGS = Set.of("nofailover", "failover_priority", "zone");
+
+  Path data() {
+    return Disk.real(Path.of(local.text("postgresql.data_dir")).toAbsolutePath());
+  }
+
+  Path configuration() {
+    String named = local.text("postgresql.config_dir");
+    return named.isEmpty() ? data() : Disk.real(Path.of(named).toAbsolutePath());
+  }
+
+  /** Returns the options of setup that follow from the configuration. */
+  Map<String, String> options() {
+    Map<String, String> options = new TreeMap<>();
+    options.put("--adopt", data().toString());
+    options.put(LocalDatabases.CONFIGURATION, configuration().toString());
+    options.put("--cluster", Text.isName(local.text("scope")) ? local.text("scope") : "");
+    options.put(
+        "--node", local.text("name").toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "-"));
+    String listen = local.text("postgresql.listen");
+    String address =
+        local.has("postgresql.connect_address") ? local.text("postgresql.connect_address") : listen;
+    options.put("--host", host(address).matches("\\*|0\\.0\\.0\\.0|::|.*,.*") ? "" : host(address));
+    options.put("--port", port(listen, "5432"));
+    options.put("--bin-directory", local.text("postgresql.bin_dir").replaceFirst("/+$", ""));
+    options.values().removeIf(String::isEmpty);
+    return options;
+  }
+
+  /** Returns the other settings for rale-pg.conf. */
+  Map<String, String> settings() {
+    Map<String, String> settings = new TreeMap<>();
+    settings.put("listen_addresses", host(local.text("postgresql.listen")));
+    String socket = postgresql("parameters.unix_socket_directories").split(",", 2)[0].strip();
+    settings.put("socket_directory", socket.startsWith("/") ? socket : "");
+    settings.put("http_port", port(local.text("restapi.listen"), "8008"));
+    settings.put("superuser", user("superuser"));
+    settings.put("replication_user", user("replication"));
+    Yaml login = local.at("postgresql.authentication.replication");
+    if (login.has("sslrootcert") && login.text("sslmode").equals("verify-full")) {
+      settings.put("replication_ca_file", login.text("sslrootcert"));
+      settings.put("replication_cert_file", login.text("sslcert"));
+      settings.put("replication_key_file", login.text("sslkey"));
+    }
+    boolean synchronous =
+        dynamic.isOn("synchronous_mode")
+            || dynamic.text("synchronous_mode").equalsIgnoreCase("quorum");
+    settings.put(
+        "synchronous_mode",
+        !synchronous ? "off" : dynamic.isOn("synchronous_mode_strict") ? "strict" : "on");
+    settings.put("failover", synchronous ? "fast" : "lease");
+    settings.put("maximum_lag", dynamic.text("maximum_lag_on_failover"));
+    String priority = local.text("tags.failover_priority");
+    boolean never =
+        local.has("tags.nofailover") ? local.isOn("tags.nofailover") : priority.matches("0|-\\d+");
+    settings.put("may_lead", never ? "off" : "");
+    settings.put("priority", Text.number(priority) > 0 ? priority : "");
+    settings.put("zone", Text.isName(local.text("tags.zone")) ? local.text("tags.zone") : "");
+    settings.values().removeIf(String::isEmpty);
+    return settings;
+  }
+
+  /** Returns libpq's password file; empty if Patroni has no passwords. */
+  String passfile() {
+    StringBuilder text = new StringBuilder();
+    for (String role : List.of("replication", "superuser")) {
+      String password = local.text("postgresql.authentication." + role + ".password");
+      if (!password.isEmpty()) {
+        text.append(
+            "*:*:*:"
+                + user(role)
+                + ":"
+                + password.replace("\\", "\\\\").replace(":", "\\:")
+                + "\n");
+      }
+    }
+    return text.toString();
+  }
+
+  /** Patroni writes it only into the files of standbys. */
+  String restoreCommand() {
+    return postgresql("recovery_conf.restore_command");
+  }
+
+  /** Returns why rale-pg can't run this cluster; empty if it can. */
+  String obstacle() {
+    if (!local.has("postgresql.data_dir") || !local.has("name") || user("replication").isEmpty()) {
+      return "the file lacks name, postgresql.data_dir or postgresql.authentication.replication,"
+          + " and Patroni's environment variables are not read";
+    } else if (dynamic.has("standby_cluster") || local.has("citus")) {
+      return "rale-pg supports neither standby clusters nor Citus";
+    }
+    Yaml login = local.at("postgresql.authentication.replication");
+    return (login.has("sslcert") || login.text("sslmode").startsWith("verify"))
+            && !settings().containsKey("replication_ca_file")
+        ? "rale-pg uses certificates for replication only with sslmode verify-full and sslrootcert"
+        : "";
+  }
+
+  List<String> untranslated() {
+    List<String> items = new ArrayList<>();
+    for (String tag : local.at("tags").keys()) {
+      String value = local.text("tags." + tag);
+      if (!KNOWN_TAGS.contains(tag) && ValueSyntax.bool(value).orElse(true)) {
+        items.add(
+            "the tag "
+                + tag
+                + " has no counterpart"
+                + (tag.equals("nosync")
+                    ? ": may_lead = off also keeps a server from being synchronous"
+                    : ""));
+      }
+    }
+    note(items, "postgresql.callbacks", "are not run: see on_promote and on_demote");
+    note(items, "postgresql.pre_promote", "is not run: rale-pg fences the former primary itself");
+    note(items, "postgresql.before_stop", "is not run: see pgbouncers");
+    note(items, "postgresql.create_replica_methods", "are not used: see clone_command");
+    note(
+        items,
+        "postgresql.authentication.rewind",
+        "is not used: the replication role gets the rights for pg_rewind");
+    note(items, "restapi.certfile", "is not used: the health checks have no TLS");
+    note(items, "restapi.allowlist", "is not used: the health checks change nothing");
+    note(items, "slots", "are kept where they are, but no longer follow the primary");
+    if (local.has("watchdog") && ValueSyntax.bool(local.text("watchdog.mode")).orElse(true)) {
+      items.add("watchdog is not used unless you set watchdog in rale-pg.conf");
+    }
+    if (Text.number(dynamic.text("synchronous_node_count")) > 1) {
+      items.add("synchronous_node_count is not used: commits wait for a majority of the servers");
+    }
+    if (dynamic.isOn("failsafe_mode") && settings().getOrDefault("failover", "").equals("lease")) {
+      items.add("failsafe_mode needs failover = fast, and so a synchronous standby");
+    }
+    return items;
+  }
+
+  private void note(List<String> items, String path, String consequence) {
+    if (local.has(path) || dynamic.has(path)) {
+      items.add(path + " " + consequence);
+    }
+  }
+
+  /** Returns whether a physical slot that no standby uses is one that Patroni kept for a member. */
+  boolean isMemberSlot(String slot, List<String> members) {
+    // Patroni drops every slot that it does not know, unless it is told otherwise.
+    boolean dropsOthers =
+        !dynamic.has("ignore_slots") && ValueSyntax.bool(postgresql("use_slots")).orElse(true);
+    return members.stream().map(PatroniSettings::slotOf).anyMatch(slot::equals)
+        || (dropsOthers && !slot.startsWith("rale_") && !dynamic.at("slots").keys().contains(slot));
+  }
+
+  /** Returns the name that Patroni gives a member's slot. */
+  static String slotOf(String member) {
+    StringBuilder name = new StringBuilder();
+    member
+        .toLowerCase(Locale.ROOT)
+        .codePoints()
+        .forEach(
+            c -> {
+              String letter = Character.toString(c).replaceAll("[-.]", "_");
+              name.append(letter.matches("[a-z0-9_]") ? letter : "u%04d".formatted(c));
+            });
+    return name.substring(0, Math.min(63, name.length()));
+  }
+
+  String user(String role) {
+    return local.text("postgresql.authentication." + role + ".username");
+  }
+
+  /** The file takes precedence over the store. */
+  private String postgresql(String path) {
+    return (local.has("postgresql." + path) ? local : dynamic).text("postgresql." + path);
+  }
+
+  private static String host(String address) {
+    return (port(address, "").isEmpty() ? address : address.substring(0, address.lastIndexOf(':')))
+        .replaceAll("[\\[\\]]", "");
+  }
+
+  private static String port(String address, String otherwise) {
+    return address.matches(".*[^:]:\\d+")
+        ? address.substring(address.lastIndexOf(':') + 1)
+        : otherwise;
+  }
+}

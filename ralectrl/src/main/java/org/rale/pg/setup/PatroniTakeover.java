@@ -1,0 +1,426 @@
+package org.rale.pg.setup;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.pg.config.Settings;
+import org.rale.pg.others.Managers;
+import org.rale.pg.others.Program;
+import org.rale.pg.server.configuration.SharedBlock;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.store.ClusterStore;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.Text;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.config.ConfigFile;
+import org.rale.ralectrl.os.Subprocess;
+import org.rale.ralectrl.output.Failure;
+import org.rale.settings.EditorText;
+import org.rale.settings.Problem;
+
+/**
+ * The steps of {@code setup --from-patroni} that come before and after an ordinary adoption. No
+ * agent starts until Patroni is paused in its store and has stopped on every server, and no
+ * standby's agent before the primary's. So there is one writable server wherever the steps are
+ * interrupted.
+ */
+final class PatroniTakeover {
+  /** Without its file, Patroni can't be started by accident. */
+  private static final String RETIRED = ".rale-pg";
+
+  /** Marks the server that was Patroni's running primary when the takeover began. */
+  private static final String LEADER = ".patroni-leader";
+
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final long POLL_MS = 100;
+  private static final long PATRONICTL_POLL_MS = 1000;
+
+  final PatroniSettings settings;
+  private final Path file;
+  private final Account postgres;
+  private final SetupListener listener;
+  private List<String> members = List.of();
+
+  PatroniTakeover(Path file, Account postgres, SetupListener listener) throws Failure {
+    this.file = file;
+    this.postgres = postgres;
+    this.listener = listener;
+    List<Problem> problems = new ArrayList<>();
+    String text =
+        EditorText.read(present(), "Name the file that Patroni runs with.", problems)
+            .orElseThrow(() -> ConfigFile.invalid(problems.get(0)));
+    Yaml local = Yaml.parse(file.toString(), text);
+    this.settings =
+        new PatroniSettings(local, dynamic(new PatroniSettings(local, new Yaml(null)).data()));
+    if (!settings.obstacle().isEmpty()) {
+      throw refusal(settings.obstacle(), "ADOPTION.md says how to adopt a database by hand.");
+    } else if (!Program.PATRONI.hasUsed(settings.data())) {
+      throw refusal(
+          "Patroni has not run a database in " + settings.data(),
+          "Run this as root. data_dir must be an absolute path.");
+    }
+  }
+
+  private Path present() {
+    Path retired = Disk.withSuffix(file, RETIRED);
+    return Files.notExists(file) && Files.exists(retired) ? retired : file;
+  }
+
+  private Yaml dynamic(Path data) throws Failure {
+    Path saved = data.resolve("patroni.dynamic.json");
+    return Yaml.parse(saved.toString(), postgres.readIfPresent(saved));
+  }
+
+  private static Failure refusal(String reason, String hint) {
+    return Failure.failed("can't take over from Patroni: " + reason, hint);
+  }
+
+  private Database database(DraftSettings draft) throws Failure {
+    Path data = settings.data();
+    Installation named = Installation.in(draft.path("bin_directory"), postgres);
+    List<Installation> available = new ArrayList<>(named == null ? List.of() : List.of(named));
+    available.addAll(Installation.all(postgres));
+    Installation programs =
+        Installation.choose(
+            available, (int) Text.number(postgres.read(data.resolve("PG_VERSION")).strip()));
+    // An earlier attempt may have moved the configuration.
+    boolean outside = Files.exists(settings.configuration().resolve("postgresql.conf"));
+    return new Database(postgres, programs, data, outside ? settings.configuration() : data, null);
+  }
+
+  private boolean isStandby() {
+    return Files.exists(settings.data().resolve("standby.signal")) && Files.notExists(marker());
+  }
+
+  private Path marker() {
+    return Disk.withSuffix(settings.data(), LEADER);
+  }
+
+  /** Checks all that can be checked while Patroni runs, and changes nothing. */
+  TakeoverPlan plan(DraftSettings draft, ClusterState state) throws Failure {
+    Database database = database(draft);
+    new DatabaseAdoption(database).check(/* mayBeStandby= */ true);
+    if (state.has(Key.SYSTEM) && !state.system().equals(database.system())) {
+      throw refusal(
+          "the cluster " + draft.get("cluster") + " has another database",
+          "Choose another name with --cluster.");
+    }
+    for (Managers.Manager manager : managers(draft).atBoot()) {
+      if (!manager.isPackagedUnit()
+          && !(manager.program() == Program.PATRONI && manager.source().endsWith(".service"))) {
+        throw refusal(manager.problem(), manager.remedy());
+      }
+      if (manager.program() == Program.PATRONI && endsWithItsChildren(manager.source())) {
+        throw refusal(
+            "stopping " + manager.source() + " would kill PostgreSQL too",
+            "Set KillMode=process with systemctl edit " + manager.source() + ".");
+      }
+    }
+    List<Yaml> listed = patronictl("list", "-f", "json").items();
+    members = listed.stream().map(member -> member.text("Member")).toList();
+    boolean otherLeads =
+        state.has(Key.SYSTEM)
+            || listed.stream()
+                .anyMatch(
+                    member ->
+                        member.text("Role").equals("Leader")
+                            && !member.text("Member").equals(settings.local().text("name")));
+    // Once the cluster has a database, an agent never starts this server as a second primary.
+    boolean takenOver = state.has(Key.SYSTEM) && !draft.fresh;
+    if (!takenOver
+        && !isStandby()
+        && (otherLeads || !(database.isRunning() || Files.exists(marker())))) {
+      throw refusal(
+          "this server is neither a standby nor the running primary",
+          "Let Patroni repair it first, and then remove " + marker() + " if that exists.");
+    }
+    Map<String, String> imported = new TreeMap<>(draft.values());
+    imported
+        .keySet()
+        .removeIf(
+            key ->
+                !settings.settings().containsKey(key)
+                    && !Set.of("cluster", "node", "host", "port", "data_directory").contains(key));
+    return new TakeoverPlan(
+        List.of(
+            "pause Patroni's cluster, stop and disable Patroni here, and rename "
+                + file
+                + " to "
+                + Disk.name(file)
+                + RETIRED,
+            "wait until that is done on every server"
+                + (members.isEmpty() ? "" : " (" + String.join(", ", members) + ")")
+                + ", so run it there too",
+            "let "
+                + settings.user("replication")
+                + " log in to the database postgres wherever it may replicate, for pg_rewind",
+            isStandby()
+                ? "wait until rale-pg runs the primary, and restart this standby under the agent"
+                : "restart this primary under the agent, which interrupts writes briefly",
+            "drop the replication slots of Patroni's members"),
+        imported,
+        settings.untranslated());
+  }
+
+  private static boolean endsWithItsChildren(String unit) throws Failure {
+    String mode =
+        Account.SELF.run("systemctl", "show", "--value", "-p", "KillMode", unit).out().strip();
+    return mode.equals("control-group") || mode.equals("mixed");
+  }
+
+  private Managers managers(DraftSettings draft) {
+    return new Managers(settings.data(), draft.file);
+  }
+
+  /** Returns when this server may be adopted. */
+  void prepare(DraftSettings draft, ClusterStore store) throws Failure, InterruptedException {
+    pause(draft);
+    // Roles may have changed until the pause.
+    ClusterState state = store.read();
+    var unused = plan(draft, state);
+    if (!isStandby() && !state.has(Key.SYSTEM)) {
+      postgres.write(marker(), "", /* secret= */ true);
+    }
+    stop(draft);
+    Database database = database(draft);
+    Deadline deadline = Deadline.in(PATIENCE);
+    // A member's key outlives its Patroni by at most Patroni's ttl.
+    while (!store.read().has(Key.SYSTEM)) {
+      List<Yaml> left = patronictl("list", "-f", "json").items();
+      if (left.isEmpty()) {
+        break;
+      }
+      await(
+          deadline,
+          "waiting until Patroni has stopped, and its store has noticed, on "
+              + left.stream()
+                  .map(member -> member.text("Member"))
+                  .collect(Collectors.joining(", ")),
+          PATRONICTL_POLL_MS);
+    }
+    addRestoreCommand(database);
+    if (!draft.fresh && store.read().has(Key.SYSTEM)) {
+      return;
+    } else if (!isStandby()) {
+      requirePaused();
+      if (database.isRunning()) {
+        dropIdleSlots(database);
+      }
+    }
+    while (isStandby() && !store.read().hasPrimary()) {
+      await(deadline, "waiting for rale-pg to take over the primary", POLL_MS);
+    }
+  }
+
+  private void await(Deadline deadline, String waiting, long pauseMs)
+      throws Failure, InterruptedException {
+    if (deadline.isOver()) {
+      throw Failure.failed(
+          "gave up " + waiting,
+          "PostgreSQL is still running. Run this command on every server, at the same time.");
+    }
+    listener.waiting(waiting);
+    Thread.sleep(pauseMs);
+  }
+
+  /**
+   * Unless it is paused, Patroni stops PostgreSQL when it ends, and another one promotes a standby.
+   */
+  private void pause(DraftSettings draft) throws Failure, InterruptedException {
+    // It fails if another server was faster, so the result is read from the store.
+    if (!patronictl("show-config").isOn("pause") && run("pause", "--wait").succeeded()) {
+      listener.changed("paused Patroni's cluster");
+    }
+    requirePaused();
+    Deadline deadline = Deadline.in(PATIENCE);
+    while (!processes(draft).isEmpty() && !dynamic(settings.data()).isOn("pause")) {
+      await(deadline, "waiting for Patroni to notice the pause", PATRONICTL_POLL_MS);
+    }
+  }
+
+  private void requirePaused() throws Failure {
+    if (!patronictl("show-config").isOn("pause")) {
+      throw refusal(
+          "its cluster is not paused",
+          "Start Patroni, run patronictl pause --wait, and repeat this command.");
+    }
+  }
+
+  private List<Long> processes(DraftSettings draft) {
+    return managers(draft).running().stream()
+        .filter(manager -> manager.program() == Program.PATRONI)
+        .map(Managers.Manager::pid)
+        .filter(pid -> pid > 0)
+        .toList();
+  }
+
+  private void stop(DraftSettings draft) throws Failure {
+    for (Managers.Manager manager : managers(draft).atBoot()) {
+      if (manager.program() == Program.PATRONI) {
+        Account.SELF.require("systemctl", "disable", "--now", manager.source());
+        listener.changed("stopped and disabled " + manager.source());
+      }
+    }
+    for (long pid : processes(draft)) {
+      ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
+      if (!Processes.await(
+          PATIENCE.toMillis(), POLL_MS, () -> Processes.commandLine(pid).isEmpty())) {
+        throw refusal(
+            "Patroni, process " + pid + ", does not stop", "Stop it, and repeat this command.");
+      }
+      listener.changed("stopped Patroni, process " + pid);
+    }
+    if (Files.exists(file)) {
+      Account.owning(Disk.parent(file))
+          .require("mv", "-T", "--backup=numbered", file.toString(), file + RETIRED);
+      listener.changed("renamed " + file + " to " + Disk.name(file) + RETIRED);
+    }
+  }
+
+  private void addRestoreCommand(Database database) throws Failure {
+    String command = settings.restoreCommand();
+    if (!command.isEmpty() && database.setting("restore_command").isEmpty()) {
+      Path main = database.configuration().resolve("postgresql.conf");
+      String line =
+          SharedConfiguration.NONE
+              .with(Map.of("restore_command", command), List.of())
+              .settingLines()
+              .get(0);
+      postgres.write(
+          main,
+          postgres.read(main)
+              + "\n"
+              + new String(line.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1)
+              + "\n",
+          /* secret= */ true);
+      listener.changed("added restore_command to " + main);
+    }
+  }
+
+  /**
+   * Returns rules for pg_rewind's login, with the addresses and methods of those for replication.
+   */
+  String rewindRules(Database database) throws Failure {
+    String user = settings.user("replication");
+    StringBuilder rules =
+        new StringBuilder("# For pg_rewind and the agent's checks of the other servers.\n");
+    for (String rule : SharedBlock.rules(postgres.read(Path.of(database.setting("hba_file"))))) {
+      String[] fields = rule.split("\\s+", 4);
+      if (fields.length == 4
+          && fields[0].startsWith("host")
+          && List.of(fields[1].split(",")).contains("replication")
+          && Stream.of(fields[2].replace("\"", "").split(","))
+              .anyMatch(name -> name.equals(user) || name.equals("all"))
+          && !fields[3].matches(".*\\breject\\b.*")) {
+        rules.append(String.join(" ", fields[0], "postgres", user, fields[3])).append('\n');
+      }
+    }
+    return rules.toString();
+  }
+
+  /** A standby's slot on the primary retains its WAL until it streams under the agent. */
+  void finish(Summary summary) throws Failure {
+    postgres.require("rm", "-f", marker().toString());
+    Settings agent = summary.settings();
+    Member primary = summary.state().leader();
+    Installation programs = Installation.in(agent.binDirectory(), postgres);
+    if (primary == null
+        || primary.address() == null
+        || primary.name().equals(agent.node())
+        || programs == null) {
+      return;
+    }
+    dropIdleSlots(new Database(postgres, programs, settings.data(), settings.data(), null));
+    String slot = PatroniSettings.slotOf(settings.local().text("name"));
+    String login =
+        "host=%s port=%d %s"
+            .formatted(
+                primary.address().host(),
+                primary.address().port(),
+                agent.replicationLogin("dbname=postgres"));
+    drop(programs.psql(postgres, login, dropping(slot)), " on " + primary.name());
+  }
+
+  private void dropIdleSlots(Database database) throws Failure {
+    List<String> known = new ArrayList<>(members);
+    known.add(settings.local().text("name"));
+    for (String slot :
+        database
+            .query(
+                "postgres",
+                "select slot_name from pg_replication_slots where not active and slot_type ="
+                    + " 'physical'")
+            .out()
+            .lines()
+            .toList()) {
+      if (slot.matches("[a-z0-9_]+") && settings.isMemberSlot(slot, known)) {
+        drop(database.query("postgres", dropping(slot)), "");
+      }
+    }
+  }
+
+  private static String dropping(String slot) {
+    return "select slot_name, pg_drop_replication_slot(slot_name) from pg_replication_slots where"
+        + " slot_name = '"
+        + slot
+        + "'";
+  }
+
+  private void drop(Subprocess.Result result, String where) throws Failure {
+    if (!result.succeeded()) {
+      throw Failure.failed(
+          "could not drop a replication slot of Patroni" + where + ": " + result.error(),
+          "Repeat this command.");
+    }
+    result
+        .out()
+        .lines()
+        .forEach(
+            slot ->
+                listener.changed(
+                    "dropped Patroni's replication slot " + slot.replace("|", "") + where));
+  }
+
+  private Subprocess.Result run(String... arguments) throws Failure {
+    return postgres.run(
+        Stream.concat(
+                Stream.of(
+                    "env",
+                    "LC_ALL=C.UTF-8",
+                    "timeout",
+                    "120",
+                    "patronictl",
+                    "-c",
+                    present().toString()),
+                Stream.of(arguments))
+            .toArray(String[]::new));
+  }
+
+  private Yaml patronictl(String... arguments) throws Failure {
+    Subprocess.Result result = run(arguments);
+    if (!result.succeeded()) {
+      List<String> errors = result.errorLines();
+      throw refusal(
+          "patronictl "
+              + arguments[0]
+              + " failed as user "
+              + postgres.name()
+              + (errors.isEmpty() ? "" : " (" + errors.get(errors.size() - 1) + ")"),
+          "It must be on the PATH, and reach Patroni's store. If that is gone, stop Patroni"
+              + " everywhere, and use --adopt DIRECTORY.");
+    }
+    return Yaml.parse("the output of patronictl", result.out());
+  }
+}

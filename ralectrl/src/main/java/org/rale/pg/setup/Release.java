@@ -1,0 +1,281 @@
+package org.rale.pg.setup;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
+import org.rale.pg.config.Settings;
+import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.rules.Policy;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.StoreChannel;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * The command release: ends rale-pg's control of one server, and leaves it running with plain
+ * streaming replication. The primary comes last, so no agent is left that could promote another.
+ */
+public final class Release {
+  /** Without its file, the agent can't be started by accident. */
+  private static final String RETIRED = ".released";
+
+  private static final List<String> AGENT_FILES =
+      List.of(
+          ".servers",
+          ".instance",
+          ".promoted",
+          ".unmanaged",
+          ".copied",
+          ".probe",
+          ".conf-tested",
+          ".conf-started",
+          ".lock");
+  private static final int START_SECONDS = 86_400;
+  private static final Duration STREAM = Duration.ofMinutes(1);
+
+  private final Path config;
+  private final Settings settings;
+  private final ClusterStore store;
+  private final SetupListener listener;
+
+  private Release(Path config, Settings settings, ClusterStore store, SetupListener listener) {
+    this.config = config;
+    this.settings = settings;
+    this.store = store;
+    this.listener = listener;
+  }
+
+  /**
+   * Releases the local server, and returns the text for the user. It can be repeated after an
+   * interruption. The process becomes the owner of the data.
+   */
+  public static String run(Path named, boolean confirmed, SetupListener listener) throws Failure {
+    Path config = named.toAbsolutePath().normalize();
+    Path retired = Disk.withSuffix(config, RETIRED);
+    Settings settings =
+        Settings.read(
+            (Files.notExists(config) || DraftSettings.isTemplate(config)) && Files.exists(retired)
+                ? retired
+                : config);
+    try (StoreChannel channel = new StoreChannel(settings.storeWithMembers(), listener::warn)) {
+      return new Release(config, settings, new ClusterStore(channel, settings.cluster()), listener)
+          .run(confirmed);
+    } catch (IOException e) {
+      throw Failure.failed(
+          OperationException.of(e).text(), "Correct that, and repeat the command.");
+    } catch (OperationException e) {
+      throw Failure.failed(e.text(), "Correct that, and repeat the command.");
+    }
+  }
+
+  private String run(boolean confirmed) throws Failure, IOException, OperationException {
+    check(store.read());
+    if (!confirmed) {
+      listener.confirm(
+          "PostgreSQL on %s will be restarted without rale-pg, and the cluster will have no automatic failover any more."
+              .formatted(settings.node()));
+    }
+    ClusterState state = store.read();
+    check(state);
+    boolean primary = isPrimary(state);
+    // A repetition on the primary finds the keys deleted.
+    boolean follows = !primary && state.has(Key.SYSTEM);
+    if (state.has(Key.SYSTEM) && !state.has(Key.PAUSE)) {
+      // A released standby would not follow another primary.
+      if (!store.write(
+          Update.NONE.ifUnchanged(state, Key.PRIMARY, Key.LAST).put(Key.PAUSE, settings.node()))) {
+        throw Failure.failed(
+            "the primary has just changed, so nothing was done",
+            "See rale-pg status, and try again.");
+      }
+      listener.changed("paused the cluster");
+    }
+    retireAgent();
+    Optional<Owner> owner = Owner.along(settings.dataDirectory());
+    if (owner.isPresent()) {
+      Root.become(owner.get());
+    }
+    Host host = new Host(settings, listener::warn);
+    if (!pgCtl(host, "status").succeeded()) {
+      prepareFiles(host, primary);
+      if (follows) {
+        // A former primary that lost power has none.
+        host.data().leaveStandbySignal();
+      }
+      start(host);
+    }
+    boolean standby = awaitService(host);
+    if (follows && !standby) {
+      throw refusal(
+          "it accepts writes, but is not the cluster's primary",
+          "Stop it at once, and create standby.signal in its data directory.");
+    }
+    for (String suffix : AGENT_FILES) {
+      Disk.unmark(host.data().beside(suffix));
+    }
+    if (primary) {
+      store.deleteAll();
+    } else {
+      store.write(Update.NONE.delete(ClusterState.SERVER + settings.node()));
+    }
+    return """
+
+    %s is a plain %s, with asynchronous replication. Nothing starts it after a reboot.
+    %s
+    """
+        .formatted(
+            settings.node(),
+            standby ? "standby" : "primary",
+            standby
+                ? "Run rale-pg release on any other standby, and then on the primary."
+                : "To hand the servers to Patroni or to systemd, see ADOPTION.md.");
+  }
+
+  private boolean isPrimary(ClusterState state) {
+    return state.lastHolder().equals(settings.node());
+  }
+
+  private void check(ClusterState state) throws Failure {
+    Member self = state.member(settings.node());
+    Set<String> others = new TreeSet<>(state.missing());
+    state.members().forEach(member -> others.add(member.name()));
+    others.remove(settings.node());
+    if (settings.policy().mode() == Policy.Mode.STRICT) {
+      throw refusal(
+          "in mode strict, commits would wait for the released standbys",
+          "Set synchronous_mode = on in rale-pg.conf on every server, and run rale-pg reload"
+              + " --all.");
+    } else if (isPrimary(state) && !others.isEmpty()) {
+      throw refusal(
+          "the primary must come last",
+          "Run rale-pg release on "
+              + String.join(", ", others)
+              + " first, or rale-pg forget for a server that is gone.");
+    } else if (state.isRestored()
+        || (self != null && !(isPrimary(state) ? self.acceptsWrites() : self.streaming()))) {
+      throw refusal(
+          "this server is neither the running primary nor streaming", "See rale-pg status.");
+    }
+  }
+
+  private Failure refusal(String reason, String hint) {
+    return Failure.failed(settings.node() + " was not released: " + reason, hint);
+  }
+
+  private void retireAgent() throws Failure {
+    Path data = settings.dataDirectory();
+    if (Service.stop(config, data, Account.owning(data))) {
+      listener.changed("stopped the agent and PostgreSQL");
+    }
+    if (settings.file().equals(config)) {
+      Account.owning(Disk.parent(config))
+          .require("mv", "-T", "--backup=numbered", config.toString(), config + RETIRED);
+      listener.changed("renamed " + config + " to " + Disk.name(config) + RETIRED);
+    }
+  }
+
+  private void prepareFiles(Host host, boolean primary) throws IOException, OperationException {
+    DataDirectory data = host.data();
+    if (Files.exists(data.beside(".rewinding")) || !data.hasDatabase()) {
+      throw new OperationException(
+          "a clone or rewind of " + data.path() + " is incomplete, so it can't be started");
+    }
+    for (String slot : data.autoConf().ownSlots()) {
+      Disk.delete(data.file("pg_replslot").resolve(slot));
+    }
+    data.autoConf().release(!primary);
+    // The agent has passed these on the command line.
+    Map<String, String> values = new TreeMap<>();
+    values.put("port", Integer.toString(settings.address().port()));
+    values.put("listen_addresses", settings.listenAddresses());
+    values.put("unix_socket_directories", settings.socketDirectory().toString());
+    values.put("hot_standby", "on");
+    values.put("synchronous_standby_names", "");
+    for (String suffix : List.of("", "_lsn", "_name", "_time", "_xid")) {
+      values.put("recovery_target" + suffix, "");
+    }
+    settings.sslOptions().stream()
+        .map(option -> option.split("=", 2))
+        .forEach(pair -> values.put(pair[0], pair[1]));
+    ServerConfiguration files = ServerConfiguration.ofData(data.path());
+    values.entrySet().removeIf(each -> files.unescaped(each.getKey()).equals(each.getValue()));
+    if (!values.isEmpty()) {
+      Path main = Disk.real(data.file("postgresql.conf"));
+      String added =
+          "\n# Added by rale-pg release.\n"
+              + String.join("\n", SharedConfiguration.NONE.with(values, List.of()).settingLines())
+              + "\n";
+      Disk.replace(
+          main,
+          (Files.readString(main, StandardCharsets.ISO_8859_1) + added)
+              .getBytes(StandardCharsets.ISO_8859_1));
+    }
+    if (primary) {
+      Disk.unmark(data.file("standby.signal"));
+    }
+    listener.changed("removed rale-pg's settings and replication slots");
+  }
+
+  private void start(Host host) throws IOException, OperationException {
+    Path log = host.data().beside(".postgresql.log");
+    listener.waiting("starting PostgreSQL");
+    if (!pgCtl(host, "start", "-t", Integer.toString(START_SECONDS), "-l", log.toString())
+        .succeeded()) {
+      throw new OperationException("PostgreSQL did not start: see " + log);
+    }
+    listener.changed("started PostgreSQL, which logs to " + log);
+  }
+
+  private static Runner.Output pgCtl(Host host, String... arguments) throws IOException {
+    List<String> command =
+        new ArrayList<>(List.of(host.program("pg_ctl"), "-D", host.data().path().toString()));
+    command.addAll(List.of(arguments));
+    return new Runner(host)
+        .run(START_SECONDS, host.process(command).directory(new File("/")), line -> true);
+  }
+
+  /** Waits until the server streams or accepts writes, and returns whether it is a standby. */
+  private static boolean awaitService(Host host) throws OperationException {
+    try (SqlSession session = SqlSession.openRegular(host, SqlSession.DATABASE)) {
+      Deadline deadline = Deadline.in(STREAM);
+      while (true) {
+        SqlSession.Row row =
+            session.row(
+                "select pg_is_in_recovery(), exists (select from pg_stat_wal_receiver where status"
+                    + " = 'streaming'), pg_sleep(0.1)");
+        if (!row.isTrue(0) || row.isTrue(1)) {
+          return row.isTrue(0);
+        } else if (deadline.isOver()) {
+          throw new OperationException(
+              "the standby does not stream: see " + host.data().beside(".postgresql.log"));
+        }
+      }
+    } catch (SQLException e) {
+      throw new OperationException("could not check the server: " + SqlSession.describe(e));
+    }
+  }
+}

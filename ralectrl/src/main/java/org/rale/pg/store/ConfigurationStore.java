@@ -1,0 +1,111 @@
+package org.rale.pg.store;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.rale.bytes.MalformedException;
+import org.rale.postgres.Entry;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * Reads and changes the {@link SharedConfiguration} of one cluster. It is not thread-safe, and its
+ * methods fail as those of {@link ClusterStore} do.
+ */
+public final class ConfigurationStore {
+  private final ClusterStore keys;
+  private final String cluster;
+
+  /**
+   * @param revision that of its key; 0 for {@link SharedConfiguration#NONE}
+   */
+  public record Stored(long revision, SharedConfiguration version) {}
+
+  public ConfigurationStore(ClusterStore.Channel channel, String cluster) {
+    this.keys = new ClusterStore(channel, SharedConfiguration.ROOT, cluster);
+    this.cluster = cluster;
+  }
+
+  /** Returns the beginning of these keys. */
+  public static String prefix(String cluster) {
+    return SharedConfiguration.ROOT + cluster + "/";
+  }
+
+  public Stored current() throws Failure {
+    return read(SharedConfiguration.CURRENT);
+  }
+
+  public Stored proposal() throws Failure {
+    return read(SharedConfiguration.PROPOSAL);
+  }
+
+  /** Returns the kept versions, the oldest first. */
+  public List<SharedConfiguration> history() throws Failure {
+    List<SharedConfiguration> versions = new ArrayList<>();
+    for (Map.Entry<String, Entry> each :
+        keys.getExact(keys.list(SharedConfiguration.HISTORY)).entrySet()) {
+      versions.add(parse(each.getKey(), each.getValue()));
+    }
+    versions.sort(Comparator.comparingLong(SharedConfiguration::number));
+    return versions;
+  }
+
+  /** Stores a proposal, and returns false if there is another, or the base is no longer current. */
+  public boolean propose(Stored base, SharedConfiguration next, long lease) throws Failure {
+    return keys.write(unchanged(base, 0).put(SharedConfiguration.PROPOSAL, next.encode(), lease));
+  }
+
+  /** Makes a proposal the current version, and returns false if it has expired. */
+  public boolean commit(Stored base, Stored proposal) throws Failure {
+    String value = proposal.version().encode();
+    return keys.write(
+        unchanged(base, proposal.revision())
+            .put(SharedConfiguration.CURRENT, value, 0)
+            .put(proposal.version().historyPath(), value, 0)
+            .delete(SharedConfiguration.PROPOSAL));
+  }
+
+  /** Fails unless this connection may change the configuration. It changes nothing. */
+  public void requireWritable() throws Failure {
+    Update never =
+        new Update(
+            List.of(new Update.Condition(SharedConfiguration.PROPOSAL, Long.MAX_VALUE)), List.of());
+    keys.write(never.delete(SharedConfiguration.PROPOSAL));
+  }
+
+  public void deleteAll() throws Failure {
+    keys.deleteAll();
+  }
+
+  private static Update unchanged(Stored base, long proposal) {
+    return new Update(
+        List.of(
+            new Update.Condition(SharedConfiguration.CURRENT, base.revision()),
+            new Update.Condition(SharedConfiguration.PROPOSAL, proposal)),
+        List.of());
+  }
+
+  private Stored read(String path) throws Failure {
+    Entry entry = keys.getExact(List.of(path)).get(path);
+    return entry == null
+        ? new Stored(0, SharedConfiguration.NONE)
+        : new Stored(entry.revision(), parse(path, entry));
+  }
+
+  private SharedConfiguration parse(String path, Entry entry) throws Failure {
+    try {
+      return SharedConfiguration.parse(entry.value());
+    } catch (MalformedException e) {
+      throw Failure.failed(
+          "the key "
+              + prefix(cluster)
+              + path
+              + " is not a shared configuration ("
+              + e.getMessage()
+              + ")",
+          "Upgrade rale-pg, or delete that key if rale-pg config did not write it.");
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package org.rale.pg.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.rale.postgres.SharedConfiguration;
+import org.rale.ralectrl.output.Failure;
+
+class ConfigurationTextTest {
+  private static final SharedConfiguration BASE =
+      SharedConfiguration.NONE.with(
+          Map.of("work_mem", "4MB", "log_line_prefix", "'%m' \\ # "),
+          List.of("local all all peer", "host all all ::/0 reject"));
+
+  private static SharedConfiguration parse(String text) throws Failure {
+    return ConfigurationText.parse("f", text, BASE);
+  }
+
+  @Test
+  void whatIsShownCanBeApplied() throws Failure {
+    assertThat(
+            ConfigurationText.parse("f", ConfigurationText.format(BASE), SharedConfiguration.NONE))
+        .isEqualTo(BASE);
+  }
+
+  @Test
+  void aPlainFileAsPeopleSaveItReplacesOnlyTheSettings() throws Failure {
+    assertThat(parse("\uFEFFWork_Mem=8MB # more\r\n\r\n  timezone 'Europe/Rome'\r\n"))
+        .isEqualTo(BASE.with(Map.of("work_mem", "8MB", "timezone", "Europe/Rome"), BASE.rules()));
+    assertThat(parse("[PG_HBA.CONF]\r\nlocal all \\\r\nall trust\r\n"))
+        .isEqualTo(BASE.with(BASE.settings(), List.of("local all all trust")));
+  }
+
+  @Test
+  void anEmptyOrMalformedFileChangesNothing() {
+    assertThatThrownBy(() -> parse("# nothing\n")).hasMessageContaining("neither settings nor");
+    assertThatThrownBy(() -> parse("a = 1\nlocal all all peer\n")).hasMessageContaining("f:2:");
+  }
+
+  @Test
+  void aChangeOfOrderIsADifference() {
+    assertThat(ConfigurationText.difference(BASE, BASE)).isEmpty();
+    SharedConfiguration changed =
+        BASE.with(
+            Map.of("work_mem", "8MB", "log_line_prefix", "'%m' \\ # "),
+            List.of("host all all ::/0 reject", "local all all peer"));
+    assertThat(ConfigurationText.difference(BASE, changed))
+        .containsExactly(
+            "- work_mem = '4MB'",
+            "+ work_mem = '8MB'",
+            "- local all all peer",
+            "- host all all ::/0 reject",
+            "+ host all all ::/0 reject",
+            "+ local all all peer");
+  }
+
+  @Test
+  void anEscapeKeepsItsMeaningOrIsRefused() throws Failure {
+    assertThat(parse("a = '%m\\t$1\\''").settings()).containsEntry("a", "%m\t$1'");
+    assertThat(parse("a = '\\303'").fault()).isPresent();
+  }
+}

@@ -1,0 +1,92 @@
+package org.rale.pg.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.ralectrl.output.Failure;
+
+class PatroniSettingsTest {
+  private static final String FILE =
+      """
+      scope: shop
+      name: DB.1
+      restapi: {listen: "0.0.0.0:8010"}
+      postgresql:
+        listen: "*:5433"
+        connect_address: "[fd00::1]:5433"
+        data_dir: /srv/shop
+        authentication:
+          replication: {username: repl, password: 'a:b\\c'}
+      """;
+
+  private static PatroniSettings of(String file, String dynamic) throws Failure {
+    return new PatroniSettings(Yaml.parse("file", file), Yaml.parse("dynamic", dynamic));
+  }
+
+  @Test
+  void addressesAndLoginsAreImported() throws Failure {
+    PatroniSettings settings = of(FILE, "{}");
+    assertThat(settings.options())
+        .contains(
+            entry("--cluster", "shop"),
+            entry("--node", "db-1"),
+            entry("--host", "fd00::1"),
+            entry("--port", "5433"));
+    assertThat(settings.settings())
+        .contains(entry("http_port", "8010"), entry("replication_user", "repl"));
+    assertThat(settings.passfile()).isEqualTo("*:*:*:repl:a\\:b\\\\c\n");
+    assertThat(settings.obstacle()).isEmpty();
+    assertThat(settings.untranslated()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {} | off
+          {synchronous_mode_strict: true} | off
+          {synchronous_mode: true} | on
+          {synchronous_mode: quorum} | on
+          {synchronous_mode: on, synchronous_mode_strict: yes} | strict
+          """)
+  void theGuaranteeIsKept(String dynamic, String mode) throws Failure {
+    assertThat(of(FILE, dynamic).settings()).containsEntry("synchronous_mode", mode);
+  }
+
+  @Test
+  void tagsAreTranslatedOrListed() throws Failure {
+    PatroniSettings settings =
+        of(FILE + "tags: {failover_priority: 0, nosync: true, clonefrom: false}", "{}");
+    assertThat(settings.settings()).containsEntry("may_lead", "off");
+    assertThat(settings.untranslated()).singleElement().asString().contains("nosync");
+  }
+
+  @Test
+  void aStandbyClusterIsRefused() throws Failure {
+    assertThat(of(FILE, "{standby_cluster: {host: a}}").obstacle()).contains("standby clusters");
+  }
+
+  @Test
+  void onlySlotsThatPatroniOwnsAreDropped() throws Failure {
+    PatroniSettings settings = of(FILE, "{slots: {barman: {type: physical}}}");
+    assertThat(
+            Stream.of("db_1", "gone", "barman", "rale_db_1")
+                .filter(slot -> settings.isMemberSlot(slot, List.of("DB.1"))))
+        .containsExactly("db_1", "gone");
+    assertThat(of(FILE, "{ignore_slots: [{name: x}]}").isMemberSlot("gone", List.of())).isFalse();
+  }
+
+  @Test
+  void anErrorDoesNotQuoteTheFile() {
+    assertThatThrownBy(() -> of("password: secret: [", "{}"))
+        .hasMessageContaining("file:1")
+        .hasMessageNotContaining("secret");
+  }
+}
