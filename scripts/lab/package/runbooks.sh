@@ -59,16 +59,57 @@ runbooks() {
 
 more_runbooks() {
   assign_roles
-  runbook 'Change a PostgreSQL setting'
-  answers "$(standby)" 'show work_mem' 16MB || fail 'the setting was not reloaded'
+  change_settings
   runbook 'Restart or upgrade'
   healthy
   runbook 'Upgrade RALE'
   change_machines
+  change_address
+  second_cluster
   lose_the_majority
   restore_onto_bare_machines
   back_up_the_database
   upgrade_the_database
+}
+
+change_settings() {
+  local machine
+  runbook 'Change a PostgreSQL setting'
+  for machine in pg1 pg2; do
+    answers $machine 'show max_connections' 200 || fail "$machine was not restarted with the setting"
+    answers $machine "select count(*) from pg_hba_file_rules where user_name = '{guest}'" 1 || fail "$machine lacks the access rule"
+    refused 'administrator' at $machine runuser -u postgres -- env -C / rale-pg config set work_mem=1MB --yes
+  done
+  healthy
+}
+
+change_address() {
+  local machine before next
+  machine=$(standby) before=$(at "$(standby)" stat -c %i /var/lib/postgresql/rale/data/global)
+  place['the moved machine']=$machine
+  for next in 10.0.0.9 "${address[$machine]}"; do
+    value[address]=$next
+    ip -n "$machine" address flush dev eth0
+    ip -n "$machine" address add "${value[address]}/24" dev eth0
+    ip -n "$machine" route add default via 10.0.0.254
+    runbook "Change a machine's address"
+    healthy
+    status_says witness "$machine  *${value[address]}:5432" || fail 'the agent has not moved'
+  done
+  [[ $(at "$machine" stat -c %i /var/lib/postgresql/rale/data/global) == "$before" ]] || fail 'the moved server was cloned'
+}
+
+# It must survive a reboot, and is removed again.
+second_cluster() {
+  local machine
+  machine=$(standby)
+  logged "$machine" rale-pg setup --yes --cluster second --port 5433
+  power_off "$machine"
+  boot "$machine"
+  within 60 at "$machine" rale-pg --config /etc/rale/pg-second.conf status
+  logged "$machine" rale-pg --config /etc/rale/pg-second.conf release --yes
+  logged "$machine" sh -c 'runuser -u postgres -- /usr/lib/postgresql/*/bin/pg_ctl stop -D /var/lib/postgresql/rale-second/data'
+  healthy
 }
 
 # joins MACHINE HEADING: a bare machine follows that runbook.

@@ -44,6 +44,8 @@ protected() {
   for machine in "${machines[@]}"; do
     logged witness openssl s_client -connect "${address[$machine]}:7401" -CAfile /var/lib/rale/tls/ca.crt -verify_return_error
   done
+  ! at pg2 runuser -u postgres -- test -w /run/rale/raled.sock || fail "postgres may use raled's control socket"
+  ! grep "^Groups:.*\b$(at pg2 id -g rale)\b" <<<"$(at pg2 cat "/proc/$(main_pid pg2 rale-pg)/status")" || fail 'the agent is in the group rale'
   refused TLS at witness bash -c 'exec 3<>/dev/tcp/10.0.0.1/7401 && echo "GET a" >&3 && timeout 10 head -n 1 <&3; false'
   refused 'log in\|login' at witness setpriv --reuid nobody --regid nogroup --clear-groups env -C / HOME=/ \
     ralectrl --server 10.0.0.1 --timeout 60 --tls-ca-file /mnt/client/ca.crt GET a
