@@ -73,3 +73,51 @@ older() {
   logged witness rale-pg status
   no_row_lost
 }
+
+install_with_postgresql() {
+  cp "$cache/$older"/*.deb "$work/machines/$1/root/older.deb"
+  if [[ $1 == witness ]]; then apt_get "$1" install ./older.deb; else apt_get "$1" install ./older.deb postgresql; fi
+}
+
+leave_group() { logged "$1" sh -c 'gpasswd -d postgres rale && rale-pg setup && systemctl stop rale-pg && systemctl start rale-pg'; }
+
+# The older release has left a replaced machine with valid keys.
+older_setup() {
+  local machine
+  say "three machines are set up with the package of $from"
+  boot "${machines[@]}"
+  everywhere install_with_postgresql
+  logged pg1 ralectrl INIT
+  place['any member']=pg1
+  for machine in pg2 witness; do joins_raled $machine; done
+  for machine in pg1 pg2; do logged $machine rale-pg setup --yes; done
+  sql pg1 "create role app login password 'secret'; grant create on schema public to app"
+  copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
+  start_inserts "$(grep -A 2 '^host=' docs/SETUP.md) dbname=postgres"
+  synchronous
+  keep_keys pg2
+  discard witness
+  boot witness
+  install_with_postgresql witness
+  logged pg1 ralectrl TOKEN
+  logged witness ralectrl JOIN "$(tokens pg1)" --replace witness
+
+  say 'all three are upgraded at once'
+  everywhere apt_get install "$package"
+  at witness ralectrl DOCTOR | grep -q 'ralectrl ROTATE' || fail 'DOCTOR does not name the command'
+  logged witness ralectrl ROTATE
+  healthy
+  kept_keys_open_nothing
+  leave_group pg2
+  synchronous
+  logged pg1 rale-pg switchover
+  leave_group pg1
+  healthy
+  protected
+  place['any member']=witness value[name]=pg1
+  keep_keys pg1
+  joins pg1 'Replace a dead node'
+  healthy
+  kept_keys_open_nothing
+  no_row_lost
+}

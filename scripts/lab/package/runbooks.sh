@@ -32,6 +32,7 @@ runbooks() {
   assign_roles
   logged witness ralectrl PUT runbook before
   logged witness ralectrl USER add reader --no-password
+  logged witness rale-certificates user /var/lib/rale/tls reader
   runbook 'Back up and restore'
   logged witness ralectrl PUT runbook after
 
@@ -63,6 +64,7 @@ more_runbooks() {
   runbook 'Restart or upgrade'
   healthy
   runbook 'Upgrade RALE'
+  rotate
   change_machines
   change_address
   second_cluster
@@ -131,8 +133,10 @@ joins_raled() {
 change_machines() {
   assign_roles
   value[name]=${value[standby]}
+  keep_keys "${value[name]}"
   joins "${value[name]}" 'Replace a dead node'
   healthy
+  kept_keys_open_nothing
 
   place['the leaving machine']=${value[name]}
   value[id]=$(at "${value[name]}" sed -n 's/^node_id *= *//p' /etc/rale/raled.conf)
@@ -161,6 +165,7 @@ lose_the_majority() {
   boot witness
   apt_get witness install "$package"
   joins_raled witness
+  runbook 'Rotate credentials'
   healthy
   no_files_of_root
   no_row_lost
@@ -180,6 +185,7 @@ restore_onto_bare_machines() {
   runbook 'Restore onto bare machines'
   for machine in pg1 pg2; do joins_raled $machine; done
   everywhere set_up_again
+  runbook 'Rotate credentials'
   healthy
   protected
   no_row_lost

@@ -70,6 +70,7 @@ no_clone_failed() {
 
 failover() {
   [[ $(primary) == pg1 ]] || fail 'pg1 is not the primary'
+  keep_keys pg1
   say 'pg1, the primary, loses power during inserts'
   discard pg1
   inserts_go_on
@@ -83,6 +84,7 @@ failover() {
   value[token@pg1]=$(tokens pg2)
   follow $page 'Replace the machine' 2
   healthy
+  kept_keys_open_nothing
   protected
   no_clone_failed
 }

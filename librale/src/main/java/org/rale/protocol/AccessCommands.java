@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import org.rale.bytes.Bytes;
 import org.rale.request.AccessRequest;
+import org.rale.request.AccessRequest.RotationStep;
 import org.rale.request.AccessRight;
 import org.rale.request.AccessRight.Kind;
 import org.rale.request.Limits;
@@ -26,6 +27,13 @@ final class AccessCommands {
     }
     if (verb == Verb.JOIN) {
       throw badRequest("JOIN has only a JSON form", "run ralectrl JOIN on the new machine");
+    }
+    if (verb == Verb.ROTATE) {
+      boolean force = words.skip("FORCE");
+      if (!words.atEnd()) {
+        throw badRequest("too many arguments for " + verb, TextRequests.usage(verb));
+      }
+      return new AccessRequest.Rotate(force);
     }
     if (verb == Verb.TOKEN) {
       long ttlMs =
@@ -73,6 +81,10 @@ final class AccessCommands {
           new AccessRequest.CreateToken(
               fields.number(JsonMember.TTL_MS, AccessRequest.CreateToken.DEFAULT_TTL_MS));
       case JOIN -> join(fields);
+      case ROTATE ->
+          fields.has(JsonMember.OP)
+              ? rotationStep(fields)
+              : new AccessRequest.Rotate(fields.flag(JsonMember.FORCE));
       case AUTH -> new AccessRequest.Login(user(fields), password(fields));
       case USER_ADD ->
           new AccessRequest.AddUser(
@@ -120,6 +132,23 @@ final class AccessCommands {
         fields.has(JsonMember.REPLACE)
             ? Arguments.nodeName(fields.requiredText(JsonMember.REPLACE))
             : null);
+  }
+
+  private static AccessRequest rotationStep(JsonFields fields) throws RefusedException {
+    for (RotationStep.Phase phase : RotationStep.Phase.values()) {
+      if (phase.name().equals(fields.requiredText(JsonMember.OP))) {
+        return new RotationStep(
+            phase,
+            phase == RotationStep.Phase.CHECK
+                ? null
+                : new RotationStep.Keys(
+                    fields.requiredText(JsonMember.AUTHORITY),
+                    new Secret(fields.requiredText(JsonMember.AUTHORITY_KEY)),
+                    fields.requiredText(JsonMember.CHAIN),
+                    password(fields.requiredText(JsonMember.SECRET))));
+      }
+    }
+    throw badRequest("'op' is no phase of a rotation", "leave it out");
   }
 
   private static AccessRequest list(Verb verb) {

@@ -43,6 +43,9 @@ final class AccessReplies {
   private static void admitted(JsonLine line, AccessResponse.Admitted admitted) {
     line.field("node_id", admitted.nodeId()).field("name", admitted.name());
     line.field("authority", admitted.authority());
+    if (admitted.chain() != null) {
+      line.field("chain", admitted.chain());
+    }
     line.field("authority_key", admitted.authorityKey().text()).name("secrets").open('[');
     admitted.secrets().forEach(secret -> line.string(secret.text()));
     line.close(']');
@@ -90,6 +93,7 @@ final class AccessReplies {
           fields.text("name"),
           fields.text("authority"),
           new Secret(fields.text("authority_key")),
+          fields.optionalText("chain"),
           fields.texts("secrets").stream().map(Secret::new).toList(),
           fields.optionalText("replaced"));
     }

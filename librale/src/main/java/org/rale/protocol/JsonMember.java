@@ -63,6 +63,9 @@ enum JsonMember {
   MACHINE(Type.TEXT),
   RENAME(Type.FLAG),
   REPLACE(Type.TEXT),
+  AUTHORITY(Type.TEXT),
+  AUTHORITY_KEY(Type.TEXT),
+  CHAIN(Type.TEXT),
   TTL_MS(StoreLimits.MIN_LEASE_TTL_MS, StoreLimits.MAX_LEASE_TTL_MS);
 
   /** The type of a member's value. */

@@ -206,6 +206,7 @@ final class JsonRequests {
           ROLE_REVOKE,
           ROLE_LIST,
           TOKEN,
+          ROTATE,
           JOIN ->
           throw new IllegalStateException(verb + " has no request");
     };

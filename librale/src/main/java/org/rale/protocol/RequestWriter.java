@@ -115,6 +115,16 @@ public final class RequestWriter {
       rights(command(line, Verb.ROLE_REVOKE).field("role", revoke.role()), revoke.rights());
     } else if (request instanceof AccessRequest.CreateToken create) {
       command(line, Verb.TOKEN).field("ttl_ms", create.ttlMs());
+    } else if (request instanceof AccessRequest.Rotate rotate) {
+      command(line, Verb.ROTATE).field("force", rotate.force());
+    } else if (request instanceof AccessRequest.RotationStep step) {
+      command(line, Verb.ROTATE).field("op", step.phase().name());
+      AccessRequest.RotationStep.Keys keys = step.keys();
+      if (keys != null) {
+        line.field("authority", keys.authority()).field("chain", keys.chain());
+        line.field("authority_key", keys.authorityKey().text());
+        line.field("secret", keys.secret().text());
+      }
     } else if (request instanceof AccessRequest.Join join) {
       command(line, Verb.JOIN).field("secret", join.secret().text());
       line.field("machine", join.machine().text());

@@ -136,6 +136,7 @@ final class TextRequests {
           ROLE_REVOKE,
           ROLE_LIST,
           TOKEN,
+          ROTATE,
           JOIN ->
           throw new IllegalStateException(verb + " is parsed elsewhere");
     };

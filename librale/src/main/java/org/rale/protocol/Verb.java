@@ -2,7 +2,10 @@ package org.rale.protocol;
 
 import static org.rale.protocol.JsonMember.ACKNOWLEDGED;
 import static org.rale.protocol.JsonMember.AT;
+import static org.rale.protocol.JsonMember.AUTHORITY;
+import static org.rale.protocol.JsonMember.AUTHORITY_KEY;
 import static org.rale.protocol.JsonMember.BACKUP_ID;
+import static org.rale.protocol.JsonMember.CHAIN;
 import static org.rale.protocol.JsonMember.CLIENT_ID;
 import static org.rale.protocol.JsonMember.COMPARE;
 import static org.rale.protocol.JsonMember.DSTORE_PORT;
@@ -23,6 +26,7 @@ import static org.rale.protocol.JsonMember.LOCAL;
 import static org.rale.protocol.JsonMember.MACHINE;
 import static org.rale.protocol.JsonMember.NAME;
 import static org.rale.protocol.JsonMember.NODE_ID;
+import static org.rale.protocol.JsonMember.OP;
 import static org.rale.protocol.JsonMember.PASSWORD;
 import static org.rale.protocol.JsonMember.PIECE;
 import static org.rale.protocol.JsonMember.PREFIX;
@@ -118,7 +122,8 @@ enum Verb {
   KEEP_ALIVE("KEEP_ALIVE"),
   HELP("HELP"),
   QUIT("QUIT"),
-  PROBE("PROBE name", NAME);
+  PROBE("PROBE name", NAME),
+  ROTATE("ROTATE [FORCE]", FORCE, OP, AUTHORITY, AUTHORITY_KEY, CHAIN, SECRET);
 
   private static final String USER_WORD = "USER";
   private static final String ROLE_WORD = "ROLE";
@@ -168,6 +173,7 @@ enum Verb {
     return this == AUTH
         || this == TOKEN
         || this == JOIN
+        || this == ROTATE
         || startsWithWord(USER_WORD)
         || startsWithWord(ROLE_WORD);
   }

@@ -20,7 +20,9 @@ public sealed interface AccessRequest {
         || this instanceof ListUsers
         || this instanceof ListRoles
         || this instanceof CreateToken
-        || this instanceof Join);
+        || this instanceof Join
+        || this instanceof Rotate
+        || this instanceof RotationStep);
   }
 
   /** Makes the connection one of this user. */
@@ -113,4 +115,33 @@ public sealed interface AccessRequest {
       int dstorePort,
       @Nullable String replace)
       implements AccessRequest {}
+
+  /**
+   * Replaces the certificate authority and the shared secret on all members. It can be repeated.
+   *
+   * @param force whether to go on although some clients will need new files at once
+   */
+  record Rotate(boolean force) implements AccessRequest {}
+
+  /**
+   * What the member that carries out a {@link Rotate} asks of each other one.
+   *
+   * @param keys null for {@link Phase#CHECK}
+   */
+  record RotationStep(Phase phase, @Nullable Keys keys) implements AccessRequest {
+    /** Each phase is completed on all members before the next begins. */
+    public enum Phase {
+      /** Changes nothing. The reply lists the certificates that the member has issued. */
+      CHECK,
+      /** Accepts the new keys too. */
+      TRUST,
+      /** Presents the new keys. */
+      USE,
+      /** Accepts only the new keys. */
+      RETIRE
+    }
+
+    /** The contents of ca.crt, ca.key, ca.chain and the secret's file after the rotation. */
+    public record Keys(String authority, Secret authorityKey, String chain, Secret secret) {}
+  }
 }

@@ -56,6 +56,7 @@ public sealed interface AccessResponse {
    *
    * @param authority the authority's certificate, in PEM
    * @param authorityKey its private key, in PEM
+   * @param chain the certificates that link it to earlier authorities, in PEM; null if none
    * @param secrets the shared secrets, the current one first
    * @param replaced the name of the member that was removed, or null
    */
@@ -64,6 +65,7 @@ public sealed interface AccessResponse {
       String name,
       String authority,
       Secret authorityKey,
+      @Nullable String chain,
       List<Secret> secrets,
       @Nullable String replaced)
       implements AccessResponse {

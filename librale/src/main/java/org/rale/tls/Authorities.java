@@ -102,12 +102,23 @@ public final class Authorities {
   /**
    * Returns the chain to send in a handshake: the certificate, then its issuers in order, without
    * the root. The chain continues beyond a trusted intermediate, for clients that trust only the
-   * root.
+   * root. If {@code own} has a certificate in which an earlier root vouches for the present one, it
+   * continues to that root, and includes it, because a join token may name it.
    *
    * @param own see {@link #verify}
    */
   public List<X509Certificate> chainToSend(List<X509Certificate> own, Instant time) {
     List<X509Certificate> chain = new ArrayList<>(path(own, time).orElse(own.subList(0, 1)));
+    X509Certificate end = chain.get(chain.size() - 1);
+    Optional<X509Certificate> link =
+        own.stream()
+            .filter(
+                each ->
+                    isSelfIssued(end)
+                        && !isSelfIssued(each)
+                        && each.getPublicKey().equals(end.getPublicKey()))
+            .findFirst();
+    link.ifPresent(each -> chain.set(chain.size() - 1, each));
     List<X509Certificate> left = new ArrayList<>(own);
     left.addAll(trusted);
     left.removeAll(chain);
@@ -124,7 +135,7 @@ public final class Authorities {
       left.removeIf(issuer.get()::equals);
     }
     X509Certificate top = chain.get(chain.size() - 1);
-    boolean isRoot = chain.size() > 1 && hasSigned(top, top);
+    boolean isRoot = chain.size() > 1 && link.isEmpty() && hasSigned(top, top);
     return List.copyOf(isRoot ? chain.subList(0, chain.size() - 1) : chain);
   }
 

@@ -58,7 +58,7 @@ public final class Certificates {
   }
 
   /** Old roots have no basic constraints that could mark them as authorities. */
-  static boolean isAuthority(X509Certificate certificate) {
+  public static boolean isAuthority(X509Certificate certificate) {
     return certificate.getBasicConstraints() >= 0
         || (certificate.getExtensionValue(BASIC_CONSTRAINTS) == null
             && certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()));

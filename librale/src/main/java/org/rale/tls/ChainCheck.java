@@ -5,6 +5,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -93,6 +94,9 @@ public class ChainCheck extends X509ExtendedTrustManager {
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return authorities.toArray();
+    X509Certificate[] trusted = authorities.toArray();
+    // A certificate that a rotation has kept has a retired issuer. Some clients would withhold it.
+    boolean hasKept = Stream.of(trusted).map(Certificates::isAuthority).distinct().count() > 1;
+    return hasKept ? new X509Certificate[0] : trusted;
   }
 }

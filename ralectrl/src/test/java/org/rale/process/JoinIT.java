@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -88,6 +89,7 @@ class JoinIT {
     done("c", "PUT", "k", "v");
 
     String token = done("b", "TOKEN").text("token");
+    String secretBefore = Files.readString(directory.resolve("b/tls/secret"));
     assertThat(at("d", "JOIN", token, "--replace=a").err()).contains("is running");
     kill("a");
     ports.put("d", ports.get("a"));
@@ -97,5 +99,75 @@ class JoinIT {
     assertThat(replacement.number("node_id")).isEqualTo(4);
     assertThat(replacement.number("members")).isEqualTo(3);
     assertThat(done("d", "GET", "k").text("value")).isEqualTo("v");
+    assertThat(Files.readString(directory.resolve("d/tls/secret")))
+        .doesNotContain(secretBefore)
+        .isEqualTo(Files.readString(directory.resolve("b/tls/secret")));
+  }
+
+  @Test
+  void aRemovedMachineLosesItsAccessAndOthersKeepTheirs() throws Exception {
+    List<String> tokens = done("a", "INIT", "--address=127.0.0.1", "--name=a").texts("tokens");
+    done("b", "JOIN", tokens.get(0), "--name=b");
+    done("a", "USER", "add", "alice", "--role=admin", "--no-password");
+    issue("b");
+    assertThat(asAlice("b").exitCode()).isZero();
+
+    // The only certificate of a user is on the leaving machine, so a rotation would lock it out.
+    assertThat(done("a", "STATUS").text("cluster_keys")).isEqualTo("current");
+    assertThat(at("a", "REMOVE", "2").err()).contains("certificates of alice");
+    assertThat(at("a", "DOCTOR").out()).contains("ralectrl ROTATE");
+    issue("a");
+    done("a", "ROTATE");
+    assertThat(done("a", "STATUS").text("cluster_keys")).isEqualTo("current");
+    assertThat(asAlice("b").exitCode()).isNotZero();
+    assertThat(asAlice("a").err()).isEmpty();
+
+    // A token and a client's ca.crt outlive rotations.
+    String later = done("a", "TOKEN").text("token");
+    done("a", "ROTATE");
+    done("c", "JOIN", tokens.get(1), "--name=c");
+    done("d", "JOIN", later, "--name=d");
+    assertThat(asAlice("a").err()).isEmpty();
+
+    // The obstacle interrupts a rotation when only one member uses the new keys.
+    Path chain = directory.resolve("c/tls/ca.chain");
+    Path saved = Files.move(chain, directory.resolve("saved"));
+    Files.createDirectories(chain.resolve("obstacle"));
+    assertThat(at("d", "ROTATE").err()).contains("has stopped at c");
+    assertThat(at("a", "DOCTOR").out()).contains("unfinished");
+    done("c", "PUT", "k", "v");
+    Files.delete(chain.resolve("obstacle"));
+    Files.move(saved, chain, StandardCopyOption.REPLACE_EXISTING);
+    done("c", "ROTATE");
+    assertThat(Files.readAllLines(directory.resolve("a/tls/secret"))).hasSize(1);
+    assertThat(asAlice("a").err()).isEmpty();
+
+    kill("d");
+    assertThat(at("a", "ROTATE").err()).contains("d does not answer");
+  }
+
+  private void issue(String node) throws Exception {
+    Process tool =
+        new ProcessBuilder(
+                "../scripts/certificates",
+                "user",
+                directory.resolve(node + "/tls").toString(),
+                "alice")
+            .start();
+    assertThat(tool.waitFor()).isZero();
+  }
+
+  /**
+   * Asks node a, with the certificate in this node's directory and the cluster's first authority.
+   */
+  private Cli.Ended asAlice(String node) throws Exception {
+    return Cli.run(
+        "--server=127.0.0.1:" + ports.get("a").get(1).replace("--dstore-port=", ""),
+        "--timeout=60",
+        "--tls-ca-file=" + directory.resolve("b/tls/ca.crt"),
+        "--tls-cert-file=" + directory.resolve(node + "/tls/alice.crt"),
+        "--tls-key-file=" + directory.resolve(node + "/tls/alice.key"),
+        "USER",
+        "list");
   }
 }

@@ -39,6 +39,8 @@ class UsageTest {
         "PUT",
         "REMOVE",
         "ROLE",
+        "ROTATE",
+        "MOVE",
         "START",
         "STATUS",
         "STOP",
@@ -186,9 +188,9 @@ class UsageTest {
             2,
             "ralectrl: error: %s\n".formatted(message)
                 + "ralectrl: hint: Commands: ADD, BACKUP, BENCH, CAS, DB, DELETE, DOCTOR, GET,"
-                + " HELP, INIT,"
-                + " JOIN, KEYS, LEADER, LEASE, LIST, LOCK, PING, PUT, REMOVE, ROLE, START, STATUS,"
-                + " STOP, TOKEN, TRANSFER, TXN, USER, WAIT, WATCH, WATCH-LEADER.\n");
+                + " HELP, INIT, JOIN, KEYS, LEADER, LEASE, LIST, LOCK, MOVE, PING, PUT, REMOVE,"
+                + " ROLE, ROTATE, START, STATUS, STOP, TOKEN, TRANSFER, TXN, USER, WAIT, WATCH,"
+                + " WATCH-LEADER.\n");
   }
 
   @Test

@@ -107,6 +107,7 @@ final class Daemon {
     try {
       Signals.install(actions(pidFile.toAbsolutePath().resolve("..").normalize()));
       Signals.letQuitKill();
+      node.reloadKeysWith(this::reloadKeys);
       watchCertificates();
       out.println(rejoin == null ? node.start(/* mayFound= */ true) : rejoinAndStart(rejoin));
       out.flush();
@@ -215,6 +216,12 @@ final class Daemon {
         Level.INFO,
         "reloaded: " + (changed.isEmpty() ? "nothing changed" : String.join(", ", changed)));
     return true;
+  }
+
+  private synchronized Optional<String> reloadKeys() {
+    List<Problem> problems = new ArrayList<>();
+    config.withPresentKeys(problems).ifPresent(this::apply);
+    return problems.stream().filter(Problem::isError).map(Problem::render).findFirst();
   }
 
   private void apply(NodeConfig next) {

@@ -1,5 +1,6 @@
 package org.rale.raled;
 
+import org.rale.raled.authority.Rotations;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
@@ -46,6 +47,9 @@ public interface Node {
    * the node was created with.
    */
   void reload(NodeConfig config);
+
+  /** Tells the node how to put changed keys in force. Called before the start. */
+  void reloadKeysWith(Rotations.Reloader reloader);
 
   /**
    * How often the node's loop has run. The number grows many times a second as long as the node

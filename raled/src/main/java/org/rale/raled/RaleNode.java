@@ -22,6 +22,7 @@ import org.rale.clusterdb.LackException;
 import org.rale.raled.auth.Access;
 import org.rale.raled.authority.Joins;
 import org.rale.raled.authority.Renewal;
+import org.rale.raled.authority.Rotations;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.hooks.Hooks;
 import org.rale.raled.http.AllowedHosts;
@@ -90,6 +91,7 @@ public final class RaleNode implements Node {
   private final AtomicLong turns = new AtomicLong();
   private final Access access;
   private final Joins joins;
+  private final Rotations rotations;
   private final Renewal renewal = new Renewal();
   private final StatusFields statusFields;
   private volatile boolean graceful = true;
@@ -113,7 +115,11 @@ public final class RaleNode implements Node {
             "ralectrl --socket " + config.controlSocket() + " USER add NAME --role admin");
     this.joins = new Joins(handler(0), security, config, Clock.systemUTC());
     access.serveJoins(joins);
-    this.statusFields = new StatusFields(config, security, access, renewal, leaderAge);
+    access.useSecrets(config.security().secrets());
+    this.rotations = new Rotations(handler(0), security, access::users);
+    rotations.configure(config);
+    access.serveRotations(rotations);
+    this.statusFields = new StatusFields(config, security, access, renewal, rotations, leaderAge);
   }
 
   @Override
@@ -196,6 +202,7 @@ public final class RaleNode implements Node {
   private void viewChanged(ClusterView view) {
     leaderAge.viewChanged(view);
     hooks.viewChanged(view);
+    rotations.viewChanged(view);
     HttpServices server = http;
     if (server != null) {
       server.viewChanged(view);
@@ -371,6 +378,8 @@ public final class RaleNode implements Node {
     names.configure(next);
     joins.configure(next);
     renewal.configure(next);
+    rotations.configure(next);
+    access.useSecrets(next.security().secrets());
     access.require(next.security().requireAuth());
     Network net = network;
     if (net != null) {
@@ -382,6 +391,11 @@ public final class RaleNode implements Node {
     if (security.configure(next.security()) && net != null) {
       net.transport().securityChanged();
     }
+  }
+
+  @Override
+  public void reloadKeysWith(Rotations.Reloader reloader) {
+    rotations.reloadWith(reloader);
   }
 
   @Override
@@ -441,6 +455,7 @@ public final class RaleNode implements Node {
       access.close();
       Objects.requireNonNull(witness).close();
       joins.close();
+      rotations.close();
       renewal.close();
       statusFields.close();
       // Only now, because the last hook reports that this node no longer leads.

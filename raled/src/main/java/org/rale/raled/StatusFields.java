@@ -15,6 +15,7 @@ import org.rale.Build;
 import org.rale.Rale;
 import org.rale.raled.auth.Access;
 import org.rale.raled.authority.Renewal;
+import org.rale.raled.authority.Rotations;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.listen.Network;
 import org.rale.raled.security.SecurityContext;
@@ -41,6 +42,7 @@ final class StatusFields implements AutoCloseable {
   private final SecurityContext security;
   private final Access access;
   private final Renewal renewal;
+  private final Rotations rotations;
   private final LeaderAge leaderAge;
 
   /** Has its own thread, since a file system may hang. */
@@ -55,11 +57,13 @@ final class StatusFields implements AutoCloseable {
       SecurityContext security,
       Access access,
       Renewal renewal,
+      Rotations rotations,
       LeaderAge leaderAge) {
     this.config = config;
     this.security = security;
     this.access = access;
     this.renewal = renewal;
+    this.rotations = rotations;
     this.leaderAge = leaderAge;
   }
 
@@ -89,6 +93,10 @@ final class StatusFields implements AutoCloseable {
     addSettings(fields);
     fields.add(Field.of("rale_port", config.ralePort()));
     config.zone().ifPresent(zone -> fields.add(Field.of("node_zone", zone)));
+    fields.addAll(rotations.fields());
+    if (security.settings().tls().filter(TlsCredentials::isLimitedByAuthority).isPresent()) {
+      fields.add(Field.of("authority_expires_first", "true"));
+    }
     fields.add(Field.of("clock_ms", System.currentTimeMillis()));
     // Scripts may rely on how the line ends, so new fields go above.
     fields.add(Field.of("leader_known_ms", leaderAge.ms()));

@@ -5,6 +5,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.rale.raled.authority.Rotations;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
@@ -72,4 +73,7 @@ public final class FakeNode implements Node {
   public int awaitEnd() throws InterruptedException {
     return end.take();
   }
+
+  @Override
+  public void reloadKeysWith(Rotations.Reloader reloader) {}
 }

@@ -107,7 +107,11 @@ final class StandbyChoice {
         && !isApart(seen, standby)
         && !(SwitchoverRequest.isForced(cluster) && cluster.switchoverTarget().equals(standby))
         && (cluster.servers().stream()
-                .anyMatch(server -> !server.zone().isEmpty() && !server.zone().equals(own.zone()))
+                .anyMatch(
+                    server ->
+                        !server.name().equals(seen.node())
+                            && !server.zone().isEmpty()
+                            && !server.zone().equals(own.zone()))
             || cluster.members().stream().anyMatch(member -> member.traits().isApartFrom(own)));
   }
 

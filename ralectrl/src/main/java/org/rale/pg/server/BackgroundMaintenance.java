@@ -34,7 +34,10 @@ final class BackgroundMaintenance {
   private final Executor background;
   private final Set<String> running = ConcurrentHashMap.newKeySet();
   private final Interval filesInterval = new Interval(10_000);
-  private final Interval certificateInterval = new Interval(5000);
+
+  /** After a rotation, PostgreSQL admits a former member until the next look. */
+  private final Interval certificateInterval = new Interval(200);
+
   private final Interval reviewInterval = new Interval(5000);
   private final Interval rehearsalInterval = new Interval(5000);
   private final Interval slotInterval = new Interval(3000);

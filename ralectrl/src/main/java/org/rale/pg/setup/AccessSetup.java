@@ -98,6 +98,13 @@ record AccessSetup(
         issue(identity, key, certificate);
         if (!postgres.test("-r", certificate)) {
           put(copy, raled.account().read(certificate));
+          // Under another name, a rotation knows that it can't replace the one in use.
+          raled
+              .account()
+              .require(
+                  "mv",
+                  certificate.toString(),
+                  certificate.resolveSibling("copied-" + Disk.name(certificate)).toString());
           certificate = copy;
         }
       } else {
@@ -133,6 +140,7 @@ record AccessSetup(
         Path key = draft.path(identity.prefix + "_key_file");
         if (!Files.exists(certificate)
             || !Files.exists(key)
+            || !isIssuedBy(authority, certificate)
             || (draft.moved && !identity.hosts.isEmpty())) {
           issue(identity, key, certificate);
         }
@@ -170,6 +178,21 @@ record AccessSetup(
     Path copy = draft.home.resolve("ca.crt");
     put(copy, raled.account().read(ca));
     return copy;
+  }
+
+  /** A former member that has joined again may have certificates from before a rotation. */
+  private boolean isIssuedBy(Path authority, Path certificate) throws Failure {
+    return raled
+        .account()
+        .run(
+            "openssl",
+            "verify",
+            "-no_check_time",
+            "-partial_chain",
+            "-CAfile",
+            authority.resolve("ca.crt").toString(),
+            certificate.toString())
+        .succeeded();
   }
 
   /** The key never leaves PostgreSQL's user, and the authority's never leaves raled's. */

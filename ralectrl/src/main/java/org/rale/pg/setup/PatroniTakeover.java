@@ -101,7 +101,12 @@ final class PatroniTakeover {
   }
 
   private boolean isStandby() {
-    return Files.exists(settings.data().resolve("standby.signal")) && Files.notExists(marker());
+    return Files.exists(settings.data().resolve("standby.signal")) && !wasLeader();
+  }
+
+  /** If Patroni has its file back, an earlier attempt was abandoned, and its marker is stale. */
+  private boolean wasLeader() {
+    return Files.exists(marker()) && Files.notExists(file);
   }
 
   private Path marker() {
@@ -139,12 +144,10 @@ final class PatroniTakeover {
                             && !member.text("Member").equals(settings.local().text("name")));
     // Once the cluster has a database, an agent never starts this server as a second primary.
     boolean takenOver = state.has(Key.SYSTEM) && !draft.fresh;
-    if (!takenOver
-        && !isStandby()
-        && (otherLeads || !(database.isRunning() || Files.exists(marker())))) {
+    if (!takenOver && !isStandby() && (otherLeads || !(database.isRunning() || wasLeader()))) {
       throw refusal(
           "this server is neither a standby nor the running primary",
-          "Let Patroni repair it first, and then remove " + marker() + " if that exists.");
+          "Let Patroni repair it first.");
     }
     Map<String, String> imported = new TreeMap<>(draft.values());
     imported
@@ -190,8 +193,10 @@ final class PatroniTakeover {
     // Roles may have changed until the pause.
     ClusterState state = store.read();
     var unused = plan(draft, state);
-    if (!isStandby() && !state.has(Key.SYSTEM)) {
+    if (wasLeader() || (!isStandby() && !state.has(Key.SYSTEM))) {
       postgres.write(marker(), "", /* secret= */ true);
+    } else {
+      postgres.require("rm", "-f", marker().toString());
     }
     stop(draft);
     Database database = database(draft);

@@ -29,6 +29,7 @@ public final class Catalog {
           "TOKEN",
           "JOIN",
           "MOVE",
+          "ROTATE",
           "ADD",
           "REMOVE",
           "TRANSFER",
@@ -71,6 +72,7 @@ public final class Catalog {
       case "TOKEN" -> new TokenCommand();
       case "JOIN" -> new JoinCommand();
       case "MOVE" -> new MoveCommand();
+      case "ROTATE" -> new RotateCommand();
       case "ADD" -> new AddCommand();
       case "REMOVE" -> new RemoveCommand();
       case "TRANSFER" -> new TransferCommand();

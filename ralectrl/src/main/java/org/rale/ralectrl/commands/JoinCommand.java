@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.setup.JoinClient;
@@ -102,9 +103,10 @@ final class JoinCommand implements Subcommand {
     Machine machine = setup.machine();
     Path authority = machine.tls("ca.crt");
     boolean hasAuthority = Files.exists(authority);
-    if (hasAuthority && TlsContext.certificates(authority).stream().noneMatch(token::pins)) {
+    if (hasAuthority && !pins(token, authority) && !pins(token, machine.tls("ca.chain"))) {
       throw NodeSetup.refusal(
-          "this machine has the certificates of another cluster than the token's",
+          "this machine has the certificates of another cluster than the token's, or of a former"
+              + " member",
           setup.startOver());
     }
     JoinClient members = new JoinClient(token, machine.timeout());
@@ -124,6 +126,14 @@ final class JoinCommand implements Subcommand {
     setup.awaitLeader(machine.timeout());
     report(setup, node, replaced);
     setup.progress().end();
+    if (replaced != null || replace != null) {
+      RotateCommand.afterRemoval(setup.context(), List.of(setup.socket()), ConnectionSecurity.OPEN);
+    }
+  }
+
+  private static boolean pins(JoinToken token, Path certificates) throws Failure {
+    return Files.exists(certificates)
+        && TlsContext.certificates(certificates).stream().anyMatch(token::pins);
   }
 
   /** Returns the name of the member that was removed, or null. */
@@ -171,8 +181,13 @@ final class JoinCommand implements Subcommand {
     if (Files.notExists(machine.tls("ca.crt"))) {
       // Without its certificate, nothing shows that this key is the cluster's.
       machine.setAside(machine.tls("ca.key"));
-      machine.writeTls("ca.crt", "644", admitted.authority());
     }
+    // The token may name a certificate that only this file has.
+    if (admitted.chain() != null) {
+      machine.writeTls("ca.chain", "644", admitted.chain());
+    }
+    // A former member's may be from before a rotation.
+    machine.writeTls("ca.crt", "644", admitted.authority());
     machine.writeTls("ca.key", "600", admitted.authorityKey().text());
     machine.writeTls(
         "secret",

@@ -40,7 +40,8 @@ final class MoveCommand implements Subcommand {
             "Run it on a machine that INIT or JOIN has set up, once that has its new address and a"
                 + " majority of the other members is running. It updates the member, its"
                 + " certificates and each rale-pg, and restarts them. PostgreSQL keeps its data. It"
-                + " can be repeated after an interruption."),
+                + " can be repeated within an hour of an interruption; after that, the cluster"
+                + " rotates its keys, and the machine must JOIN anew."),
         null,
         List.of(SetupOptions.ADDRESS));
   }

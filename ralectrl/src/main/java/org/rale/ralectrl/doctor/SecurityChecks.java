@@ -39,6 +39,17 @@ final class SecurityChecks {
         cluster.serving(node -> node.number("links_unprotected") > 0),
         "there are unprotected links between nodes on %s",
         "Give all nodes the same TLS settings and secret, and reload raled.");
+    check.warning(
+        cluster.serving(node -> node.text("cluster_keys").equals("rotating")),
+        "a rotation of the secret is unfinished on %s",
+        "Run: ralectrl ROTATE");
+    if (!cluster.serving().isEmpty()
+        && cluster.serving().stream()
+            .allMatch(node -> node.text("cluster_keys").equals("exposed"))) {
+      check.warning(
+          "a machine that is no longer a member has valid keys of the cluster",
+          "Run: ralectrl ROTATE");
+    }
     List<ExaminedNode> recent = cluster.serving(ExaminedNode::isRecent);
     return recent.isEmpty()
         ? check.findings()
@@ -81,16 +92,26 @@ final class SecurityChecks {
   }
 
   private static void expiry(Check check, ExaminedNode node, Instant end, Instant now) {
+    boolean authority = node.is("authority_expires_first");
     String message =
-        "the certificate of %s %s on %s"
-            .formatted(node.name(), now.isBefore(end) ? "expires" : "expired", day(end));
+        "the certificate %sof %s %s on %s"
+            .formatted(
+                authority ? "authority " : "",
+                node.name(),
+                now.isBefore(end) ? "expires" : "expired",
+                day(end));
     String hint =
-        renews(node)
-            ? "It should have been renewed: the node's log says why it was not."
-            : node.text("certificate_renewal").equals("manual")
-                ? "Put the authority's key, ca.key, back on that node until it has renewed its"
-                    + " certificates."
-                : RENEW;
+        authority
+            ? (node.text("cluster_keys").isEmpty()
+                    ? "Replace it as SECURITY.md describes"
+                    : "Run ralectrl ROTATE")
+                + ", and give the clients the new ca.crt."
+            : renews(node)
+                ? "It should have been renewed: the node's log says why it was not."
+                : node.text("certificate_renewal").equals("manual")
+                    ? "Put the authority's key, ca.key, back on that node until it has renewed its"
+                        + " certificates."
+                    : RENEW;
     if (now.plus(URGENT).isAfter(end)) {
       check.problem(message, hint);
     } else if (!node.text("certificate_warning").isEmpty()) {

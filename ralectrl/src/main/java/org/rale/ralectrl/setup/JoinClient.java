@@ -89,7 +89,8 @@ public final class JoinClient {
   public void add(NodeFile node, NodeSecurity security) throws Failure {
     ask(
         ADD_ROUNDS,
-        "Repeat the command when the members can be reached. If they are gone, use a new token.",
+        "Repeat the command when the members can be reached. If they are gone, or have rotated"
+            + " their keys meanwhile, use a new token.",
         (server, deadline) -> {
           try (SingleServerClient client =
               new SingleServerClient(server, security, attempt(deadline))) {

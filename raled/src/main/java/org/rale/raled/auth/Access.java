@@ -3,6 +3,7 @@ package org.rale.raled.auth;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -16,6 +17,7 @@ import org.rale.access.Users;
 import org.rale.access.Users.User;
 import org.rale.protocol.AccessNames;
 import org.rale.raled.io.RequestHandler;
+import org.rale.raled.security.SharedSecret;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
@@ -79,7 +81,8 @@ public final class Access implements AutoCloseable {
 
   private volatile boolean looking;
 
-  private volatile JoinHandler joins = JoinHandler.NONE;
+  private volatile KeyHandler joins = KeyHandler.NONE;
+  private volatile KeyHandler rotations = KeyHandler.NONE;
 
   /** Used by the node's loop alone. */
   private long lookAgainNanos = System.nanoTime();
@@ -102,8 +105,20 @@ public final class Access implements AutoCloseable {
   }
 
   /** Passes TOKEN and JOIN to this handler from now on. */
-  public void serveJoins(JoinHandler handler) {
+  public void serveJoins(KeyHandler handler) {
     joins = handler;
+  }
+
+  /** Passes ROTATE to this handler from now on. */
+  public void serveRotations(KeyHandler handler) {
+    rotations = handler;
+  }
+
+  /** Applies the shared secrets. Tokens that depend on another one are no longer valid. */
+  public void useSecrets(List<SharedSecret> secrets) {
+    if (tokens.useSecrets(secrets)) {
+      graceBegan = System.nanoTime();
+    }
   }
 
   /** Applies the setting {@code require_auth}. */
@@ -226,6 +241,10 @@ public final class Access implements AutoCloseable {
     }
     if (request instanceof AccessRequest.CreateToken) {
       joins.submit(caller, from, request, reply);
+      return;
+    }
+    if (request instanceof AccessRequest.Rotate || request instanceof AccessRequest.RotationStep) {
+      rotations.submit(caller, from, request, reply);
       return;
     }
     administration.submit(

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Base64;
+import java.util.List;
 import java.util.function.LongSupplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -12,12 +13,15 @@ import org.rale.access.StoredPassword;
 import org.rale.access.Users;
 import org.rale.access.Users.User;
 import org.rale.bytes.Bytes;
+import org.rale.raled.security.SharedSecret;
 import org.rale.request.AccessRequest;
 
 /**
  * Tokens that stand for a login, on all nodes. A token has the name of its user, the time at which
  * it ends, and a signature. The key of the signature is the stored password, which only the nodes
- * have. So no node has to remember a token, and a new password ends those of the old one.
+ * have. So no node has to remember a token, and a new password ends those of the old one. A former
+ * member has the stored passwords too, so after a rotation the key also depends on the shared
+ * secret.
  */
 final class Tokens {
   /** How long a token lasts, in seconds. Clients log in again when it has ended. */
@@ -27,11 +31,24 @@ final class Tokens {
 
   private final LongSupplier clockMs;
 
+  /** The first one signs. An empty text stands for a secret that is not from a rotation. */
+  private volatile List<String> secrets = List.of("");
+
   /**
    * @param clockMs the time of day in milliseconds since 1970, which all nodes should share
    */
   Tokens(LongSupplier clockMs) {
     this.clockMs = clockMs;
+  }
+
+  /** Returns whether this has ended any tokens. */
+  boolean useSecrets(List<SharedSecret> shared) {
+    List<String> before = secrets;
+    secrets =
+        shared.isEmpty()
+            ? List.of("")
+            : shared.stream().map(each -> each.isRotated() ? each.text() : "").distinct().toList();
+    return !secrets.containsAll(before);
   }
 
   /** Creates a token for a login with this password. */
@@ -50,7 +67,7 @@ final class Tokens {
             .withoutPadding()
             .encodeToString(user.getBytes(StandardCharsets.UTF_8));
     String claim = name + SEPARATOR + (clockMs.getAsLong() / 1_000 + LIFE_S);
-    return claim + SEPARATOR + signature(claim, key);
+    return claim + SEPARATOR + signature(claim + secrets.get(0), key);
   }
 
   /**
@@ -93,10 +110,15 @@ final class Tokens {
     return null;
   }
 
-  private static boolean isSigned(String claim, String signature, Bytes key) {
-    return MessageDigest.isEqual(
-        signature(claim, key).getBytes(StandardCharsets.US_ASCII),
-        signature.getBytes(StandardCharsets.US_ASCII));
+  private boolean isSigned(String claim, String signature, Bytes key) {
+    for (String secret : secrets) {
+      if (MessageDigest.isEqual(
+          signature(claim + secret, key).getBytes(StandardCharsets.US_ASCII),
+          signature.getBytes(StandardCharsets.US_ASCII))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static String signature(String claim, Bytes key) {

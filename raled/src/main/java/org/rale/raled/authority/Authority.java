@@ -21,7 +21,7 @@ import org.rale.tls.Certificates;
  * @param pem the text of ca.crt
  * @param key the text of ca.key
  */
-record Authority(X509Certificate certificate, String pem, Secret key) {
+record Authority(X509Certificate certificate, String pem, Secret key, Lineage lineage) {
   static Authority read(Path keyFile) throws Refusal {
     if (!Files.exists(keyFile)) {
       throw new Refusal(
@@ -39,7 +39,8 @@ record Authority(X509Certificate certificate, String pem, Secret key) {
       if (Certificates.ownFirst(List.of(certificate), new PemFile(keyFile, key).key()).isEmpty()) {
         throw new BadValueException("It does not match the first certificate in " + file + ".");
       }
-      return new Authority(certificate, pem, new Secret(key));
+      return new Authority(
+          certificate, pem, new Secret(key), Lineage.of(certificate, keyFile.resolveSibling("")));
     } catch (AccessDeniedException e) {
       throw new Refusal(
           ErrorCode.NOT_SUPPORTED,

@@ -15,33 +15,27 @@ import org.rale.access.Invitations;
 import org.rale.access.Invitations.Claim;
 import org.rale.access.Invitations.Invitation;
 import org.rale.access.Need;
-import org.rale.access.Users;
 import org.rale.access.UsersFormat;
 import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
-import org.rale.bytes.MalformedException;
 import org.rale.dstore.Origin;
 import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
-import org.rale.raled.auth.JoinHandler;
+import org.rale.raled.auth.KeyHandler;
 import org.rale.raled.auth.Permissions;
 import org.rale.raled.config.NodeConfig;
-import org.rale.raled.io.Blocking;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.io.Workers;
 import org.rale.raled.limits.ConnectionFailureLog;
 import org.rale.raled.limits.FairQueue;
-import org.rale.raled.members.MemberClient;
-import org.rale.raled.members.NodeReport;
 import org.rale.raled.security.SecurityContext;
 import org.rale.request.AccessRequest;
 import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.NodeInfo;
 import org.rale.request.Request;
-import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 import org.rale.tls.JoinToken;
@@ -54,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * <p>A JOIN claims its token and its node id with one compare-and-set, so of two machines with the
  * same token only one gets the keys. The new node then adds itself with ADD.
  */
-public final class Joins implements JoinHandler, AutoCloseable {
+public final class Joins implements KeyHandler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Joins.class);
 
   private static final int MAX_WAITING_HOSTS = 256;
@@ -64,12 +58,10 @@ public final class Joins implements JoinHandler, AutoCloseable {
   private static final int MAX_TOKENS = 256;
 
   private static final int MAX_TRIES = 20;
-  private static final int READ_MS = 5_000;
   private static final int CHANGE_MS = 10_000;
   private static final String NEW_TOKEN = "get a new one with ralectrl TOKEN on any node";
 
-  private final RequestHandler node;
-  private final SecurityContext security;
+  private final ClusterReader cluster;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
   private final ThreadPoolExecutor thread = Workers.pool("rale-joins", 1, Workers.UNBOUNDED);
@@ -82,8 +74,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
    */
   public Joins(
       RequestHandler node, SecurityContext security, NodeConfig config, InstantSource clock) {
-    this.node = node;
-    this.security = security;
+    this.cluster = new ClusterReader(node, security);
     this.config = config;
     this.clock = clock;
     thread.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
@@ -121,7 +112,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
 
   private AccessResponse invite(AccessRequest.CreateToken request, Caller caller) throws Refusal {
     Authority authority = authority(config);
-    Document document = read();
+    ClusterReader.Document document = cluster.read();
     // The users that a cut-off node knows may be old.
     Failed forbidden = Permissions.refusal(caller, new Need.Admin(), document.users());
     if (forbidden != null) {
@@ -142,7 +133,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
                     .thenComparing(member -> !survey.answers(member)))
             .map(member -> InetSocketAddress.createUnresolved(member.host(), member.dstorePort()))
             .toList();
-    JoinToken token = JoinToken.create(authority.certificate(), servers, random);
+    JoinToken token = JoinToken.create(authority.lineage().newest(), servers, random);
     Instant expires = clock.instant().plusMillis(request.ttlMs());
     Invitation invitation =
         new Invitation(Invitations.hash(new Secret(token.secret())), expires.toEpochMilli(), null);
@@ -156,7 +147,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
   }
 
   private AccessResponse admit(AccessRequest.Join join, SocketAddress from) throws Refusal {
-    Document document = read();
+    ClusterReader.Document document = cluster.read();
     Invitations invitations = document.users().invitations().validAt(clock.millis());
     Invitation invitation =
         invitations
@@ -171,7 +162,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
     Claim earlier = invitation.claim();
     if (earlier != null
         && (!earlier.machine().equals(machine)
-            || ownReport().member(earlier.nodeId()).isPresent())) {
+            || cluster.ownReport().member(earlier.nodeId()).isPresent())) {
       throw new Refusal(
           ErrorCode.FORBIDDEN,
           "the token has already been used, by " + earlier.name() + " at " + earlier.address(),
@@ -187,7 +178,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
             new Invitation(invitation.hash(), invitation.expiresMs(), claim), place.nodeId()));
     NodeInfo replaced = place.replaced();
     if (replaced != null) {
-      ask(new Request.Remove(replaced.id(), replaced.incarnation()), CHANGE_MS);
+      cluster.ask(new Request.Remove(replaced.id(), replaced.incarnation()), CHANGE_MS);
     }
     log.info(
         "admitted {} with a token, as node {} ({} at {}){}",
@@ -201,6 +192,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
         place.name(),
         authority.pem(),
         authority.key(),
+        authority.lineage().certificates().size() > 1 ? authority.lineage().text() : null,
         now.security().secrets().stream().map(secret -> new Secret(secret.text())).toList(),
         replaced == null ? null : replaced.name());
   }
@@ -220,7 +212,7 @@ public final class Joins implements JoinHandler, AutoCloseable {
     }
     Authority authority = Authority.read(config.authorityKey().get());
     List<X509Certificate> chain = config.security().tls().orElseThrow().chain();
-    if (!chain.contains(authority.certificate())) {
+    if (!chain.contains(authority.lineage().newest())) {
       throw new Refusal(
           ErrorCode.NOT_SUPPORTED,
           "this node's certificate was not issued by the authority in tls_ca_key_file",
@@ -230,62 +222,17 @@ public final class Joins implements JoinHandler, AutoCloseable {
   }
 
   private Survey survey() throws Refusal {
-    try (MemberClient client = MemberClient.standalone(security)) {
-      Survey survey = Survey.take(ownReport(), client);
-      survey.requireCurrentRelease();
-      return survey;
-    }
+    Survey survey = cluster.survey();
+    survey.requireCurrentRelease();
+    return survey;
   }
 
-  private NodeReport ownReport() throws Refusal {
-    return NodeReport.of(ask(new Request.Status(), READ_MS), ask(new Request.ListNodes(), READ_MS))
-        .orElseThrow();
-  }
-
-  /**
-   * @param revision 0 if nothing is stored yet
-   */
-  private record Document(Users users, long revision) {}
-
-  /** The read is linearizable, so the members that this node lists afterwards are current too. */
-  private Document read() throws Refusal {
-    try {
-      Response.Value value =
-          (Response.Value) ask(new Request.Get(UsersKey.KEY, /* local= */ false), READ_MS);
-      return new Document(UsersFormat.read(value.value()), value.revision());
-    } catch (Refusal e) {
-      if (e.failure().code() == ErrorCode.KEY_NOT_FOUND) {
-        return new Document(Users.NONE, 0);
-      }
-      throw e;
-    } catch (MalformedException e) {
-      throw new Refusal(
-          ErrorCode.NOT_SUPPORTED,
-          "the users and tokens cannot be read: " + e.getMessage(),
-          "USER LIST says what to do");
-    }
-  }
-
-  private void store(Document document, Invitations invitations) throws Refusal {
+  private void store(ClusterReader.Document document, Invitations invitations) throws Refusal {
     Bytes value = UsersFormat.write(document.users().withInvitations(invitations));
-    ask(
+    cluster.ask(
         new Request.Change(
             new StoreCommand.CompareAndSet(Origin.NONE, UsersKey.KEY, document.revision(), value)),
         CHANGE_MS);
-  }
-
-  private Response ask(Request request, int timeoutMs) throws Refusal {
-    Response response = Blocking.ask(node, request, timeoutMs);
-    if (response == null) {
-      throw new Refusal(
-          ErrorCode.TIMEOUT,
-          "the cluster did not answer in time",
-          "check with STATUS that it has a leader, and try again");
-    }
-    if (response instanceof Failed failed) {
-      throw new Refusal(failed);
-    }
-    return response;
   }
 
   @Override

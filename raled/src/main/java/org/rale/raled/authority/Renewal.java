@@ -1,9 +1,7 @@
 package org.rale.raled.authority;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -17,10 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.rale.InstalledFiles;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.io.FatalErrors;
-import org.rale.request.ErrorCode;
 import org.rale.request.Response.Field;
 import org.rale.settings.BadValueException;
 import org.rale.settings.PemFile;
@@ -39,10 +35,9 @@ public final class Renewal implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(Renewal.class);
   private static final int CHECK_S = 10;
-  private static final int SCRIPT_TIMEOUT_S = 60;
   private static final Duration LOG_AGAIN = Duration.ofDays(1);
 
-  private final Path script;
+  private final CertificateTool tool;
 
   /** Its thread starts only if there is a key to watch. */
   private final ScheduledExecutorService timer =
@@ -55,13 +50,12 @@ public final class Renewal implements AutoCloseable {
   private String logged = "";
   private Instant loggedAt = Instant.EPOCH;
 
-  /** Finds the script in the directory that scripts/raled names. */
   public Renewal() {
-    this(InstalledFiles.certificates(Path.of(System.getProperty("rale.bin", "/usr/bin"))));
+    this(CertificateTool.installed().script());
   }
 
   Renewal(Path script) {
-    this.script = script;
+    this.tool = new CertificateTool(script);
   }
 
   /** Applies the setting {@code tls_ca_key_file}, and begins to check if it is set. */
@@ -84,6 +78,13 @@ public final class Renewal implements AutoCloseable {
 
   /** Renews what is due, and returns the new {@link #fields}. */
   List<Field> check(Path key, Instant now) {
+    // In the middle of a rotation, the authority's files don't match.
+    synchronized (KeyFiles.LOCK) {
+      return checkLocked(key, now);
+    }
+  }
+
+  private List<Field> checkLocked(Path key, Instant now) {
     List<String> problems = new ArrayList<>();
     try {
       Path issuer = key.resolveSibling("ca.crt");
@@ -114,7 +115,7 @@ public final class Renewal implements AutoCloseable {
     return fields;
   }
 
-  private static List<Path> certificatesBeside(Path issuer) throws IOException {
+  static List<Path> certificatesBeside(Path issuer) throws IOException {
     List<Path> files = new ArrayList<>();
     try (DirectoryStream<Path> found =
         Files.newDirectoryStream(issuer.resolveSibling(""), "*.crt")) {
@@ -136,46 +137,17 @@ public final class Renewal implements AutoCloseable {
     }
     Instant begin = certificate.getNotBefore().toInstant();
     Instant end = certificate.getNotAfter().toInstant();
-    Duration validity = Duration.between(begin, end);
-    // The hours by which the script backdates a certificate don't count. Without them, the validity
-    // may be a second short of whole days.
-    long days = validity.plusMinutes(1).toDays();
-    Duration life = days == 0 ? validity : Duration.ofDays(days);
+    Duration life = CertificateTool.life(certificate);
     if ((now.isBefore(begin) || now.isAfter(end.minus(life.dividedBy(3))))
         && certificate.getBasicConstraints() < 0
         && authority.path(List.of(certificate), now).isPresent()) {
       // Its messages say more than the script's.
       var unused = Authority.read(key);
-      reissue(file, Math.max(1, days));
-    }
-  }
-
-  private void reissue(Path file, long days) throws Refusal {
-    String name = file.getFileName().toString().replaceFirst("\\.crt$", "");
-    ProcessBuilder builder =
-        new ProcessBuilder(script.toString(), "reissue", file.resolveSibling("").toString(), name)
-            .redirectInput(new File("/dev/null"))
-            .redirectErrorStream(true);
-    builder.environment().put("RALE_CERTIFICATE_DAYS", Long.toString(days));
-    try {
-      Process process = builder.start();
-      if (!process.waitFor(SCRIPT_TIMEOUT_S, TimeUnit.SECONDS)) {
-        process.destroy();
-        throw new IOException("it did not end within " + SCRIPT_TIMEOUT_S + " s");
+      try {
+        log.info("renewed {}", tool.reissue(file, certificate));
+      } catch (Refusal e) {
+        throw new Refusal(e.failure().code(), e.failure().message(), "raled tries again");
       }
-      String output =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      if (process.exitValue() != 0) {
-        // Only the last line is the same at each attempt.
-        log.debug("{}", output);
-        throw new IOException(output.substring(output.lastIndexOf('\n') + 1));
-      }
-      log.info("renewed {}", output);
-    } catch (IOException e) {
-      throw new Refusal(
-          ErrorCode.INTERNAL, script + " failed: " + e.getMessage(), "raled tries again");
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("raled never interrupts this thread", e);
     }
   }
 

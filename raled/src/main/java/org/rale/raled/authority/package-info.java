@@ -3,7 +3,8 @@
  *
  * <p>{@link org.rale.raled.authority.Joins} creates tokens and admits the machines that present
  * them, as {@link org.rale.raled.authority.Placement} decides. {@link
- * org.rale.raled.authority.Renewal} renews certificates before they expire.
+ * org.rale.raled.authority.Renewal} renews certificates before they expire. {@link
+ * org.rale.raled.authority.Rotations} replaces the authority and the secret on all members.
  */
 @NullMarked
 package org.rale.raled.authority;

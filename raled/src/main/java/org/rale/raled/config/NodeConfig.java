@@ -9,6 +9,7 @@ import org.rale.RaleConfig;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.RewriteLimits;
 import org.rale.raled.security.SecuritySettings;
+import org.rale.settings.Problem;
 
 /**
  * The configuration of a node. It is complete and free of contradictions.
@@ -153,6 +154,31 @@ public record NodeConfig(
     return httpIp.equals(bindIp) || HostKinds.isWildcard(httpIp)
         ? Optional.empty()
         : Optional.of(httpIp);
+  }
+
+  /** The directory with all of the node's keys, if they are arranged as by INIT and JOIN. */
+  public Optional<Path> keyDirectory() {
+    return authorityKey()
+        .filter(
+            key ->
+                security.requireAuth()
+                    && isBeside(key, ConfigKeys.TLS_CA_FILE, "ca.crt")
+                    && isBeside(key, ConfigKeys.TLS_CERT_FILE, "node.crt")
+                    && isBeside(key, ConfigKeys.SHARED_SECRET_FILE, "secret"))
+        .map(key -> key.resolveSibling(""));
+  }
+
+  private boolean isBeside(Path key, ConfigKey<Path> setting, String name) {
+    return settings
+        .find(setting)
+        .map(Path::toAbsolutePath)
+        .equals(Optional.of(key.resolveSibling(name)));
+  }
+
+  /** Reads the TLS files and the secrets again, but not raled.conf. Empty after an error. */
+  public Optional<NodeConfig> withPresentKeys(List<Problem> problems) {
+    SecuritySettings present = SecurityReader.read(settings, problems);
+    return Problem.anyError(problems) ? Optional.empty() : Optional.of(of(settings, present));
   }
 
   public Optional<String> zone() {

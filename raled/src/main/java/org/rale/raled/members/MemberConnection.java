@@ -25,6 +25,7 @@ import org.rale.raled.io.ChannelTimers;
 import org.rale.raled.io.FatalErrors;
 import org.rale.raled.security.Layers;
 import org.rale.request.AccessRequest;
+import org.rale.request.AccessResponse;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
@@ -106,20 +107,42 @@ public final class MemberConnection implements AutoCloseable {
 
   private void ask(
       Request request, int timeoutMs, Consumer<Response> replied, Consumer<IOException> failed) {
-    Consumer<byte[]> parse =
+    send(
+        RequestWriter.toJson(request, OptionalInt.of(timeoutMs)),
+        timeoutMs,
+        parsing(line -> parser.parse(request, line), replied, failed));
+  }
+
+  /** Like {@link #ask(Request, int)}, for a request about users or keys. */
+  public CompletableFuture<AccessResponse> ask(AccessRequest request, int timeoutMs) {
+    CompletableFuture<AccessResponse> reply = new CompletableFuture<>();
+    Pending answered =
+        parsing(line -> parser.parse(request, line), reply::complete, reply::completeExceptionally);
+    channel()
+        .eventLoop()
+        .execute(
+            () ->
+                send(
+                    RequestWriter.toJson(request, OptionalInt.of(timeoutMs)), timeoutMs, answered));
+    return reply;
+  }
+
+  private interface Parse<R> {
+    R from(byte[] line) throws MalformedException;
+  }
+
+  private <R> Pending parsing(Parse<R> parse, Consumer<R> replied, Consumer<IOException> failed) {
+    return new Pending(
         line -> {
           try {
-            replied.accept(parser.parse(request, line));
+            replied.accept(parse.from(line));
           } catch (MalformedException e) {
             close();
             failed.accept(
                 new IOException("its reply is not in RALE's protocol: " + e.getMessage()));
           }
-        };
-    send(
-        RequestWriter.toJson(request, OptionalInt.of(timeoutMs)),
-        timeoutMs,
-        new Pending(parse, failed));
+        },
+        failed);
   }
 
   /** Waits for a result of this package. Must not be called on an event loop. */

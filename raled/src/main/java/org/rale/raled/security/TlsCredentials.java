@@ -1,6 +1,7 @@
 package org.rale.raled.security;
 
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,8 +34,14 @@ public record TlsCredentials(
 
   /** The same credentials, with a chain that ends in the trusted certificate that issued it. */
   public TlsCredentials withAuthorityInChain() {
-    return new TlsCredentials(
-        new Authorities(authorities).path(chain, Instant.now()).orElse(chain), key, authorities);
+    List<X509Certificate> path =
+        new Authorities(authorities).path(chain, Instant.now()).orElse(chain);
+    PublicKey authority = path.get(path.size() - 1).getPublicKey();
+    // After a rotation, the chain has that key in a certificate from the previous authority.
+    boolean isLinked =
+        chain.stream()
+            .anyMatch(each -> !path.contains(each) && each.getPublicKey().equals(authority));
+    return isLinked ? this : new TlsCredentials(path, key, authorities);
   }
 
   /** The earliest expiry in the node's chain, including its authority. */
@@ -55,6 +62,13 @@ public record TlsCredentials(
     return end;
   }
 
+  /**
+   * Whether it is an authority, and not the node's own certificate, that {@link #expires} first.
+   */
+  public boolean isLimitedByAuthority() {
+    return expires().isBefore(certificate().getNotAfter().toInstant());
+  }
+
   private static Instant earlier(Instant end, X509Certificate certificate) {
     Instant own = certificate.getNotAfter().toInstant();
     return own.isBefore(end) ? own : end;
@@ -67,11 +81,12 @@ public record TlsCredentials(
       return Optional.empty();
     }
     return Optional.of(
-        (now.isBefore(end)
-                ? "the certificate of this node expires on "
-                : "the certificate of this node expired on ")
+        (isLimitedByAuthority() ? "the certificate authority" : "the certificate of this node")
+            + (now.isBefore(end) ? " expires on " : " expired on ")
             + end
-            + ": renew it (rale-certificates renew)");
+            + (isLimitedByAuthority()
+                ? ": replace it (ralectrl ROTATE)"
+                : ": renew it (rale-certificates renew)"));
   }
 
   /** Why others would refuse the certificate from a node at this host now. */

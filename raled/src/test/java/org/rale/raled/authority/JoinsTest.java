@@ -150,6 +150,7 @@ class JoinsTest {
             "a",
             Files.readString(files.file("ca.crt")),
             new Secret(Files.readString(files.file("ca.key"))),
+            null,
             List.of(new Secret(SECRET)),
             null);
 

@@ -7,10 +7,13 @@ import org.rale.request.AccessResponse;
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
 
-/** Carries out TOKEN and JOIN, which need more of the node than its users. */
+/**
+ * Carries out the requests that hand out or replace the cluster's keys. They need more of the node
+ * than its users.
+ */
 @FunctionalInterface
-public interface JoinHandler {
-  JoinHandler NONE =
+public interface KeyHandler {
+  KeyHandler NONE =
       (caller, from, request, reply) ->
           reply.accept(
               new AccessResponse.Refused(

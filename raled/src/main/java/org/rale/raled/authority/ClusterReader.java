@@ -1,0 +1,81 @@
+package org.rale.raled.authority;
+
+import org.rale.access.Users;
+import org.rale.access.UsersFormat;
+import org.rale.access.UsersKey;
+import org.rale.bytes.Bytes;
+import org.rale.bytes.MalformedException;
+import org.rale.raled.io.Blocking;
+import org.rale.raled.io.RequestHandler;
+import org.rale.raled.members.MemberClient;
+import org.rale.raled.members.NodeReport;
+import org.rale.raled.security.SecurityContext;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+import org.rale.request.Response.Failed;
+
+/**
+ * Asks the own node and the other members, and waits for the answers.
+ *
+ * @param node answers STATUS with all of the daemon's fields
+ * @param security for connections to other members
+ */
+record ClusterReader(RequestHandler node, SecurityContext security) {
+  private static final int READ_MS = 5_000;
+
+  Survey survey() throws Refusal {
+    try (MemberClient client = MemberClient.standalone(security)) {
+      return Survey.take(ownReport(), client);
+    }
+  }
+
+  NodeReport ownReport() throws Refusal {
+    return NodeReport.of(ask(new Request.Status(), READ_MS), ask(new Request.ListNodes(), READ_MS))
+        .orElseThrow();
+  }
+
+  /**
+   * @param revision 0 if nothing is stored yet
+   */
+  record Document(Users users, long revision) {}
+
+  /** The read is linearizable, so the members that this node lists afterwards are current too. */
+  Document read() throws Refusal {
+    try {
+      Response.Value value =
+          (Response.Value) ask(new Request.Get(UsersKey.KEY, /* local= */ false), READ_MS);
+      return new Document(UsersFormat.read(value.value()), value.revision());
+    } catch (Refusal e) {
+      if (e.failure().code() == ErrorCode.KEY_NOT_FOUND) {
+        return new Document(Users.NONE, 0);
+      }
+      throw e;
+    } catch (MalformedException e) {
+      throw new Refusal(
+          ErrorCode.NOT_SUPPORTED,
+          "the users and tokens cannot be read: " + e.getMessage(),
+          "USER LIST says what to do");
+    }
+  }
+
+  Response ask(Request request, int timeoutMs) throws Refusal {
+    Response response = Blocking.ask(node, request, timeoutMs);
+    if (response == null) {
+      throw new Refusal(
+          ErrorCode.TIMEOUT,
+          "the cluster did not answer in time",
+          "check with STATUS that it has a leader, and try again");
+    }
+    if (response instanceof Failed failed) {
+      throw new Refusal(failed);
+    }
+    return response;
+  }
+
+  boolean hasKeys(String prefix) throws Refusal {
+    return !((Response.KeyList) ask(new Request.Keys(Bytes.utf8(prefix), 1), READ_MS))
+        .keys()
+        .isEmpty();
+  }
+}

@@ -1,0 +1,233 @@
+package org.rale.raled.authority;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.raled.config.NodeConfig;
+import org.rale.raled.security.SharedSecret;
+import org.rale.raled.security.seal.Secrets;
+import org.rale.request.AccessRequest.RotationStep.Keys;
+import org.rale.request.ErrorCode;
+import org.rale.request.Secret;
+import org.rale.settings.BadValueException;
+import org.rale.settings.PemFile;
+import org.rale.tls.Authorities;
+import org.rale.tls.Certificates;
+
+/**
+ * The directory in which INIT or JOIN has put a node's keys, as a rotation changes it. After any
+ * crash the files let the node start, and talk to members that are one phase ahead or behind.
+ */
+record KeyFiles(Path directory, CertificateTool tool) {
+  /** Held by whoever changes or renews the files. */
+  static final Object LOCK = new Object();
+
+  /** Returns the files of a node; empty if it was configured in another way. */
+  static Optional<KeyFiles> of(NodeConfig config) {
+    return config
+        .keyDirectory()
+        .map(directory -> new KeyFiles(directory, CertificateTool.installed()));
+  }
+
+  /** Returns the valid certificates that were issued here. */
+  ClientCertificates clientCertificates() throws IOException, BadValueException, Refusal {
+    // Its message says how to put a missing key back.
+    if (Files.notExists(file("ca.key"))) {
+      var unused = Authority.read(file("ca.key"));
+    }
+    List<X509Certificate> found = new ArrayList<>(issued(/* own= */ false).values());
+    found.removeIf(each -> each.getNotAfter().toInstant().isBefore(Instant.now()));
+    return new ClientCertificates(
+        issued(/* own= */ true).values().stream()
+            .map(ClientCertificates::nameOf)
+            .collect(Collectors.toSet()),
+        found);
+  }
+
+  /**
+   * @param own whether those that raled and PostgreSQL read from here, or the others
+   */
+  private Map<Path, X509Certificate> issued(boolean own) throws IOException, BadValueException {
+    Authorities trusted = new Authorities(certificates(file("ca.crt")));
+    Map<Path, X509Certificate> found = new TreeMap<>();
+    for (Path each : Renewal.certificatesBeside(file("ca.crt"))) {
+      if (own == each.getFileName().toString().matches("node\\.crt|pg-.+-(server|client)\\.crt")) {
+        List<X509Certificate> chain = certificates(each);
+        if (!Certificates.isAuthority(chain.get(0))
+            && trusted.path(chain, Instant.now()).isPresent()) {
+          found.put(each, chain.get(0));
+        }
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Makes the successor of the authority, and changes none of the node's files.
+   *
+   * @param kept the clients' certificates that stay valid
+   * @param force whether to forget the earlier authorities if there are too many
+   */
+  Keys makeSuccessor(Collection<X509Certificate> kept, long formerMembers, boolean force)
+      throws IOException, BadValueException, Refusal {
+    String key = Authority.text(file("ca.key"));
+    // After an interruption, the key's certificate may not be the first.
+    X509Certificate present =
+        Certificates.ownFirst(certificates(file("ca.crt")), new PemFile(file("ca.key"), key).key())
+            .orElseThrow(() -> new BadValueException(file("ca.key") + " does not match ca.crt."))
+            .get(0);
+    List<X509Certificate> chain = new ArrayList<>(Lineage.of(present, directory).certificates());
+    if (chain.size() >= Lineage.MAX_CERTIFICATES && !force) {
+      throw new Refusal(
+          ErrorCode.FORBIDDEN,
+          "after another rotation, clients could verify the servers only with the present ca.crt or"
+              + " a later one",
+          "give them " + file("ca.crt") + ", and run ralectrl ROTATE --force");
+    } else if (chain.size() >= Lineage.MAX_CERTIFICATES) {
+      chain = new ArrayList<>(List.of(present));
+    }
+    Path scratch = file(".rotation");
+    Path before = scratch.resolve("before");
+    Path after = scratch.resolve("after");
+    try {
+      delete(scratch);
+      Files.createDirectories(
+          before,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.writeString(before.resolve("ca.crt"), Lineage.pem(List.of(present)));
+      Files.writeString(before.resolve("ca.key"), key, StandardCharsets.ISO_8859_1);
+      tool.run(Map.of(), "authority", after.toString());
+      String link = tool.run(Map.of(), "vouch", before.toString(), after.toString());
+      chain.add(0, new PemFile(after, link).certificates().get(0));
+      return new Keys(
+          Authority.text(after.resolve("ca.crt")) + Lineage.pem(kept),
+          new Secret(Authority.text(after.resolve("ca.key"))),
+          new Lineage(chain, formerMembers).text(),
+          new Secret(SharedSecret.rotated().text()));
+    } finally {
+      delete(scratch);
+    }
+  }
+
+  void trust(Keys keys) throws IOException, BadValueException, Refusal {
+    List<String> secrets = secretsWithout(keys);
+    if (secrets.size() >= Secrets.MAX) {
+      throw new Refusal(
+          ErrorCode.FORBIDDEN,
+          file("secret") + " is full, because so many rotations were interrupted",
+          "on every node, remove the lines that are not the first on any node");
+    }
+    secrets.add(keys.secret().text());
+    writeAuthorities(certificates(file("ca.crt")), authorities(keys));
+    writeSecrets(secrets);
+  }
+
+  void use(Keys keys) throws IOException, BadValueException, Refusal {
+    write(Lineage.FILE, keys.chain(), "rw-r--r--");
+    write("ca.key", keys.authorityKey().text(), "rw-------");
+    writeAuthorities(authorities(keys), certificates(file("ca.crt")));
+    for (Map.Entry<Path, X509Certificate> each : issued(/* own= */ true).entrySet()) {
+      var unused = tool.reissue(each.getKey(), each.getValue());
+    }
+    List<String> secrets = secretsWithout(keys);
+    secrets.add(0, keys.secret().text());
+    writeSecrets(secrets);
+  }
+
+  void retire(Keys keys) throws IOException, BadValueException {
+    writeAuthorities(authorities(keys), List.of());
+    writeSecrets(List.of(keys.secret().text()));
+  }
+
+  /** See {@link Lineage#formerMembers}. */
+  long formerMembers() {
+    try {
+      return Lineage.formerMembersIn(Authority.text(file(Lineage.FILE)));
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
+  /**
+   * Fails unless the key is that of the first certificate, so that no bad request ruins the files.
+   */
+  private List<X509Certificate> authorities(Keys keys) throws BadValueException {
+    List<X509Certificate> all = new PemFile(file("ca.crt"), keys.authority()).certificates();
+    PrivateKey key = new PemFile(file("ca.key"), keys.authorityKey().text()).key();
+    if (Certificates.ownFirst(all.subList(0, 1), key).isEmpty()
+        || !new SharedSecret(keys.secret().text()).isRotated()) {
+      throw new BadValueException("The new keys are not valid.");
+    }
+    return all;
+  }
+
+  private void writeAuthorities(List<X509Certificate> first, List<X509Certificate> second)
+      throws IOException {
+    write(
+        "ca.crt",
+        Lineage.pem(Stream.concat(first.stream(), second.stream()).distinct().toList()),
+        "rw-r--r--");
+  }
+
+  private List<String> secretsWithout(Keys keys) throws IOException {
+    List<String> lines = new ArrayList<>(Files.readAllLines(file("secret")));
+    lines.removeIf(line -> line.isBlank() || line.equals(keys.secret().text()));
+    return lines;
+  }
+
+  private void writeSecrets(List<String> lines) throws IOException {
+    write("secret", String.join("\n", lines) + "\n", "rw-------");
+  }
+
+  /** The directory's sync also makes the certificates durable that the script has renamed. */
+  private void write(String name, String text, String permissions) throws IOException {
+    Path next = Files.createTempFile(directory, ".", ".new");
+    try {
+      Files.writeString(next, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(permissions));
+      Files.move(next, file(name), StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(next);
+    }
+    try (FileChannel channel = FileChannel.open(directory)) {
+      channel.force(true);
+    }
+  }
+
+  private static void delete(Path tree) throws IOException {
+    if (Files.exists(tree, LinkOption.NOFOLLOW_LINKS)) {
+      try (Stream<Path> entries = Files.walk(tree)) {
+        for (Path each : entries.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(each);
+        }
+      }
+    }
+  }
+
+  private static List<X509Certificate> certificates(Path file)
+      throws IOException, BadValueException {
+    return new PemFile(file, Authority.text(file)).certificates();
+  }
+
+  private Path file(String name) {
+    return directory.resolve(name);
+  }
+}
