@@ -34,6 +34,9 @@ final class Receivers {
   /** The connection that each server's agent last confirmed. It may have ended since. */
   private final Map<String, Confirmation> confirmations = new HashMap<>();
 
+  /** When a connection under each name last came from that server's own address. */
+  private final Map<String, Long> directAt = new HashMap<>();
+
   /** The last impostor of each server. */
   private final Map<String, Impostor> impostors = new TreeMap<>();
 
@@ -75,6 +78,9 @@ final class Receivers {
           earlier.getOrDefault(sender.client(), new Connection(sender, seen.now()));
       connections.put(sender.client(), connection);
       present.add(connection);
+      if (member != null && isDirect(sender.client(), member)) {
+        directAt.put(member.name(), seen.now());
+      }
       if (member != null
           && member.receiverPort() > 0
           && member.receiverPort() == sender.client().port()) {
@@ -157,7 +163,7 @@ final class Receivers {
       connection.unconfirmedSince = seen.now();
     } else if (!surplus && seen.since(connection.unconfirmedSince) < GRACE_MS) {
       out.pollSoon();
-    } else if (own == null && member != null && fitsReport(connection, member)) {
+    } else if (own == null && member != null && fitsReport(seen, connection, member)) {
       // A server that is still starting needs WAL, but its position proves nothing yet.
       if (member.state() == Member.State.REPLICA) {
         confirm(connection, member);
@@ -180,17 +186,26 @@ final class Receivers {
    * Such a standby must have a receiver that is not accounted for, and the WAL that this connection
    * has acknowledged.
    */
-  private boolean fitsReport(Connection connection, Member member) {
+  private boolean fitsReport(Observation seen, Connection connection, Member member) {
     Confirmation last = confirmations.get(member.name());
     // One port stands for one connection, and a connection never changes its port.
     boolean accountedFor =
         last != null
             && last.port() > 0
             && (last.port() == member.receiverPort() || connection.wasConfirmed);
+    // The report may be about a receiver that came directly, and ended before it was seen.
+    boolean bypassesProxy =
+        !isDirect(connection.firstSeen.client(), member)
+            && seen.since(directAt.getOrDefault(member.name(), LONG_AGO)) < WARNING_MS;
     return hasReceiver(member)
+        && !bypassesProxy
         && !accountedFor
         && (member.state() != Member.State.REPLICA
             || member.lsn() >= connection.firstSeen.flushed());
+  }
+
+  private static boolean isDirect(Server.Client client, Member member) {
+    return member.address() != null && member.address().host().equals(client.host());
   }
 
   private static Problem describe(String name, Server.Client client) {

@@ -63,6 +63,9 @@ final class Repair {
     @Nullable Problem problem;
     @Nullable Job refused;
 
+    /** Where the standby stood when a clone was planned because of that; null otherwise. */
+    @Nullable Position stalledAt;
+
     Findings(@Nullable Address source, long timeline) {
       this.source = source;
       this.timeline = timeline;
@@ -154,6 +157,14 @@ final class Repair {
         jobs.cancel();
       }
       startOver(address, leader.timeline());
+    }
+    if (findings.stalledAt != null
+        && jobs.isFree()
+        && seen.server() instanceof Server.Standby standby
+        && standby.streaming()
+        && seen.position().isAfter(findings.stalledAt)) {
+      findings.stalledAt = null;
+      phase.enter(new Idle(), "the standby streams again");
     }
     Job job = phase.get().job();
     if (jobs.isReplacingData() || job == null) {
@@ -309,8 +320,10 @@ final class Repair {
               "see the server log, and raise wal_keep_size on the primary if WAL was removed");
     } else if (removed) {
       plan("the primary has removed WAL that this standby needs", new Job.Clone(from, null, keep));
+      findings.stalledAt = seen.position();
     } else if (attempts.restarted) {
       plan("recovery makes no progress even after a restart", new Job.Clone(from, null, keep));
+      findings.stalledAt = seen.position();
     } else {
       attempts.restarted = true;
       findings.reachableSince = LONG_AGO;
@@ -321,6 +334,7 @@ final class Repair {
   }
 
   private void plan(String reason, Job job) {
+    findings.stalledAt = null;
     phase.enterAttempt(
         job instanceof Job.Rewind rewind ? new Rewinding(rewind) : new Cloning((Job.Clone) job),
         reason,

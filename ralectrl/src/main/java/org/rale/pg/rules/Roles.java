@@ -92,6 +92,9 @@ final class Roles {
       // A standby can't follow anyone now, but it can answer queries.
       recovery.startWithoutSource(seen);
     }
+    if (out.hasExited()) {
+      return;
+    }
     poolers.step(
         seen,
         role.get().holdsClients() || (role.get() instanceof Leader && requests.holdsClients()),

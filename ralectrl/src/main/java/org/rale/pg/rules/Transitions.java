@@ -208,7 +208,10 @@ final class Transitions {
               "repair", ANY, Repair.Rewinding.class, "the server has WAL that the primary lacks"),
           new Rule("repair", ANY, Repair.Cloning.class, "the server has no usable data"),
           new Rule(
-              "repair", ANY, Repair.Idle.class, "the job has ended, or the primary has changed"),
+              "repair",
+              ANY,
+              Repair.Idle.class,
+              "the job has ended or is needless, or the primary has changed"),
           new Rule(
               "shutdown",
               from(Shutdown.Idle.class),
