@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Upgrades a cluster that an older package runs, configured by hand, on all machines at once and under load.
-# shellcheck disable=SC2154 # variables of scripts/package-trial
+# shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
 
 install_older() {
   local id=${address[$1]##*.} root=$work/machines/$1

@@ -51,7 +51,8 @@ fault_poolers() {
   operate || code=1
   # Its alarm ends the run as -T would.
   pkill -ALRM -f "log-prefix $lab_work/latency"
-  wait "$load" && ((code == 0)) || { cat "$lab_work/pgbench"; tail -n 20 "$lab_work/n3/pgbouncer.log"; return 1; }
+  wait "$load" || code=1
+  ((code == 0)) || { cat "$lab_work/pgbench"; tail -n 20 "$lab_work/n3/pgbouncer.log"; return 1; }
   remark="no client error; the longest transaction took $(awk '$3 - $7 > most { most = $3 - $7 } END { printf "%d", most / 1000 }' "$lab_work"/latency.*) ms"
 
   # The agent that pauses the pooler dies.
