@@ -1,5 +1,7 @@
 package org.rale.ralectrl.commands;
 
+import org.rale.request.NodeInfo;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -291,6 +293,13 @@ record NodeSetup(
       throw otherOptions();
     }
     awaitLeader(LEADER_WAIT);
+    for (NodeInfo member : ask(new Request.ListNodes(), LEADER_WAIT).as(Response.Nodes.class).nodes()) {
+      if (member.id() == node.id() && !member.host().equals(node.address())) {
+        throw refusal(
+            "the cluster knows this node at " + member.host() + ", but its node_ip is " + node.address(),
+            "To change its address, run: ralectrl MOVE --address " + node.address() + configOption());
+      }
+    }
     progress.end();
     print(
         json(node, started).name("tokens").open('[').close(']'),
