@@ -239,6 +239,7 @@ public final class Agent {
     }
     seen = seen.withReport(report, polls.beganAt());
     eligibility.observe(seen);
+    repair.observe(seen);
     health.observe(seen, shutdown.isFencing());
     if (!seen.running() && !polls.isReportOutdated()) {
       shutdown.completed();

@@ -14,6 +14,8 @@ final class Follower implements Role {
   /** A server that has diverged streams for a moment, too. */
   private static final long STEADY_MS = 500;
 
+  private static final long CONFIRM_AGAIN_MS = 5000;
+
   /** How long a standby may wait for WAL before the agent looks for the reason. */
   private static final long STALL_MS = 2000;
 
@@ -42,6 +44,8 @@ final class Follower implements Role {
 
   /** When the standby last streamed, or had a known reason not to. */
   private long healthyAt;
+
+  private long confirmedAt;
 
   Follower(Components parts, Observation seen) {
     out = parts.out;
@@ -228,6 +232,9 @@ final class Follower implements Role {
     }
     if (!(phase.get() instanceof Confirming confirming)) {
       healthyAt = seen.now();
+      if (seen.data().role() != Data.Role.STANDBY && seen.since(confirmedAt) >= CONFIRM_AGAIN_MS) {
+        confirm(seen);
+      }
     } else if (seen.reportedAt() - confirming.streamingSince() < STEADY_MS) {
       out.pollSoon();
     } else {
@@ -235,8 +242,13 @@ final class Follower implements Role {
       out.problemResolved();
       health.resetFailures();
       repair.succeeded();
-      out.command(new Command.Confirm(true));
+      confirm(seen);
     }
+  }
+
+  private void confirm(Observation seen) {
+    confirmedAt = seen.now();
+    out.command(new Command.Confirm(true));
   }
 
   private void awaitStream(Observation seen, Server.@Nullable Standby standby, boolean possible) {

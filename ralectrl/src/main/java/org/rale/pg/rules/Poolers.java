@@ -33,7 +33,10 @@ final class Poolers {
 
   record Idle() implements Phase {}
 
-  record Pausing() implements Phase {}
+  /**
+   * @param inherits whether the record has replaced that of a pause which may not have ended
+   */
+  record Pausing(boolean inherits) implements Phase {}
 
   record Paused(long since) implements Phase {}
 
@@ -74,13 +77,15 @@ final class Poolers {
         && seen.since(failedAt) >= RETRY_MS) {
       // Any earlier record is replaced, so that a late deletion of it misses this one.
       long decidedAt = seen.now();
+      long earlier = seen.cluster().get(Key.POOLERS).revision();
+      boolean inherits = earlier != 0 && earlier != resumed;
       out.write(
           seen,
           seen.asHolder()
               .ifUnchanged(seen.cluster(), Key.POOLERS)
               .put(Key.POOLERS, seen.node() + " " + seen.policy().poolers()),
           later -> {
-            phase.enter(new Pausing());
+            phase.enter(new Pausing(inherits));
             out.emit(new Action.PausePoolers(decidedAt + BEGIN_MS));
           });
     }
@@ -131,7 +136,7 @@ final class Poolers {
       failure = problem;
       failedAt = seen.now();
     }
-    if (!answer.mayBePaused()) {
+    if (!answer.mayBePaused() && !(phase.get() instanceof Pausing pausing && pausing.inherits())) {
       resumed = phase.get() instanceof Resuming resuming ? resuming.revision() : revision;
       phase.enter(new Idle());
     } else if (phase.get() instanceof Resuming resuming) {

@@ -37,6 +37,9 @@ final class Receivers {
   /** When a connection under each name last came from that server's own address. */
   private final Map<String, Long> directAt = new HashMap<>();
 
+  /** The port that each server's agent reports, and since when. */
+  private final Map<String, ReportedPort> ports = new HashMap<>();
+
   /** The last impostor of each server. */
   private final Map<String, Impostor> impostors = new TreeMap<>();
 
@@ -44,6 +47,8 @@ final class Receivers {
    * @param port the {@link Member#receiverPort} that the agent reported for it
    */
   private record Confirmation(Server.Client client, long port) {}
+
+  private record ReportedPort(long port, long since) {}
 
   private record Impostor(Server.Client client, long seenAt) {}
 
@@ -68,6 +73,13 @@ final class Receivers {
   void step(Observation seen, Server.Primary primary) {
     Map<Server.Client, Connection> earlier = connections;
     connections = new HashMap<>();
+    for (Member member : seen.cluster().members()) {
+      ports.merge(
+          member.name(),
+          new ReportedPort(member.receiverPort(), seen.now()),
+          (known, next) -> known.port() == next.port() ? known : next);
+    }
+    ports.keySet().removeIf(name -> seen.cluster().member(name) == null);
     List<Connection> present = new ArrayList<>();
     for (Server.Sender sender : primary.allSenders()) {
       Member member = seen.cluster().member(sender.name());
@@ -165,7 +177,11 @@ final class Receivers {
       out.pollSoon();
     } else if (own == null && member != null && fitsReport(seen, connection, member)) {
       // A server that is still starting needs WAL, but its position proves nothing yet.
-      if (member.state() == Member.State.REPLICA) {
+      ReportedPort reported = ports.get(name);
+      if (reported != null && seen.reportedAt() <= reported.since()) {
+        // The reported receiver may have connected since the last poll.
+        out.pollSoon();
+      } else if (member.state() == Member.State.REPLICA) {
         confirm(connection, member);
       }
     } else {

@@ -89,6 +89,9 @@ final class Repair {
   private Attempts attempts = new Attempts();
   private Position lastFlushed = Position.ZERO;
 
+  /** The timeline on which the data were first found to be unmanaged; 0 while they are not. */
+  private long unmanagedSince;
+
   Repair(Outbox out, JobSlot jobs, ServerHealth health, Shutdown shutdown) {
     this.out = out;
     this.jobs = jobs;
@@ -100,6 +103,14 @@ final class Repair {
   /** Returns the name of the state, unless it is idle. */
   Optional<String> activity() {
     return phase.get() instanceof Idle ? Optional.empty() : Optional.of(phase.name());
+  }
+
+  void observe(Observation seen) {
+    if (seen.data().role() != Data.Role.UNMANAGED) {
+      unmanagedSince = 0;
+    } else if (unmanagedSince == 0) {
+      unmanagedSince = seen.position().timeline();
+    }
   }
 
   /** Notes how far the server has written as the primary. */
@@ -244,10 +255,15 @@ final class Repair {
     // A server that was forced may have written on a shared timeline, so even WAL before the fork
     // can hold commits that the primary lacks.
     boolean abandoned = Forks.isAbandoned(seen, fork);
-    if (Forks.isLookalike(seen, found.primary(), fork) || fork.timeline() == 0) {
+    // A second promotion by hand hides the first from the inspection, and with it any commits.
+    boolean hidden =
+        unmanagedSince != 0
+            && unmanagedSince != seen.position().timeline()
+            && fork.timeline() == unmanagedSince;
+    if (hidden || Forks.isLookalike(seen, found.primary(), fork) || fork.timeline() == 0) {
       plan(
           "this server's timeline history does not match the primary's",
-          new Job.Clone(from, null, found.commits()));
+          new Job.Clone(from, null, hidden || found.commits()));
     } else if (Forks.hasDiverged(seen, fork, found.commits())) {
       boolean forced = abandoned && seen.position().isAfter(fork);
       boolean keep =

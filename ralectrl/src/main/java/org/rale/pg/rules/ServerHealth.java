@@ -92,6 +92,7 @@ final class ServerHealth {
     }
     while (run.crashes < vitals.crashes()) {
       run.crashes++;
+      run.notPrimaryAt = seen.now();
       out.log("a process of PostgreSQL has crashed; see the server log");
       countFailure(seen);
     }
@@ -188,7 +189,8 @@ final class ServerHealth {
 
   /** Returns for how long the primary has accepted sessions without interruption. */
   long primaryMs(Observation seen) {
-    return seen.since(run.notPrimaryAt);
+    // The server may have crashed since the last report.
+    return seen.reportedAt() - run.notPrimaryAt;
   }
 
   long silentSeconds(Observation seen) {

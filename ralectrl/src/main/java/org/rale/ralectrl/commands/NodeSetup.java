@@ -1,7 +1,5 @@
 package org.rale.ralectrl.commands;
 
-import org.rale.request.NodeInfo;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -32,6 +30,7 @@ import org.rale.ralectrl.syntax.ParsedArguments;
 import org.rale.ralectrl.syntax.ValueParser;
 import org.rale.ralectrl.tls.TlsContext;
 import org.rale.request.ErrorCode;
+import org.rale.request.NodeInfo;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.tls.Certificates;
@@ -293,11 +292,17 @@ record NodeSetup(
       throw otherOptions();
     }
     awaitLeader(LEADER_WAIT);
-    for (NodeInfo member : ask(new Request.ListNodes(), LEADER_WAIT).as(Response.Nodes.class).nodes()) {
+    for (NodeInfo member :
+        ask(new Request.ListNodes(), LEADER_WAIT).as(Response.Nodes.class).nodes()) {
       if (member.id() == node.id() && !member.host().equals(node.address())) {
         throw refusal(
-            "the cluster knows this node at " + member.host() + ", but its node_ip is " + node.address(),
-            "To change its address, run: ralectrl MOVE --address " + node.address() + configOption());
+            "the cluster knows this node at "
+                + member.host()
+                + ", but its node_ip is "
+                + node.address(),
+            "To change its address, run: ralectrl MOVE --address "
+                + node.address()
+                + configOption());
       }
     }
     progress.end();
