@@ -57,6 +57,9 @@ final class Poolers {
   /** The last revision whose pause this agent has ended. */
   private long resumed;
 
+  /** The revision of {@link Key#RESTORED} after which this agent has resumed them. */
+  private long restoredSeen;
+
   /** When there last was no primary to send the clients to. */
   private long unservedAt;
 
@@ -160,7 +163,15 @@ final class Poolers {
     if (!serving && !(cluster.hasPrimary() && !cluster.holder().equals(seen.node()))) {
       unservedAt = seen.now();
     }
-    if (phase.get() instanceof Resuming resuming && seen.now() >= resuming.retryAt()) {
+    long restored = cluster.get(Key.RESTORED).revision();
+    if (restored != 0
+        && restored != restoredSeen
+        && isIdle()
+        && !seen.policy().poolers().isEmpty()) {
+      // The store may have lost the record of a pause.
+      restoredSeen = restored;
+      resume(revision);
+    } else if (phase.get() instanceof Resuming resuming && seen.now() >= resuming.retryAt()) {
       if (revision != resuming.revision() && (revision == 0 || isOwnList(seen))) {
         // Another agent has ended that pause. A late attempt could end its next one.
         phase.enter(new Idle());

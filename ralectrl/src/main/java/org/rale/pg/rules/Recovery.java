@@ -191,7 +191,7 @@ final class Recovery {
     }
     // No client waits for the first promotion yet, and no earlier scan has prepared it.
     return !seen.report().scanningArchive()
-        || seen.since(scan.beganAt())
+        || seen.reportedAt() - scan.beganAt()
             >= (seen.cluster().has(Key.TIMELINE) ? SCAN_MS : seen.policy().startTimeoutMs() / 2);
   }
 

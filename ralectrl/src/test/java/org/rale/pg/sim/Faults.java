@@ -295,7 +295,11 @@ final class Faults {
         }
       }
       case PROMOTED_BY_HAND -> {
-        if (standby) {
+        // A documented limit: on an old snapshot, the last primary would repeat its own timeline.
+        ClusterState store = world.store.state();
+        if (standby
+            && !(store.lastHolder().equals(machine.name)
+                && postgres.disk.highestTimeline < store.position().timeline())) {
           recovery.promote(postgres.disk.highestTimeline + 1, true);
         }
       }

@@ -20,8 +20,8 @@ final class Impostor {
 
   private final Postgres primary;
   private final World world;
-  private final long arrivedAt;
   private final long leavesAt;
+  private long arrivedAt;
   private Server.@Nullable Client client;
   private long connectsAt;
   private long startedFrom;
@@ -37,6 +37,10 @@ final class Impostor {
 
   void tick() {
     long now = world.now();
+    if (world.store.state().server(name) == null) {
+      // Until that server has registered, the name is anybody's, and no commit waits for it.
+      arrivedAt = now;
+    }
     if (now >= leavesAt || !world.faults.isActive()) {
       primary.impostor = null;
     } else if (client == null && now >= connectsAt) {
