@@ -25,6 +25,7 @@ import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Position;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -158,6 +159,18 @@ class AgentCommandsIT {
                 "rale-pg: pg3 is skipped, because its agent is not running\n"));
     assertThat(run("forget", "--node", "pg2").exitCode()).isEqualTo(1);
     assertThat(run("forget", "--node", "pg3").exitCode()).isZero();
+    assertThat(get("server/pg3")).isEmpty();
+  }
+
+  @Test
+  void forgetSucceedsWhileThePrimaryReportsItsPosition() throws Exception {
+    put("server/pg3", "conn=db3:5432");
+    RalePg command = start("", "forget", "--node", "pg3");
+    for (long lsn = 9000; command.process().isAlive(); lsn++) {
+      put("position", new Position(2, lsn).encode());
+    }
+
+    assertThat(command.end().err()).isEmpty();
     assertThat(get("server/pg3")).isEmpty();
   }
 

@@ -175,11 +175,13 @@ public final class ClusterAdmin implements AutoCloseable {
     if (reporter != null && reporter.name().equals(node)) {
       throw Failure.failed(
           node + " was the last primary, and its record says which WAL a successor needs",
-          "Wait for a" + " new primary, or use rale-pg failover.");
+          "Wait for a new primary, or use rale-pg failover.");
     }
+    // A primary writes its own record with each position, so these conditions fail if this server
+    // has reported since. One on the position would also fail at every report of another primary.
     write(
         Update.NONE
-            .ifUnchanged(state, Key.POSITION)
+            .ifUnchanged(state, ClusterState.SERVER + node)
             .ifUnchanged(state, ClusterState.NODE + node)
             .delete(ClusterState.SERVER + node));
   }
@@ -197,7 +199,7 @@ public final class ClusterAdmin implements AutoCloseable {
     if (!written) {
       throw Failure.failed(
           "the cluster changed in the meantime, so nothing was done",
-          "See rale-pg status and try" + " again.");
+          "See rale-pg status and try again.");
     }
   }
 
