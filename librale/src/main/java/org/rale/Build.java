@@ -11,6 +11,10 @@ import java.util.regex.Pattern;
 /**
  * Identifies a build of RALE.
  *
+ * <p>The commit ends in {@code +changed} if tracked files were modified. It is {@code unknown} if
+ * git could not be asked and the sources did not come from {@code git archive}; {@code mvn
+ * -Drale.commit=HASH} then supplies it.
+ *
  * @param version the release, such as 0.4.0
  * @param commit up to eight digits of the commit's hash, followed by {@code +changed} if tracked
  *     files were modified; or {@code unknown}

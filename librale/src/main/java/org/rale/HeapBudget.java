@@ -12,6 +12,17 @@ import org.rale.replica.HeapLimits;
  * MiB. The table and the history count what their arrays occupy. The queues count lengths, so their
  * part is twice their limits.
  *
+ * <p>The data limit covers more than the keys. Leases count too, and so do the outcomes kept for
+ * retries, which can exceed 18 MiB and leave the smallest heap no room for a snapshot.
+ *
+ * <p>A node whose data exceeds its limit still starts if the data fits in the heap. The less heap
+ * is left, the shorter the requests and replies that it accepts, and it may refuse backups and
+ * overwrites. A read whose reply can't fit fails at once with OVERLOADED.
+ *
+ * <p>Backups, snapshots and unread replies keep overwritten values in memory, and share a reserve
+ * as large as the data limit. When it is used up, the client with the most unread replies is
+ * disconnected, and then the oldest backup or outgoing snapshot is cancelled.
+ *
  * @param heapBytes the maximum size of the heap
  */
 public record HeapBudget(long heapBytes) {

@@ -35,6 +35,8 @@ import org.rale.owner.Root;
  * kernel drops the lock when the process ends, however it ends.
  *
  * <p>Failures are IOExceptions whose message names the file and the failed operation.
+ *
+ * <p>The directory is kept open so that it can always be synced.
  */
 public final class FileStorage implements Storage {
   public static final String LOCK_FILE = "cluster.lock";

@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
  * is extended in advance. So samples of the content are compared too: another file has another salt
  * in its first bytes, and an earlier copy of this one lacks the latest writes. The modification
  * time would not do, since it is coarse and each write of this process resets it.
+ *
+ * <p>The node checks the file before each write, every second while idle, and when it stops. A file
+ * that can't be examined in five attempts counts as lost. A stopping node waits another 30 seconds
+ * for a slow disk, and then exits with code 1 without the last check. Changes in the middle of the
+ * file are found only by the checksums.
  */
 final class GuardedFile implements Storage.StorageFile {
   /** Covers the fields of the header, or an end mark. */

@@ -5,6 +5,9 @@ import java.util.Optional;
 /**
  * A resource that the system may lack for a while. The call that failed for lack of it can be tried
  * again.
+ *
+ * <p>A node with a full disk waits. PostgreSQL often fills all disks at once, and halted nodes
+ * would need a manual restart.
  */
 public enum Lack {
   /** Space on the disk, or in the user's quota. */

@@ -6,7 +6,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The files that a {@link Salvage} leaves behind, and what they mean for the next start (S-21). */
+/**
+ * The files that a {@link Salvage} leaves behind, and what they mean for the next start (S-21).
+ *
+ * <p>{@code --restore FILE --replace} sets both the saved file and any cluster.db aside.
+ */
 public final class LostFile {
   /** The node's complete state. */
   public static final String SAVED = "cluster.db.saved";

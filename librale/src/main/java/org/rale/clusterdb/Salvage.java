@@ -20,6 +20,11 @@ import org.rale.wire.Identity;
  * <p>It is saved under a name of its own, because whoever removed cluster.db may be about to put
  * another file there.
  *
+ * <p>The empty file {@code cluster.db.lost} marks an unfinished save. If space, descriptors or
+ * memory are lacking, the node retries every second until it succeeds; after 20 attempts it also
+ * tries {@code /run/rale}, or without systemd the temporary directory. It goes there at once if the
+ * data directory can't be written for another reason.
+ *
  * @param entries the log after the snapshot, committed or not
  */
 public record Salvage(

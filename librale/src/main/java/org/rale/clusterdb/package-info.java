@@ -3,7 +3,6 @@
  *
  * <p>The file begins with a header that says whose it is. After that come frames: first those of a
  * snapshot, then batches of log entries, terms and votes. A batch is one write and one sync.
- * docs/CLUSTER_DB.md has the assumptions about the disk.
  *
  * <p>Start with {@link org.rale.clusterdb.ClusterDb}. {@link org.rale.clusterdb.Storage} is the
  * interface behind which there is either a real directory or a simulated one.
@@ -92,6 +91,28 @@
  * (S-04), the header last. During a compaction, batches still go to the old file and are copied at
  * the end. Between rewrites the file is extended ahead of the log, by 64 KiB to 1 MiB, which makes
  * syncs faster.
+ *
+ * <p>Above 2 GiB of live data, constant writing can add 1/32 or more to the space that a rewrite
+ * needs. Without enough space, the node retries at intervals of up to 10 minutes.
+ *
+ * <h2>Other files</h2>
+ *
+ * <p>Beside the file are {@code cluster.lock}, and at times {@code cluster.db.new}, {@code
+ * cluster.db.saved}, {@code cluster.db.lost} and {@code cluster.rejoin}.
+ *
+ * <h2>Assumptions about the disk</h2>
+ *
+ * <ol>
+ *   <li>After {@code fdatasync}, the file's data and length are durable; after {@code fsync} of the
+ *       directory, so are its names. Some volatile caches and network file systems silently break
+ *       this.
+ *   <li>Renames are atomic, and kernel locks work.
+ *   <li>A power failure while writing part of a sector leaves the rest of it intact.
+ *   <li>Unsynced writes may survive in any combination of sectors.
+ *   <li>Lack of space is reported by the write rather than the sync, even on copy-on-write file
+ *       systems.
+ *   <li>Bytes may rot. Checksums reveal that at the next start or rewrite.
+ * </ol>
  */
 @NullMarked
 package org.rale.clusterdb;

@@ -6,6 +6,9 @@ import org.rale.bytes.Bytes;
 /**
  * The limits that depend on the format of the table. All nodes must apply a command alike (S-20),
  * so those of {@link StoreLimits} hold only from the first command of format 5 on.
+ *
+ * <p>Before format 5, the limits are 1 MiB for a value, a day and 1,000 keys for a lease, and
+ * 10,000 keys for a deletion.
  */
 public record FormatLimits(
     int valueBytes, int txnBytes, int txnDeletes, int leaseKeys, long leaseTtlMs) {

@@ -16,6 +16,18 @@ import org.rale.dstore.PastEntry.Version;
  * <p>The result is complete, or there is none (S-12). A forgotten version can't go unnoticed. If it
  * was deleted, a gap covers it. If it was overwritten, its successor has a version above 1 and no
  * predecessor, or is forgotten too; the last of such a series was deleted or is still in use.
+ *
+ * <p>Besides its recent changes, a node keeps 1 MiB of older ones, shared fairly among key prefixes
+ * and preserved across restarts. A watch of rarely changed keys can therefore resume from any
+ * revision, unless:
+ *
+ * <ul>
+ *   <li>the revision precedes a COMPACT, a restore, or a snapshot taken while a member ran release
+ *       0.2 or earlier;
+ *   <li>the keys have exceeded their share, or a replaced value over 64 KiB is needed;
+ *   <li>they lie among thousands of busy keys with random or numbered names;
+ *   <li>the prefix has over 100,000 keys, or over 10,000 changed ones.
+ * </ul>
  */
 final class OldChanges {
   /** The end of a version that is still in use. */

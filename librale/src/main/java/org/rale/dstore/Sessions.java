@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * highest of these indexes is kept, in {@link #forgottenThrough}. A retry of an unknown client that
  * was first sent after that index can't be of a forgotten change, so it is applied. Any other retry
  * of an unknown client may be, and is not applied.
+ *
+ * <p>A retried transaction may omit values. The table remembers what a transaction did, but not the
+ * up to 128 values that it read.
  */
 final class Sessions {
   private final SessionBounds bounds;

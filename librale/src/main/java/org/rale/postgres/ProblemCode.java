@@ -2,101 +2,187 @@ package org.rale.postgres;
 
 /**
  * The kinds of {@link Problem}. Their names are stored, and appear in JSON and in metrics, so they
- * never change. docs/DIAGNOSIS.md explains each.
+ * never change. docs/DIAGNOSIS.md lists them.
  */
 public enum ProblemCode {
   // Found by the diagnosis.
+  /** No server holds the lock. */
   NO_PRIMARY(Severity.CRITICAL),
+  /** The holder of the lock is not promoted yet, or does not answer. */
   PRIMARY_NOT_WRITABLE(Severity.CRITICAL),
+  /**
+   * No standby could take over. DOCTOR counts this as a problem unless the cluster has only one
+   * server.
+   */
   NO_FAILOVER_CANDIDATE,
+  /** Failover is paused. */
   MAINTENANCE,
+  /** A server's agent is not running. */
   SERVER_MISSING,
+  /** A former primary has not reported since it lost the lock. */
   PRIMARY_DEPOSED,
+  /** A server is stopped, starting, or being rewound or cloned. */
   STANDBY_NOT_RUNNING,
+  /** A standby receives no WAL from the primary. */
   STANDBY_NOT_STREAMING,
+  /** A standby is at least 10 s behind (under Patroni, more than 16 MB). */
   STANDBY_LAGGING,
+  /** {@code pg_wal_replay_pause()} was called. */
   REPLAY_PAUSED,
+  /** A setting such as {@code max_connections} is lower than on the primary. */
   REPLAY_NEEDS_RESTART,
+  /** Every sync of the data or the WAL takes more than a third of {@code stall_timeout}. */
   DISK_SLOW(Severity.CRITICAL),
+  /** A write has not returned for twice {@code stall_timeout}. */
   DISK_HUNG(Severity.CRITICAL),
+  /** The disk is full, read-only or broken. */
   DISK_FAILING(Severity.CRITICAL),
 
   // The store.
+  /** No raled answers. This is critical if {@code check} itself gets no answer. */
   STORE_UNREACHABLE,
+  /** raled refused or did not confirm an agent's write. */
   STORE_WRITE_FAILED,
+  /** An address in the setting {@code rale} does not work. */
   STORE_ENDPOINT_UNUSABLE,
+  /** The setting {@code rale} names only one of several nodes. */
   STORE_SINGLE_ENDPOINT,
+  /** raled was restored or emptied, and the servers are choosing a primary. */
   STORE_RESTORED,
+  /** That choice needs a missing server or an administrator. */
   STORE_RESTORE_BLOCKED,
 
   // Choosing a primary.
+  /** A promotion, start or switchover needs {@code rale-pg resume}. */
   BLOCKED_BY_MAINTENANCE,
+  /** Another server takes precedence for the lock. */
   WAITING_FOR_OTHER_SERVER,
+  /** WAL must be replayed before a promotion. */
   WAITING_FOR_REPLAY,
+  /** {@code may_lead} is off on the primary, or on the server that would be promoted. */
   MAY_LEAD_OFF,
+  /** The server cannot be promoted because it was not a synchronous standby. */
   NOT_SYNCHRONOUS,
+  /** The server cannot be promoted because it lacks, or may lack, WAL of the last primary. */
   MISSING_WAL,
+  /** The server accepted writes without its agent. */
   PROMOTED_MANUALLY,
+  /** The server has failed as the primary. */
   RELEASING_LOCK,
+  /** The target does not stream, or may not lead. */
   SWITCHOVER_NO_TARGET,
+  /** The target has not caught up. */
   SWITCHOVER_TARGET_LAGGING,
+  /** WAL is not archived yet. */
   SWITCHOVER_ARCHIVE_PENDING,
+  /** The checkpoint or shutdown failed, or the target did not receive the end of the WAL. */
   SWITCHOVER_FAILED,
 
   // Replication.
+  /** Commits wait for a standby that has stalled, or in mode {@code strict} for any standby. */
   WAITING_FOR_SYNC_STANDBY(Severity.CRITICAL),
+  /** Other machines can connect to a standby, but not to the primary. */
   PORT_UNREACHABLE(Severity.CRITICAL),
+  /** A standby does not confirm WAL in time. Commits do not wait for it. */
   STANDBY_STALLED,
+  /** The checkpoint that makes a standby synchronous failed. */
   SYNC_STANDBY_FAILED,
+  /** Not all agents take part in fast failover. */
   FAST_FAILOVER_INACTIVE,
+  /** The primary cannot open a replication connection to a standby. */
   FAST_FAILOVER_UNREACHABLE,
+  /** Another WAL receiver used a server's name or slot. */
   UNKNOWN_WAL_RECEIVER,
+  /** A setting can lose commits. */
   DURABILITY_RISK,
+  /** An unused replication slot retains WAL. */
   SLOT_RETAINS_WAL,
+  /** {@code max_replication_slots} is too low. */
   SLOT_LIMIT_REACHED,
+  /** {@code archive_command} fails. */
   ARCHIVE_FAILING,
+  /** {@code archive_cleanup_command} may delete WAL that others need. */
   ARCHIVE_CLEANUP_UNSAFE,
+  /** {@code restore_command} does not return. */
   RESTORE_COMMAND_HANGS,
 
   // The data directory.
+  /** The data directory is damaged, holds no database, or is used by another PostgreSQL. */
   INVALID_DATA_DIRECTORY,
+  /** The data directory belongs to another database system. */
   SYSTEM_ID_MISMATCH,
+  /** The server must be cloned, but there is no primary. */
   NO_CLONE_SOURCE,
+  /** The primary cannot be reached or used as a source of WAL. */
   PRIMARY_UNREACHABLE,
+  /** {@code pg_rewind} failed or could not begin. */
   REWIND_FAILED,
+  /** A clone failed or could not begin. */
   CLONE_FAILED,
+  /** Even a fresh clone does not stream. */
   CLONE_NOT_STREAMING,
+  /** Commits that the primary lacks were set aside. */
   DIVERGED_DATA_KEPT,
+  /** The files of a tablespace are missing. */
   TABLESPACE_MISSING,
 
   // PostgreSQL and its machine.
+  /** PostgreSQL does not start, or keeps exiting. */
   START_FAILED,
+  /** Recovery makes no progress. */
   RECOVERY_STALLED,
+  /** PostgreSQL refuses the agent's connection, is overloaded, or has a system catalog locked. */
   CONNECTION_REFUSED,
+  /** The agent could not reconfigure or signal PostgreSQL. */
   COMMAND_FAILED,
+  /** One of the agent's periodic checks or tasks failed. */
   TASK_FAILED,
+  /** Another agent uses this server's name. */
   DUPLICATE_NODE_NAME,
+  /** Another program could start or remove this database. */
   OTHER_MANAGER,
+  /** A file of Debian's was edited that PostgreSQL no longer reads. */
   CONFIG_EDIT_IGNORED,
 
   // Found by testing what a failover or a restart would need.
+  /** PostgreSQL would not start again with its files as they are. */
   CONFIGURATION_INVALID,
+  /** An edit that did not work was moved to {@code DATA.rejected}. */
   CONFIGURATION_REVERTED,
+  /** A standby's {@code pg_hba.conf} has other rules than the primary's. */
   ACCESS_RULES_DIFFER,
+  /** A login that a restart, a rewind or replication would need has failed. */
   LOGIN_FAILED,
+  /** A database cannot be opened on this server, for example because its locale is missing. */
   DATABASE_UNUSABLE,
+  /** An extension's library is not installed. */
   LIBRARY_MISSING,
+  /**
+   * The system sorts differently than when a database's indexes were built (PostgreSQL 15 and
+   * later).
+   */
   COLLATION_CHANGED,
+  /** A file in the data directory would make a rewind or a clone fail. */
   FILE_UNREADABLE,
+  /**
+   * The free space is less than the size of the databases. With tablespaces this is not checked.
+   */
   NO_ROOM_FOR_CLONE,
+  /** Another server runs a newer minor release. */
   MINOR_VERSION_OLDER,
+  /** PostgreSQL was upgraded on disk, but not restarted. */
   PROGRAMS_REPLACED,
+  /** Applications would fail on the target. */
   SWITCHOVER_TARGET_NOT_READY,
 
   // Shared configuration, poolers and zones.
+  /** A server does not have the current shared configuration. */
   SHARED_CONFIGURATION_NOT_APPLIED,
+  /** Clients wait in a paused PgBouncer. */
   POOLERS_PAUSED,
+  /** A PgBouncer could not be paused or resumed. */
   POOLER_FAILED,
+  /** Acknowledged commits may be only in the primary's zone. */
   COMMITS_IN_ONE_ZONE,
 
   /** A code of a later release, or a message of an earlier one that has no code. */

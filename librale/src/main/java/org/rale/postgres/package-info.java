@@ -6,6 +6,36 @@
  * <p>{@link org.rale.postgres.Diagnosis} turns a state into problems with stable codes.
  *
  * <p>Nothing in the store is trusted: a malformed number or address counts as missing.
+ *
+ * <h2>How codes are stored</h2>
+ *
+ * <p>Older releases read the keys under {@code pg/CLUSTER/} too, so their formats stay. An agent
+ * writes the codes and exact messages as JSON in a second key, in the same transaction and on the
+ * same lease. Besides {@code "version":1}, these keys have the following members:
+ *
+ * <ul>
+ *   <li>{@code detail/node/NAME}: {@code state} (the agent's), {@code problem} if there is one, and
+ *       up to nine {@code warnings}
+ *   <li>{@code detail/switchover-refusal}: those of a problem: {@code code}, {@code severity},
+ *       {@code message} (up to 1,200 characters) and {@code hint} (600)
+ *   <li>{@code detail/request}: {@code message}, and {@code outcome}: {@code done}, {@code
+ *       agent_restart_needed}, {@code invalid_configuration}, {@code refused} or {@code failed}
+ * </ul>
+ *
+ * <p>The shared configuration is JSON of version 1 too: {@code current}, {@code proposal} and
+ * {@code history/N} under {@code pg-config/CLUSTER/}, and each agent's report on it in {@code
+ * pg/CLUSTER/detail/config/NAME}.
+ *
+ * <p>Readers skip unknown members. They fall back on the plain key if its revision differs, or if
+ * the JSON is malformed, longer than 64 kB or of another version. The cause of a promotion is the
+ * field {@code code} in {@code history/N}, and the third word of {@code reason}.
+ *
+ * <h2>New in release 0.4</h2>
+ *
+ * <p>Earlier agents know neither the keys {@code poolers}, {@code detail/} and {@code pg-config/},
+ * nor the codes of causes, nor {@code #} escapes, nor the fields {@code receiver}, {@code risks},
+ * {@code disk}, {@code delayed}, {@code crowding}, {@code hba}, {@code zone}, {@code priority} and
+ * {@code http}.
  */
 @NullMarked
 package org.rale.postgres;

@@ -9,6 +9,9 @@
  *
  * <p>Only the streaming part of Jackson is used, because a client that sends one request and ends
  * should not load the rest.
+ *
+ * <p>Parsing is strict, so that a misspelled member can't turn a conditional write into an
+ * unconditional one, and a trimmed line can't empty a key.
  */
 @NullMarked
 package org.rale.protocol;

@@ -9,6 +9,9 @@ import java.util.List;
  *
  * <p>A pause of any member counts on all nodes. Machines that pause usually share the cause, and
  * the next pause may hit the leader.
+ *
+ * <p>A node whose process was paused for up to a second tells the others. They all wait that much
+ * longer for their leader during the next 10 s, or 30 s if pauses recur.
  */
 final class Delays {
   /**

@@ -8,6 +8,10 @@ import java.util.ArrayDeque;
  * <p>The other voters can commit entries without this disk, but the leader can't apply them, so no
  * client gets an answer. Another leader helps only if their disks are much faster. The leader knows
  * that from how soon they committed the first entry that its own disk lacks.
+ *
+ * <p>A leader steps down if a write takes twice the longest election timeout, and four times as
+ * long as on the followers. Disks that are slow on all nodes cause no election until a sync takes
+ * 20 s.
  */
 final class DiskLag {
   /**

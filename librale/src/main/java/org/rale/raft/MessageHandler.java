@@ -3,6 +3,9 @@ package org.rale.raft;
 /**
  * Compares the term of each message with this node's (section 5.1), and passes the message to the
  * rules of the role that it is for.
+ *
+ * <p>A message from an earlier term can arrive at any time; rejecting it affects no progress,
+ * snapshot or vote in the current term.
  */
 final class MessageHandler {
   /**

@@ -3,7 +3,13 @@ package org.rale.raft;
 import java.util.ArrayDeque;
 import java.util.Locale;
 
-/** What a leader knows about one peer during its term. */
+/**
+ * What a leader knows about one peer during its term.
+ *
+ * <p>A leader needs a working log (S-11). Only replies to appends and snapshot pieces count, and
+ * followers send those once their earlier writes are durable. A follower that reports it is still
+ * syncing counts for another 20 s.
+ */
 final class Progress {
   private static final long NO_SNAPSHOT = -1;
 

@@ -7,6 +7,8 @@
  * it into settings, and {@link org.rale.settings.Expansion} replaces variables. {@link
  * org.rale.settings.ValueSyntax} parses values, for options too. {@link org.rale.settings.Problem}
  * describes an error.
+ *
+ * <p>A file is UTF-8 or UTF-16 text of at most 1 MiB.
  */
 @NullMarked
 package org.rale.settings;

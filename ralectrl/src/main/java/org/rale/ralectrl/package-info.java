@@ -2,11 +2,27 @@
  * The command-line client of RALE. {@link org.rale.ralectrl.Ralectrl} reads the command line and
  * runs one command.
  *
- * <p>The package {@code commands} has one file for each command. docs/ARCHITECTURE.md lists the
- * layers below it.
+ * <p>The package {@code commands} has one file for each command.
  *
  * <p>The program runs for a tenth of a second, so it loads as little as possible: no logging, no
  * Netty, no picocli for simple command lines, and only the one command that is needed.
+ *
+ * <p>No package may use one from an earlier item of this list. {@code ArchitectureTest} has the
+ * exact order.
+ *
+ * <ul>
+ *   <li>{@code Main}, {@code manual}: entry points
+ *   <li>{@code commands}: reads a command, and prints the result
+ *   <li>{@code doctor}, {@code setup}, {@code lock}, {@code backup}, {@code bench}, {@code db}:
+ *       operations
+ *   <li>{@code config}: configuration files
+ *   <li>{@code client}, {@code tls}, {@code syntax}: connections and the loop over servers ({@code
+ *       ServerRing}); the option parser
+ *   <li>{@code output}, {@code os}: failures and exit codes; processes and signals
+ * </ul>
+ *
+ * <p>Below these, librale provides the syntax of values ({@code ValueSyntax}) and the JSON writer
+ * ({@code JsonLine}).
  */
 @NullMarked
 package org.rale.ralectrl;

@@ -15,7 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which package of ralectrl and rale-pg may use which. docs/ARCHITECTURE.md says what each does.
+ * Which package of ralectrl and rale-pg may use which. Each package-info.java says what its package
+ * does.
  */
 @AnalyzeClasses(
     packages = {"org.rale.ralectrl", "org.rale.pg"},

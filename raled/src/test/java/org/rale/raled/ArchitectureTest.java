@@ -17,7 +17,7 @@ import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.rale.raled.auth.Authorizer;
 
-/** Which package of raled may use which. docs/ARCHITECTURE.md says what each one does. */
+/** Which package of raled may use which. Each package-info.java says what its package does. */
 @AnalyzeClasses(
     packages = "org.rale.raled",
     importOptions = {ImportOption.DoNotIncludeTests.class, ArchitectureTest.NotGenerated.class})

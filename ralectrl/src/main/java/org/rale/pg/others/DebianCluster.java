@@ -16,6 +16,9 @@ import org.rale.pg.server.host.Disk;
  * way for a plain file, on which any edit fails. So does pg_createcluster, which would otherwise
  * take over the data at its default location.
  *
+ * <p>An empty cluster that only held the port stays known, and disabled. {@code rale-pg check}
+ * warns if its files are edited.
+ *
  * @param root the root directory of the machine
  * @param directory such as /etc/postgresql/15/main
  */

@@ -9,7 +9,11 @@ import org.rale.postgres.Position;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Update;
 
-/** Works out how much WAL a primary may have acknowledged, which a successor must have (P-06). */
+/**
+ * Works out how much WAL a primary may have acknowledged, which a successor must have (P-06).
+ *
+ * <p>The primary reports only whole records, because a restart drops an incomplete one.
+ */
 final class AcknowledgedWal {
   /** A flush that ends on a page boundary may end within a record. No page is smaller than this. */
   private static final long SMALLEST_PAGE = 1024;

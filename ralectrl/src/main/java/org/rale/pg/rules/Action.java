@@ -99,7 +99,7 @@ public sealed interface Action {
   record Log(String message) implements Action {}
 
   /**
-   * Logs a change of state; docs/STATES.md lists them all.
+   * Logs a change of state; {@link Transitions} lists them all.
    *
    * @param subject "role", or the name of a procedure
    */

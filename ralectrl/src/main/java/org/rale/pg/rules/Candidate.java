@@ -9,6 +9,12 @@ import org.rale.postgres.ProblemCode;
 
 /**
  * The role of an agent while the lock is free: it takes it, if it may and no server has more WAL.
+ *
+ * <p>The most advanced standby waits up to 3 s for a silent one, and a less advanced one steps in
+ * if nothing happens for 5 s.
+ *
+ * <p>Faults can lengthen a failover: each unresponsive raled adds 1.5 s, a stalled promotion adds
+ * {@code primary_start_timeout}, and a standby that dies during a switchover adds 10 s.
  */
 final class Candidate implements Role {
   private final Outbox out;

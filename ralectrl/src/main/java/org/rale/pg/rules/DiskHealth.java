@@ -4,7 +4,12 @@ import static org.rale.pg.rules.Observation.LONG_AGO;
 
 import org.rale.postgres.DiskState;
 
-/** Probes the local disk, and tells a faulty one from one that is only busy. */
+/**
+ * Probes the local disk, and tells a faulty one from one that is only busy.
+ *
+ * <p>Each agent syncs a small file once a second. A slow disk causes a hand-over only if every sync
+ * is slow and sessions wait for it. A fault that recurs delays the next hand-over.
+ */
 final class DiskHealth {
   private static final long INTERVAL_MS = 1000;
 

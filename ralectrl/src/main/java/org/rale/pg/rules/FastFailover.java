@@ -16,6 +16,10 @@ import org.rale.postgres.Update;
  * hears from it. After a silence it challenges the primary through the store and withdraws the
  * grant. If the primary does not object before both its leases have run out, the standby may take
  * the lock.
+ *
+ * <p>If the standby could not reach raled either, it gives the primary up to 2.5 s to reconnect. It
+ * also tolerates 3 ms of silence for each process that the primary has per processor, because
+ * sessions that all become busy at the same instant can delay the guard by one time slice each.
  */
 final class FastFailover {
   /** The extra time allows for clock drift, and for freezing the primary. */

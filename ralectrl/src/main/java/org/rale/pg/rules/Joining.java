@@ -6,6 +6,8 @@ import org.rale.postgres.ProblemCode;
 /**
  * The role of an agent that has not read the store yet, or finds its name in use there (P-08). The
  * key may be this server's own from before a reboot, in which case it ends with its lease.
+ *
+ * <p>The agent waits {@code 2 ttl + 5} seconds for that, and then exits.
  */
 final class Joining implements Role {
   private final Outbox out;

@@ -14,6 +14,9 @@ import org.rale.postgres.Update;
 /**
  * The role of the agent that has the lock, for the life of one token: it makes its server the
  * primary, or releases the lock (P-03, P-04).
+ *
+ * <p>With {@code failover = lease}, the lock is released at the third crash without a minute of
+ * operation in between.
  */
 final class Leader implements Role {
   /** PostgreSQL gets two restarts here; on another machine it may not crash. */

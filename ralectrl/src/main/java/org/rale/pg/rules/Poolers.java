@@ -12,6 +12,13 @@ import org.rale.postgres.Update;
 /**
  * Pauses the PgBouncers while the primary stops on purpose, so that their clients wait instead of
  * failing (P-13). The pause is recorded in the store first, so that any agent can end it.
+ *
+ * <p>An agent that is stopping ends its own pause before it exits, and all resume the poolers after
+ * a restore of the store.
+ *
+ * <p>The agent pauses only when no transaction has been open for half a second, and backs off if
+ * the poolers are not quiet within a second. A switchover or a restart tries for 15 s, and a
+ * shutdown for 3 s.
  */
 final class Poolers {
   /** After this time, waiting is worse for the clients than an error. */

@@ -17,6 +17,15 @@ import org.rale.postgres.Text;
  * Tells a primary's standbys from impostors: other WAL receivers that use a server's name (P-05).
  * PostgreSQL accepts an acknowledgement from any receiver with the right name, so each standby's
  * agent reports the port of its own receiver, and the primary's agent disconnects the others.
+ *
+ * <p>An impostor is disconnected after 3 s, and the key {@code sync} omits the name until it has
+ * stayed away for 12 s. For 30 s, any unconfirmed connection under that name removes it again. Its
+ * address is reported for 30 s.
+ *
+ * <p>While an impostor keeps returning, commits wait for the other standbys. If there are none, it
+ * can still acknowledge some, and a forced failover may lose them. A real standby is disconnected
+ * too if its agent has lost raled, and then it reconnects or the primary's agent restarts. Behind a
+ * proxy, or with agents before release 0.4, the real standby may be disconnected first.
  */
 final class Receivers {
   /** How long a standby's agent has to report a new connection. */

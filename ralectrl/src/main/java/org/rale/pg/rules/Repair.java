@@ -13,6 +13,13 @@ import org.rale.postgres.ProblemCode;
 /**
  * Finds out why a server can't follow the primary, and rewinds or clones it if the data are the
  * reason. A password or a network that fails costs no data.
+ *
+ * <p>The old primary is rewound with pg_rewind if its WAL has diverged, and cloned if that fails
+ * three times or is interrupted. A standby is cloned if the WAL it needs is gone, if its recovery
+ * fails four times, or if recovery stalls for 20 s and a restart does not help.
+ *
+ * <p>Another cluster's data is left alone. A failed clone is retried at intervals that grow from 5
+ * seconds to 5 minutes.
  */
 final class Repair {
   private static final long INSPECT_AGAIN_MS = 3000;

@@ -27,6 +27,12 @@ import org.rale.postgres.Update;
  * </ol>
  *
  * <p>If a server can't report, only {@code rale-pg failover} chooses the primary.
+ *
+ * <p>That command waits for {@code ttl}, and skips 100 timelines that a missing server might have
+ * used. The servers listed in {@code DATA.servers} must report too.
+ *
+ * <p>The key {@code restored} begins this role. {@code --restore} and {@code --force-new-cluster}
+ * write it, and so does an agent whose database the store does not know.
  */
 final class Restoring implements Role {
   /** The numbers left to a missing server, which may have been promoted since the backup. */

@@ -16,6 +16,9 @@ import org.rale.postgres.Quorum;
  * a standby can take the lock before it has expired. So the primary then runs on a lease of a
  * fraction of a second, which either of two sources renews: a read of the store that finds no
  * {@link Key#SUSPECT}, or the standbys, which its guard asks directly.
+ *
+ * <p>The standbys' PostgreSQL grants the short lease, so it needs no JVM, port or password.
+ * Heartbeat commits would write WAL continually, and can't thaw a frozen server.
  */
 final class ShortLease {
   /** How often the store is read meanwhile. */

@@ -17,6 +17,9 @@ import org.rale.postgres.Quorum;
 /**
  * Finds the standbys that hold up a primary's commits. One that lags but advances, as during a bulk
  * load, is not among them.
+ *
+ * <p>A stalled standby returns once it has kept up for half a second, and a fault that recurs
+ * lengthens that time.
  */
 final class StandbyProgress {
   /** The primary is polled more often for this long after it has written WAL. */

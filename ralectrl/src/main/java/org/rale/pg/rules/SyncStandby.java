@@ -21,6 +21,9 @@ import org.rale.postgres.Update;
  *   <li>The new standbys catch up with all that was committed before.
  *   <li>The key names them.
  * </ol>
+ *
+ * <p>A standby whose replay is paused or delayed leaves the quorum, and a lost one leaves it as
+ * soon as it misses WAL.
  */
 final class SyncStandby {
   private static final long BARRIER_AGAIN_MS = 1000;

@@ -3,8 +3,8 @@ package org.rale.pg.rules;
 import java.util.List;
 
 /**
- * Every transition that an agent can make. The diagram in docs/ARCHITECTURE.md and the tables in
- * docs/STATES.md are generated from this table, and each row has a scenario test.
+ * Every transition that an agent can make. The diagram in docs/ARCHITECTURE.md is generated from
+ * this table, and each row has a scenario test.
  */
 final class Transitions {
   /**

@@ -7,6 +7,8 @@ import java.util.Set;
 /**
  * Asks the other machines whether they reach the primary: at once if no standby confirms its WAL,
  * and otherwise now and then.
+ *
+ * <p>While replication works, only two machines together can declare the port closed.
  */
 final class Witnesses {
   private static final long CONFIRM_AFTER_MS = 200;

@@ -25,6 +25,15 @@ import org.rale.postgres.Text;
 /**
  * The agent's side of scripts/postgresql/guard, which documents the files that they share. It is
  * thread-safe, and {@link #setDeadline} never waits for another method.
+ *
+ * <p>Neither guard nor agent needs a new process or thread to fence (P-02). The guard first stops
+ * calling the standbys, so that they can take over from processes that a hung disk keeps alive.
+ *
+ * <p>The systemd unit gives agent and guard a higher priority, and lets the guard freeze PostgreSQL
+ * at once through a control group. Without the unit, the guard signals each process.
+ *
+ * <p>The guard checks the deadline ten times a second. It sends SIGQUIT, and SIGKILL half a second
+ * later.
  */
 final class Guard {
   private static final long CONFIRM_MS = 1500;

@@ -20,6 +20,9 @@ import org.rale.postgres.Member;
  * <p>Holding the {@link Locks} proves that the recorded agent is dead, but only if it held the same
  * ones. The file therefore says where it was written: a copy of the files has another inode, and a
  * copy of the machine has another address or network card.
+ *
+ * <p>Without that proof, the agent waits for up to {@code ttl} to reclaim its name. The file needs
+ * no backup.
  */
 final class InstanceFile {
   private static final String HEADER = "rale-pg instance 1\n";

@@ -13,6 +13,12 @@ import org.rale.pg.server.session.SqlSession;
  * <p>Users can lock any catalog, and a standby keeps the locks of a lost primary until it is
  * promoted. Polls and commands therefore use only functions, which a session with warm caches can
  * call without a lock. If it needs a locked catalog after all, it moves to another database.
+ *
+ * <p>Promotion is by signal for the same reason. If no login is possible, process titles tell a
+ * lock from a hang.
+ *
+ * <p>The session takes a WAL sender if no superuser connection is free, and is given up while its
+ * database, {@code postgres}, is dropped.
  */
 final class PollSession {
   private static final String SUBSTITUTE = "template1";

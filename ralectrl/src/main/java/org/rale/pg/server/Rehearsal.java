@@ -28,6 +28,10 @@ import org.rale.postgres.Text;
 /**
  * Tries what the server would need after a failover, in either role. A round follows each visible
  * change, and otherwise comes every few minutes. One thread at a time may run it.
+ *
+ * <p>A start, a reload, a new database and a change of servers count as changes. While there are
+ * findings, a round comes every 15 s. Of more than 100 databases, a sample is tried. The primary's
+ * agent restores the rights of the replication role itself.
  */
 final class Rehearsal {
   private static final long INTERVAL_MS = 180_000;

@@ -24,6 +24,9 @@ import org.rale.postgres.Member;
  * Lowers the priority of PostgreSQL's sessions when there are so many that they could starve the
  * agent, the guard, raled or replication. Idle sessions count too, because it is too late once they
  * are all busy. It needs no privilege.
+ *
+ * <p>Without the systemd unit, only nine sessions a second can be slowed down unless {@code
+ * kernel.sched_autogroup_enabled} is 0.
  */
 final class SessionPriority implements Runnable {
   /** So many processes for each processor keep their priority. */

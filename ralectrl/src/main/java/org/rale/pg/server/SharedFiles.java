@@ -23,6 +23,10 @@ import org.rale.postgres.SharedConfiguration;
 /**
  * Keeps the shared configuration in the local server's postgresql.conf and pg_hba.conf. One thread
  * may use it, and its methods may take seconds.
+ *
+ * <p>If the store loses its versions, the shared lines stay, as the server's own. If it is restored
+ * to an earlier version, the files stay too, and {@code check} warns until you run {@code rale-pg
+ * config import}.
  */
 public final class SharedFiles {
   private static final long RELOAD_MS = 2000;

@@ -17,6 +17,9 @@
  * server never keeps the main thread from killing the command in time. That thread and those that
  * handle signals report to the main thread through one queue of {@link
  * org.rale.ralectrl.lock.LockEvent}s.
+ *
+ * <p>LOCK uses a process group, because Java can signal only single processes. It releases the lock
+ * only after seeing the command end.
  */
 @NullMarked
 package org.rale.ralectrl.lock;

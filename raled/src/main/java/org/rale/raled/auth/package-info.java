@@ -6,6 +6,10 @@
  * tokens. {@link org.rale.raled.auth.Authorizer} passes a request on if its {@link
  * org.rale.raled.auth.Caller} has the rights that {@link org.rale.access.Need} names. {@link
  * org.rale.raled.auth.Access} has the users and roles for all of them.
+ *
+ * <p>With a node's certificate, {@code AUTH raled PROOF} proves the shared secret. PROOF is the
+ * base64 HMAC-SHA-256, keyed by the secret, of {@code rale proof of a client} and the client's and
+ * server's certificates in DER. Separate several proofs with commas.
  */
 @NullMarked
 package org.rale.raled.auth;

@@ -7,6 +7,9 @@
  * made from src/main/proto.
  *
  * <p>Nothing here is loaded unless {@code http_port} is set.
+ *
+ * <p>A node with {@code http_port} spends half a second of its start on warming up gRPC. It already
+ * votes and serves {@code dstore_port} then.
  */
 @NullMarked
 package org.rale.raled.etcd;

@@ -13,6 +13,9 @@ import org.rale.Scheduler;
  *
  * <p>A turn ends a round of that loop. So it takes all that the sockets brought in one batch, and
  * the sockets are read between any two turns, however busy the node is (S-13).
+ *
+ * <p>An idle node skips ticks, but its sleep and an unnoticed pause together stay below the
+ * shortest election timeout.
  */
 public final class LoopScheduler implements Scheduler {
   private final SingleThreadEventLoop loop;

@@ -18,6 +18,10 @@ import org.slf4j.LoggerFactory;
  * The connections that have shown no valid credentials while {@code require_auth} is on. Any host
  * can open them, so they give way to new ones, and get only a part of the {@link MemoryPool}. Any
  * thread may use this.
+ *
+ * <p>When a port is full, the oldest unauthenticated connection of the host that has the most is
+ * closed. When a host's unauthenticated connections use more than 10 % of a thread, those that send
+ * over 2 KiB are closed. They also get only half of the request memory.
  */
 public final class AnonymousConnections {
   /**

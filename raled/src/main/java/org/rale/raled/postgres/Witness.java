@@ -37,6 +37,11 @@ import org.rale.request.Response;
  * Serves {@link Request.Probe}. Clients write the keys that name the servers, so an address is
  * tried only if it is also that of another member or of the caller. All state belongs to the client
  * loop.
+ *
+ * <p>For each of the first 20 keys under {@code pg/NAME/server/}, the node makes up to eight
+ * attempts within 0.3 s to connect to the server's port, and sends no data. It tries only the
+ * addresses of other members and of the caller, and never its own machine; other servers are {@code
+ * skipped}. A node serves 20 requests a second for a cluster, and 100 in all.
  */
 public final class Witness implements AutoCloseable {
   static final int MAX_PER_CLUSTER = 20;

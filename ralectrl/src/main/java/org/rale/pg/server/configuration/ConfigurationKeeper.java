@@ -24,6 +24,12 @@ import org.rale.settings.FileStamp;
  * is only reported until it is in the agent's way; then it is reverted.
  *
  * <p>It is thread-safe. {@link #ensureLoadable} never waits for a trial.
+ *
+ * <p>One unknown name makes PostgreSQL ignore every reload, including those of a failover. Settings
+ * and access rules are reverted separately, and not if the earlier files fail too. Those are kept
+ * in {@code DATA.conf-tested} and {@code DATA.conf-started} (JSON, version 1). A file can't be
+ * reverted if it is larger than 16 MB, is in a directory where {@code postgres} can't write, or has
+ * never been seen to work.
  */
 public final class ConfigurationKeeper {
   private static final int PARSE_SECONDS = 5;

@@ -10,6 +10,10 @@ import org.rale.postgres.SharedConfiguration;
 /**
  * The part of postgresql.conf and of pg_hba.conf that holds the shared configuration. The lines
  * around it are the server's own. Texts are in Latin-1, which preserves every byte of a file.
+ *
+ * <p>The shared configuration is a block in the ordinary files, not an included file, so that a
+ * backup or a released server needs nothing else, and PostgreSQL 15 and earlier can't include
+ * access rules.
  */
 public final class SharedBlock {
   private static final String BEGIN = "# BEGIN rale-pg config";

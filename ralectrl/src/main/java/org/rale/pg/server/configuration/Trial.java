@@ -21,6 +21,8 @@ import org.rale.pg.server.session.Passfile;
  * Starts a scratch cluster in DATA.trial with the server's configuration files, and logs in.
  * Nothing less finds a missing library, an unusable certificate or an empty pg_hba.conf. Exit
  * statuses decide; PostgreSQL's messages only explain.
+ *
+ * <p>The scratch cluster gets little memory and runs no background workers.
  */
 final class Trial {
   private static final int LIMIT_SECONDS = 60;

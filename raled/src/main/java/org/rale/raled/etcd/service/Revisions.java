@@ -18,6 +18,9 @@ import org.rale.request.Response.Failed;
 /**
  * Turns log indexes into the revisions of etcd's headers, which rise only when a key changes. Some
  * clients rely on that: they watch from a header's revision, and wait for the event that made it.
+ *
+ * <p>A header's revision can also rise during an upgrade, after COMPACT, and when a watch starts at
+ * a change that the node has discarded.
  */
 final class Revisions {
   private static final Request ADVANCE = advance(0);

@@ -16,6 +16,9 @@
  *       cancellation. A JSON client has sent all its requests when the call begins, so the end of
  *       the requests must not end a watch. A service sends only while the call is ready.
  * </ul>
+ *
+ * <p>Anonymous clients can renew leases for a minute after their login may have become invalid.
+ * Otherwise Patroni would demote its primary before logging in again.
  */
 @NullMarked
 package org.rale.raled.etcd.service;
