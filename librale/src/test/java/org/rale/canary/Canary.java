@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** A known bug, and what must catch it. docs/TESTING.md describes the header. */
+/** A known bug, and what must catch it. librale/src/test/README.md describes the header. */
 record Canary(String name, Map<String, String> header, Patch patch) {
   private static final Path RESOURCES = Path.of("src", "test", "resources");
 

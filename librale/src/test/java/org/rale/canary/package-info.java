@@ -57,6 +57,6 @@
  *       has begun again. Nothing may be committed in between.
  * </ul>
  *
- * <p>docs/TESTING.md describes the header of a patch, and how to add one.
+ * <p>librale/src/test/README.md describes the header of a patch, and how to add one.
  */
 package org.rale.canary;

@@ -149,15 +149,27 @@ class MessageCodesTest {
     String manual = Files.readString(Path.of("../docs/DIAGNOSIS.md"));
 
     assertThat(
-            Pattern.compile("(?m)^\\| `(\\w+)` \\| (warning|critical) \\|")
-                .matcher(manual)
-                .results()
-                .map(row -> row.group(1) + " " + row.group(2)))
-        .containsExactlyElementsOf(
+            Stream.concat(
+                codesUnder(manual, "Critical problems").map(code -> code + " critical"),
+                codesUnder(manual, "Warnings").map(code -> code + " warning")))
+        .containsExactlyInAnyOrderElementsOf(
             Stream.of(ProblemCode.values())
                 .map(code -> code.word() + " " + code.severity().word())
                 .toList());
     assertThat(ChangeCause.Code.values())
         .allMatch(code -> manual.contains("`" + code.word() + "`"));
+  }
+
+  /** Returns the codes in the first column of the table under this heading. */
+  private static Stream<String> codesUnder(String manual, String heading) {
+    return manual
+        .lines()
+        .dropWhile(line -> !line.equals("## " + heading))
+        .skip(1)
+        .takeWhile(line -> !line.startsWith("#"))
+        .filter(line -> line.startsWith("| `"))
+        .map(row -> row.substring(0, row.indexOf('|', 1)))
+        .flatMap(cell -> Pattern.compile("\\w+").matcher(cell).results())
+        .map(code -> code.group());
   }
 }

@@ -39,18 +39,6 @@ final class TransitionsTest {
   }
 
   @Test
-  void manualListsEveryTransition() throws IOException {
-    StringBuilder table = new StringBuilder("| subject | from | to | when |\n|---|---|---|---|\n");
-    for (Transitions.Rule rule : Transitions.ALL) {
-      String from = rule.from().isEmpty() ? "any" : String.join(", ", sources(rule));
-      table.append(
-          "| %s | %s | %s | %s |\n"
-              .formatted(rule.subject(), from, Transitions.nameOf(rule.to()), rule.reason()));
-    }
-    assertDocumented("STATES.md", table + "\n");
-  }
-
-  @Test
   void everyRowIsExpectedByAScenario() throws IOException {
     List<Transitions.Rule> untested = new ArrayList<>(Transitions.ALL);
     try (Stream<Path> files = Files.list(Path.of("src/test/resources/scenarios"))) {

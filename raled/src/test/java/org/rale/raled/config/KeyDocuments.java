@@ -21,6 +21,17 @@ final class KeyDocuments {
   /** The page says it once for all. */
   private static final String UNITS = " (bytes, kB, MB, GB, TB)";
 
+  /** The ranges that follow from a key's meaning. Only the sample spells them out. */
+  private static final List<String> OBVIOUS_RANGES =
+      List.of(
+          "a path",
+          "text",
+          "true, false",
+          "1 to 65535",
+          "0 to 65535",
+          "comma-separated host names",
+          "an IPv4 address, an IPv6 address or a host name");
+
   private KeyDocuments() {}
 
   static String sample() {
@@ -68,11 +79,10 @@ final class KeyDocuments {
       List<ConfigKey<?>> keys = effective(section);
       if (!keys.isEmpty()) {
         text.append("\n### ").append(section.title()).append("\n\n");
-        text.append("| key | default | range | meaning |\n|---|---|---|---|\n");
+        text.append("| key | default | meaning |\n|---|---|---|\n");
         for (List<ConfigKey<?>> row : rows(keys)) {
           text.append("| ").append(each(row, KeyDocuments::names)).append(" | ");
           text.append(each(row, key -> code(key.defaultText()))).append(" | ");
-          text.append(row.get(0).kind().range().replace(UNITS, "")).append(" | ");
           text.append(meaning(row.get(0))).append(" |\n");
         }
       }
@@ -103,11 +113,13 @@ final class KeyDocuments {
   private static String names(ConfigKey<?> key) {
     String aliases =
         key.aliases().isEmpty() ? "" : " (`" + String.join("`, `", key.aliases()) + "`)";
-    return "`" + key.name() + "`" + aliases;
+    return "`" + key.name() + "`" + (key.is(Trait.RELOADABLE) ? "\\*" : "") + aliases;
   }
 
   private static String meaning(ConfigKey<?> key) {
-    return key.help().replace("<", "&lt;") + (key.is(Trait.RELOADABLE) ? " Reloadable." : "");
+    String range = key.kind().range().replace(UNITS, "");
+    return key.help().replace("<", "&lt;")
+        + (OBVIOUS_RANGES.contains(range) ? "" : " Range: " + range + ".");
   }
 
   private static List<String> wrap(String text) {
