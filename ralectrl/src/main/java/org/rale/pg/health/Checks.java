@@ -17,6 +17,12 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive,
   static final RoleStatus DOWN =
       new RoleStatus(false, false, false, false, false, Position.ZERO, 0, 0, false, List.of());
 
+  /**
+   * The release of Patroni whose roles and states the replies use. Clients such as check_patroni
+   * choose how to read them by this number, and fail without one.
+   */
+  private static final String PATRONI_VERSION = "4.0.0";
+
   private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
   private static final Pattern SIZE =
       Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,18})?)(?:\\+|%20)?([kMGT]?B)?");
@@ -120,6 +126,7 @@ record Checks(String cluster, String node, RoleStatus roleStatus, boolean alive,
       json.append(", \"pause\": true");
     }
     json.append(", \"patroni\": {\"scope\": \"").append(cluster);
-    return json.append("\", \"name\": \"").append(node).append("\"}}\n").toString();
+    json.append("\", \"name\": \"").append(node);
+    return json.append("\", \"version\": \"").append(PATRONI_VERSION).append("\"}}\n").toString();
   }
 }

@@ -74,7 +74,7 @@ class ChecksTest {
             {"state": "running", "role": "replica", "timeline": 2, \
             "xlog": {"received_location": 9000, "replayed_location": 9000}, \
             "replication_state": "streaming", "quorum_standby": true, \
-            "patroni": {"scope": "main", "name": "pg1"}}
+            "patroni": {"scope": "main", "name": "pg1", "version": "4.0.0"}}
             """);
   }
 
