@@ -6,6 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.request.Secret;
@@ -55,6 +56,13 @@ public record Invitations(int lastNodeId, List<Invitation> open) {
   public Invitations validAt(long nowMs) {
     return new Invitations(
         lastNodeId, open.stream().filter(each -> nowMs < each.expiresMs()).toList());
+  }
+
+  /** Returns the invitations without those claimed for a node that is not, or not yet, a member. */
+  public Invitations withoutOutsiders(IntPredicate isMember) {
+    List<Invitation> kept = new ArrayList<>(open);
+    kept.removeIf(each -> each.claim != null && !isMember.test(each.claim.nodeId()));
+    return new Invitations(lastNodeId, kept);
   }
 
   public Optional<Invitation> find(Secret secret) {

@@ -122,9 +122,14 @@ class JoinIT {
     assertThat(asAlice("b").exitCode()).isNotZero();
     assertThat(asAlice("a").err()).isEmpty();
 
-    // A token and a client's ca.crt outlive rotations.
+    // An unused token and a client's ca.crt outlive rotations, but an interrupted JOIN does not.
     String later = done("a", "TOKEN").text("token");
+    String claimed = done("a", "TOKEN").text("token");
+    Path key = Files.createDirectories(directory.resolve("e/tls/node.key"));
+    assertThat(at("e", "JOIN", claimed, "--name=e").exitCode()).isEqualTo(1);
+    Files.delete(key);
     done("a", "ROTATE");
+    assertThat(at("e", "JOIN", claimed, "--name=e").err()).contains("get a new one");
     done("c", "JOIN", tokens.get(1), "--name=c");
     done("d", "JOIN", later, "--name=d");
     assertThat(asAlice("a").err()).isEmpty();

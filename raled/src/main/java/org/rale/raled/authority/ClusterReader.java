@@ -1,10 +1,13 @@
 package org.rale.raled.authority;
 
+import org.rale.access.Invitations;
 import org.rale.access.Users;
 import org.rale.access.UsersFormat;
 import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
 import org.rale.bytes.MalformedException;
+import org.rale.dstore.Origin;
+import org.rale.dstore.StoreCommand;
 import org.rale.raled.io.Blocking;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.members.MemberClient;
@@ -22,6 +25,7 @@ import org.rale.request.Response.Failed;
  * @param security for connections to other members
  */
 record ClusterReader(RequestHandler node, SecurityContext security) {
+  static final int CHANGE_MS = 10_000;
   private static final int READ_MS = 5_000;
 
   Survey survey() throws Refusal {
@@ -57,6 +61,19 @@ record ClusterReader(RequestHandler node, SecurityContext security) {
           "the users and tokens cannot be read: " + e.getMessage(),
           "USER LIST says what to do");
     }
+  }
+
+  /**
+   * Replaces the tokens in the document.
+   *
+   * @throws Refusal with REVISION_MISMATCH if the document has changed since it was read
+   */
+  void store(Document document, Invitations invitations) throws Refusal {
+    Bytes value = UsersFormat.write(document.users().withInvitations(invitations));
+    ask(
+        new Request.Change(
+            new StoreCommand.CompareAndSet(Origin.NONE, UsersKey.KEY, document.revision(), value)),
+        CHANGE_MS);
   }
 
   Response ask(Request request, int timeoutMs) throws Refusal {

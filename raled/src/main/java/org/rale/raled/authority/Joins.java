@@ -15,11 +15,7 @@ import org.rale.access.Invitations;
 import org.rale.access.Invitations.Claim;
 import org.rale.access.Invitations.Invitation;
 import org.rale.access.Need;
-import org.rale.access.UsersFormat;
-import org.rale.access.UsersKey;
 import org.rale.bytes.Bytes;
-import org.rale.dstore.Origin;
-import org.rale.dstore.StoreCommand;
 import org.rale.raled.auth.Access;
 import org.rale.raled.auth.Caller;
 import org.rale.raled.auth.KeyHandler;
@@ -58,7 +54,6 @@ public final class Joins implements KeyHandler, AutoCloseable {
   private static final int MAX_TOKENS = 256;
 
   private static final int MAX_TRIES = 20;
-  private static final int CHANGE_MS = 10_000;
   private static final String NEW_TOKEN = "get a new one with ralectrl TOKEN on any node";
 
   private final ClusterReader cluster;
@@ -137,7 +132,7 @@ public final class Joins implements KeyHandler, AutoCloseable {
     Instant expires = clock.instant().plusMillis(request.ttlMs());
     Invitation invitation =
         new Invitation(Invitations.hash(new Secret(token.secret())), expires.toEpochMilli(), null);
-    store(document, invitations.with(invitation, survey.highestId()));
+    cluster.store(document, invitations.with(invitation, survey.highestId()));
     String until = expires.truncatedTo(ChronoUnit.SECONDS).toString();
     log.info(
         "created a token for joining, valid until {}{}",
@@ -172,13 +167,14 @@ public final class Joins implements KeyHandler, AutoCloseable {
     Authority authority = authority(now);
     Placement place = Placement.of(join, earlier, invitations, survey());
     Claim claim = new Claim(machine, place.nodeId(), place.name(), Placement.address(join));
-    store(
+    cluster.store(
         document,
         invitations.with(
             new Invitation(invitation.hash(), invitation.expiresMs(), claim), place.nodeId()));
     NodeInfo replaced = place.replaced();
     if (replaced != null) {
-      cluster.ask(new Request.Remove(replaced.id(), replaced.incarnation()), CHANGE_MS);
+      cluster.ask(
+          new Request.Remove(replaced.id(), replaced.incarnation()), ClusterReader.CHANGE_MS);
     }
     log.info(
         "admitted {} with a token, as node {} ({} at {}){}",
@@ -225,14 +221,6 @@ public final class Joins implements KeyHandler, AutoCloseable {
     Survey survey = cluster.survey();
     survey.requireCurrentRelease();
     return survey;
-  }
-
-  private void store(ClusterReader.Document document, Invitations invitations) throws Refusal {
-    Bytes value = UsersFormat.write(document.users().withInvitations(invitations));
-    cluster.ask(
-        new Request.Change(
-            new StoreCommand.CompareAndSet(Origin.NONE, UsersKey.KEY, document.revision(), value)),
-        CHANGE_MS);
   }
 
   @Override

@@ -8,6 +8,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
@@ -68,8 +69,9 @@ record KeyFiles(Path directory, CertificateTool tool) {
   private Map<Path, X509Certificate> issued(boolean own) throws IOException, BadValueException {
     Authorities trusted = new Authorities(certificates(file("ca.crt")));
     Map<Path, X509Certificate> found = new TreeMap<>();
+    String usedHere = isOnlyForRoot() ? "node" : "(node|pg-.+-(server|client))";
     for (Path each : Renewal.certificatesBeside(file("ca.crt"))) {
-      if (own == each.getFileName().toString().matches("node\\.crt|pg-.+-(server|client)\\.crt")) {
+      if (own == each.getFileName().toString().matches(usedHere + "\\.crt")) {
         List<X509Certificate> chain = certificates(each);
         if (!Certificates.isAuthority(chain.get(0))
             && trusted.path(chain, Instant.now()).isPresent()) {
@@ -78,6 +80,15 @@ record KeyFiles(Path directory, CertificateTool tool) {
       }
     }
     return found;
+  }
+
+  /**
+   * PostgreSQL never runs as root, so it has copies of the certificates in such a directory.
+   * Release 0.3 did not rename the originals to show that.
+   */
+  private boolean isOnlyForRoot() throws IOException {
+    return Files.readAttributes(directory, "unix:uid,gid").equals(Map.of("uid", 0, "gid", 0))
+        && !Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_EXECUTE);
   }
 
   /**

@@ -193,10 +193,9 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   }
 
   private boolean isAnyoneJoining(ClusterView now) {
+    Invitations valid = users.get().invitations().validAt(System.currentTimeMillis());
     return now.candidates().stream().anyMatch(node -> node.incarnation() == 0)
-        || users.get().invitations().validAt(System.currentTimeMillis()).open().stream()
-            .map(Invitations.Invitation::claim)
-            .anyMatch(claim -> claim != null && !now.membership().contains(claim.nodeId()));
+        || !valid.withoutOutsiders(now.membership()::contains).equals(valid);
   }
 
   @Override
@@ -266,6 +265,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
       List<X509Certificate> kept =
           ClientCertificates.parse(own.directory(), inventories.toString())
               .toKeep(known, cluster, force);
+      revokeOutsiders(members);
       Keys keys;
       synchronized (KeyFiles.LOCK) {
         keys =
@@ -287,6 +287,24 @@ public final class Rotations implements KeyHandler, AutoCloseable {
               own.directory().resolve("ca.crt"));
     } catch (IOException | BadValueException e) {
       throw unusable(e);
+    }
+  }
+
+  /**
+   * A machine that has claimed a token could repeat its JOIN, and so get the new keys. It would
+   * also return under an ID that this rotation counts as a former member's, and hide the next
+   * removal.
+   */
+  private void revokeOutsiders(List<NodeInfo> members) throws Refusal {
+    ClusterReader.Document document = cluster.read();
+    Invitations all = document.users().invitations();
+    Invitations kept = all.withoutOutsiders(id -> members.stream().anyMatch(m -> m.id() == id));
+    try {
+      if (!kept.equals(all)) {
+        cluster.store(document, kept);
+      }
+    } catch (Refusal e) {
+      throw e.failure().code() == ErrorCode.REVISION_MISMATCH ? new Refusal(Access.BUSY) : e;
     }
   }
 
