@@ -89,6 +89,14 @@ class AgentCommandsIT {
   }
 
   @Test
+  void aWitnessIsToldThatItsFileNamesTheWrongCluster() throws Exception {
+    settings = settings.replace(cluster, "main");
+
+    assertThat(run("pause").err()).contains("main has no servers; for the cluster c");
+    assertThat(run("switchover").err()).contains("change the setting cluster", "no primary");
+  }
+
+  @Test
   void switchoverShowsProgressAndWaitsForThePromotion() throws Exception {
     RalePg command = start("", "switchover", "--to", "pg2", "--force");
     await("switchover", "to=pg2");

@@ -76,6 +76,26 @@ public final class ClusterAdmin implements AutoCloseable {
     return store.read();
   }
 
+  /**
+   * Warns if the configured cluster has no servers, but another has. A witness is never set up, so
+   * its file names the default cluster. It asks nothing if raled has not answered so far.
+   */
+  public void warnOfWrongCluster() {
+    if (!settings.node().isEmpty() || channel.connection() == null) {
+      return;
+    }
+    try {
+      Optional<String> other = store.otherCluster();
+      if (other.isPresent()) {
+        listener.note(
+            "warning: the cluster %s has no servers; for the cluster %s, change the setting cluster in %s"
+                .formatted(settings.cluster(), other.get(), settings.file()));
+      }
+    } catch (Failure ignored) {
+      // This is only advice, and the user may lack the right to list other clusters.
+    }
+  }
+
   /** Returns the PostgreSQL settings of the running servers, by server and setting. */
   public Map<String, Map<String, String>> serverSettings(ClusterState state) throws Failure {
     return store.settings(state.members());

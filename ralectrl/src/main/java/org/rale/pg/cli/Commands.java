@@ -34,7 +34,11 @@ public final class Commands implements ClusterAdmin.Listener {
       throws Failure, InterruptedException {
     Commands commands = new Commands(arguments, terminal);
     try (ClusterAdmin admin = new ClusterAdmin(commands.settings, commands)) {
-      return commands.dispatch(admin);
+      try {
+        return commands.dispatch(admin);
+      } finally {
+        admin.warnOfWrongCluster();
+      }
     }
   }
 

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
@@ -106,6 +107,21 @@ public final class ClusterStore {
       }
     }
     throw failure("keys keep appearing below " + prefix, "Stop the program that writes them.");
+  }
+
+  /** Returns the name of a cluster that has servers, unless this one has any. */
+  public Optional<String> otherCluster() throws Failure {
+    if (!list(ClusterState.SERVER, ClusterState.NODE).isEmpty()) {
+      return Optional.empty();
+    }
+    return ask(new Request.Keys(Bytes.utf8(ClusterState.ROOT), MAX_KEYS), Response.KeyList.class)
+        .keys()
+        .stream()
+        .map(key -> key.toText().split("/", 3))
+        .filter(parts -> parts.length == 3 && parts[2].startsWith(ClusterState.NODE))
+        .map(parts -> parts[1])
+        .filter(Text::isName)
+        .findFirst();
   }
 
   /** KEYS is linearizable, and its reply has the revision of the whole store. */
