@@ -186,7 +186,10 @@ record DatabaseAdoption(Database database) {
     for (String unit : cluster.backupUnits()) {
       listener.warn(unit + " no longer works: disable it, and back up as OPERATIONS.md describes");
     }
-    // Debian protects a version from "apt autoremove" only while it has a cluster.
+  }
+
+  /** Debian protects a version from "apt autoremove" only while it has a cluster. */
+  static void keepInstalled(DebianCluster cluster, SetupListener listener) throws Failure {
     String server = "postgresql-" + cluster.version();
     if (Account.isRoot()
         && Account.SELF.run("apt-mark", "showauto", server).out().strip().equals(server)

@@ -135,6 +135,7 @@ record PatroniSettings(Yaml local, Yaml dynamic) {
     note(items, "postgresql.callbacks", "are not run: see on_promote and on_demote");
     note(items, "postgresql.pre_promote", "is not run: rale-pg fences the former primary itself");
     note(items, "postgresql.before_stop", "is not run: see pgbouncers");
+    note(items, "postgresql.create_replica_method", "is not used: see clone_command");
     note(items, "postgresql.create_replica_methods", "are not used: see clone_command");
     note(
         items,

@@ -90,13 +90,21 @@ final class Service {
     return agentOf(draft.path("data_directory"), postgres) > 0;
   }
 
-  /** Starts the agent unless it runs. */
-  void start(Path launcher) throws Failure {
+  /** Does the part of a start that is possible while another PostgreSQL is still running. */
+  void prepare() throws Failure {
     if (!postgres.test("-r", draft.file)) {
       throw Failure.failed(
           "the user %s can't read %s".formatted(postgres.name(), draft.file),
           "Change the permissions of that file, or of the directories above it.");
     }
+    Optional<String> unit = unitOf(draft.file);
+    if (unit.isPresent()) {
+      configureUnit(unit.get());
+    }
+  }
+
+  /** Starts the agent unless it runs. Call {@link #prepare} first. */
+  void start(Path launcher) throws Failure {
     Optional<String> unit = unitOf(draft.file);
     if (unit.isPresent()) {
       startUnit(unit.get());
@@ -136,8 +144,7 @@ final class Service {
             .formatted(postgres.name(), launcher, draft.file));
   }
 
-  private void startUnit(String unit) throws Failure {
-    Account root = Account.SELF;
+  private void configureUnit(String unit) throws Failure {
     Path data = draft.path("data_directory");
     if (unit.contains("@") || !data.startsWith("/var/lib/postgresql/rale")) {
       addDropIn(unit, "data.conf", "[Unit]\nRequiresMountsFor=" + data + "\n");
@@ -148,13 +155,18 @@ final class Service {
         && canReadCredentials()) {
       addDropIn(unit, "groups.conf", "[Service]\nSupplementaryGroups=\n");
     }
-    if (!root.run("systemctl", "is-enabled", unit).out().strip().equals("enabled")) {
-      root.require("systemctl", "enable", unit);
-      listener.changed("enabled " + unit);
-    }
+  }
+
+  /** Enabling comes last, because it waits for systemd to reload all units. */
+  private void startUnit(String unit) throws Failure {
+    Account root = Account.SELF;
     if (!isRunning() && !unitRuns(unit)) {
       root.require("systemctl", "restart", unit);
       listener.changed("started " + unit);
+    }
+    if (!root.run("systemctl", "is-enabled", unit).out().strip().equals("enabled")) {
+      root.require("systemctl", "enable", unit);
+      listener.changed("enabled " + unit);
     }
   }
 

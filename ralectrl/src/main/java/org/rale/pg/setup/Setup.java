@@ -2,6 +2,7 @@ package org.rale.pg.setup;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -296,6 +297,8 @@ public final class Setup {
     Installation programs = Installation.choose(plan.installations(), version);
     draft.set("bin_directory", programs.bin());
     draft.save(listener);
+    // An adopted database is down from the next step until its agent has started it.
+    service.prepare();
 
     DatabaseAdoption adoption = plan.databases().adoption();
     if (adoption != null) {
@@ -311,17 +314,22 @@ public final class Setup {
               : patroni.rewindRules(adoption.database()),
           listener);
     }
+    List<DebianCluster> withdrawn = new ArrayList<>();
     for (DebianCluster each : DebianCluster.all()) {
       // If Debian has taken the database back, the agent refuses it, and says what to do.
       if (each.has(draft.path("data_directory"))
           && (each.start().equals("disabled") || service.isRunning())) {
         DatabaseAdoption.withdraw(each, draft.file, listener);
+        withdrawn.add(each);
       }
     }
     for (Database each : plan.databases().inTheWay()) {
       each.retire(listener);
     }
     service.start(scripts.resolve("rale-pg"));
+    for (DebianCluster each : withdrawn) {
+      DatabaseAdoption.keepInstalled(each, listener);
+    }
     ClusterState state = waiter.forService();
     if (patroni == null
         && !plan.certificates()
@@ -334,7 +342,7 @@ public final class Setup {
           "raled has fewer than three members, so no failover survives the loss of a machine: add"
               + " more with ralectrl JOIN");
     }
-    return new Summary(draft.settings(), state);
+    return new Summary(draft.settings(), state, patroni != null);
   }
 
   private void provideFiles(Plan plan) throws Failure {

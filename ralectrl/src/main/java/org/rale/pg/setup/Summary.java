@@ -15,8 +15,12 @@ import org.rale.postgres.Member;
 import org.rale.protocol.JsonLine;
 import org.rale.ralectrl.tls.TlsFiles;
 
-/** What a finished set-up tells the user. */
-public record Summary(Settings settings, ClusterState state) {
+/**
+ * What a finished set-up tells the user.
+ *
+ * @param takenOver whether the cluster was Patroni's, and so has its applications and other servers
+ */
+public record Summary(Settings settings, ClusterState state, boolean takenOver) {
   /** Without these, a client of a lost machine hangs long after the failover. */
   private static final String TIMEOUTS =
       "connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1";
@@ -81,6 +85,16 @@ public record Summary(Settings settings, ClusterState state) {
             ? GUARANTEE
             : "The guarantees depend on synchronous_mode and failover of all servers: see"
                 + " POSTGRESQL.md.\n");
+    text.append("\nThis server's postgresql.conf and pg_hba.conf are in ");
+    text.append(settings.dataDirectory()).append(".\n");
+    return text
+        + (takenOver
+            ? "When this command has finished on all servers, run ralectrl DOCTOR.\n"
+            : firstSteps());
+  }
+
+  private String firstSteps() {
+    StringBuilder text = new StringBuilder();
     String as = Account.isRoot() ? "runuser -u postgres -- " : "";
     Member leader = state.leader();
     int port =
@@ -91,8 +105,6 @@ public record Summary(Settings settings, ClusterState state) {
             + (port == 5432 ? "" : " -p " + port);
     text.append(
         """
-
-        This server's postgresql.conf and pg_hba.conf are in %s.
         To create a role and a database for an application, run on %s:
           %screateuser%s --pwprompt app
           %screatedb%s --owner app app
@@ -100,7 +112,6 @@ public record Summary(Settings settings, ClusterState state) {
           dbname=app user=app %s
         """
             .formatted(
-                settings.dataDirectory(),
                 state.holder(),
                 as,
                 where,
