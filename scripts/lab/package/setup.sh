@@ -64,7 +64,7 @@ no_clone_failed() {
   for machine in pg1 pg2; do
     logged $machine journalctl --no-pager -u rale-pg
     said $machine 'rale-pg\['
-    ! grep -i 'clone failed' "$work/output.$machine" || fail "a clone failed on $machine"
+    ! grep 'pg_basebackup failed' "$work/output.$machine" || fail "a clone failed on $machine"
   done
 }
 

@@ -18,13 +18,15 @@ agent_again() {
 typo_reports() { [[ $(lab_pg "$1" status | grep -c "^pg-$1: .*74o1") == "$2" ]]; }
 
 fault_agent_restart() {
-  local n=$1 m past
+  local n=$1 m past joined
   local -a was
   # Release 0.3 ran with such an address, so it must not keep an agent from taking over.
   sed -i 's/^rale = /&127.0.0.1:74o1 /' "$lab_work/n$n/rale-pg.conf"
   for m in $lab_servers; do
     was[m]=$(start_time "$m")
-    agent_again "$m" USR1 || return 1
+    joined=$(said_count "$m" 'role: joining ->')
+    # Two restarts without a renewal in between could outlast the lock.
+    agent_again "$m" USR1 && within_s 20 said_more "$m" 'role: joining ->' "$joined" || return 1
   done
   agent_again "$n" KILL || return 1
   # By then every deadline of the earlier agents has passed.

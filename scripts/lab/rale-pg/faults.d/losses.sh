@@ -61,7 +61,7 @@ SQL
   lab_pg "$n" reload || return 1
 
   for m in "$n" "$s"; do
-    sed -n "s/.*pg-$m: .*: run \(ALTER .*;\) .*/\1/p" "$lab_work/remedies" | statements "$m" && lab_pg "$m" reload || return 1
+    sed -n "s/.*pg-$m: .*; run \(ALTER .*;\) .*/\1/p" "$lab_work/remedies" | statements "$m" && lab_pg "$m" reload || return 1
   done
   within_s 30 check_omits "$n" durability || { echo 'the remedies leave warnings:'; cat "$lab_work/check"; return 1; }
   statements "$n" <<<'alter subscription feed disable; alter subscription feed set (slot_name = none); drop subscription feed;

@@ -89,7 +89,7 @@ fault_archive() {
   raled_says "$n" 'GET pg/lab/timeline' || return 1
   [[ $said =~ ^OK:\ ([1-9][0-9]*)$ ]] || { echo "the timeline in the store is no number: $said"; return 1; }
   raled_says "$n" "PUT pg/lab/timeline $((BASH_REMATCH[1] + 2))" || return 1
-  for m in $lab_servers; do promotions[m]=$(grep -c 'is promoted, with token' "$lab_work/n$m/agent.log"); done
+  for m in $lab_servers; do promotions[m]=$(grep -c 'reserved -> promoting' "$lab_work/n$m/agent.log"); done
   signal KILL "${agent_pid[n]}" "$(lab_postgres "$n")"
   within_s 40 other_promoted "$n" || { echo 'no other one is promoted'; return 1; }
   signal KILL "$(lab_postgres "$hurt")"
@@ -119,7 +119,7 @@ fault_archive() {
 other_promoted() {
   local m
   for m in $lab_servers; do
-    if ((m == $1)) || ! said_more "$m" 'is promoted, with token' "${promotions[m]}"; then continue; fi
+    if ((m == $1)) || ! said_more "$m" 'reserved -> promoting' "${promotions[m]}"; then continue; fi
     hurt=$m
     return
   done
