@@ -1,0 +1,77 @@
+# shellcheck shell=bash
+# Moves a cluster from Debian's Patroni, with its units, its layout and etcd, to rale-pg and back, under inserts.
+# shellcheck disable=SC2034,SC2154 # variables of scripts/package-trial
+
+install_patroni() {
+  if [[ $1 == witness ]]; then
+    apt_get "$1" install "$package" etcd-server
+    printf 'ETCD_%s_CLIENT_URLS=http://10.0.0.3:2379\n' LISTEN ADVERTISE >>"$work/machines/$1/etc/default/etcd"
+    logged "$1" systemctl restart etcd
+    return
+  fi
+  apt_get "$1" install "$package" postgresql patroni python3-etcd python3-idna
+  at "$1" sh -e -s "${address[$1]}" <<'END'
+version=$(ls /usr/lib/postgresql)
+pg_dropcluster --stop "$version" main
+printf 'etcd3:\n  hosts: 10.0.0.3:2379\n' >/etc/patroni/dcs.yml
+sed -i -e 's/^    loop_wait:.*/    loop_wait: 2\n    synchronous_mode: true/' \
+  -e 's/^      pg_hba:.*/&\n      - host all app all scram-sha-256/' /etc/patroni/config.yml.in
+pg_createconfig_patroni --hostip="$1" --network=10.0.0.0/24 "$version" main
+END
+}
+
+database_inodes() { for machine in pg1 pg2; do at "$machine" stat -c %i "/var/lib/postgresql/${value[version]}/main/global"; done; }
+slots() { for machine in pg1 pg2; do sql "$machine" 'select slot_name from pg_replication_slots'; done; }
+is_primary() { [[ $(primary) == "$1" ]]; }
+
+patroni() {
+  local machine inodes
+  say "Debian's Patroni runs two servers"
+  boot "${machines[@]}"
+  everywhere install_patroni
+  value[version]=$(at pg1 ls /usr/lib/postgresql)
+  value[unit]=patroni@${value[version]}-main value[file]=/etc/patroni/${value[version]}-main.yml
+  logged pg1 systemctl enable --now "${value[unit]}"
+  within 90 sql pg1 "create role app login password 'secret'; grant create on schema public to app"
+  logged pg2 systemctl enable --now "${value[unit]}"
+  start_inserts 'host=10.0.0.1,10.0.0.2 user=app dbname=postgres target_session_attrs=read-write connect_timeout=2'
+  synchronous
+  inodes=$(database_inodes)
+
+  logged pg1 ralectrl INIT
+  place['any member']=pg1
+  for machine in pg2 witness; do joins_raled $machine; done
+  leave_patroni
+  return_to_patroni
+  [[ $(database_inodes) == "$inodes" ]] || fail 'a server was cloned'
+  no_row_lost
+}
+
+leave_patroni() {
+  follow docs/ADOPTION.md 'Taking over from Patroni'
+  healthy
+  ! slots | grep -v '^rale_' || fail "Patroni's slots are left"
+  reboot pg2
+  ! at pg2 pgrep patroni || fail 'Patroni has started after a reboot'
+  refused 'change the setting cluster' at witness rale-pg switchover
+  at witness sed -i "s/^cluster = .*/cluster = ${value[version]}-main/" /etc/rale/rale-pg.conf
+  logged witness rale-pg switchover
+  healthy
+  is_primary pg2 || fail 'the switchover did not move the primary'
+}
+
+patroni_lists() { grep "$1" <<<"$(at pg2 patronictl -c "${value[file]}" list)"; }
+
+return_to_patroni() {
+  run_script 'pg1 and pg2' 'rale-pg release --yes'
+  inserts_go_on
+  ! slots | grep . || fail "rale-pg's slots are left"
+  assign_roles
+  follow docs/ADOPTION.md 'Leaving rale-pg' 1
+  within 60 patroni_lists Leader
+  logged pg2 patronictl -c "${value[file]}" resume
+  within 60 patroni_lists 'pg1.*Sync Standby'
+  logged pg2 patronictl -c "${value[file]}" switchover --candidate pg1 --force
+  within 60 is_primary pg1
+  synchronous
+}
