@@ -32,7 +32,6 @@ runbooks() {
   assign_roles
   logged witness ralectrl PUT runbook before
   logged witness ralectrl USER add reader --no-password
-  logged witness rale-certificates user /var/lib/rale/tls reader
   runbook 'Back up and restore'
   logged witness ralectrl PUT runbook after
 
@@ -48,6 +47,8 @@ runbooks() {
   [[ $(at pg1 ralectrl GET runbook) == before ]] || fail 'the store is not that of the backup'
   logged pg2 ralectrl USER list
   said pg2 reader
+  # A user without a password or a certificate would make later rotations ask for --force.
+  logged pg2 ralectrl USER remove reader
   no_row_lost
 
   place['the damaged node']=witness value[member]=${address[pg1]}
