@@ -92,10 +92,13 @@ lab_ctl() {
   (lab_as "$node" patronictl -c "$lab_work/n$node/patroni.yml" "$@")
 }
 
-# Whether this standby is on record as synchronous, so that it may be promoted: that is later than PostgreSQL waits for it.
-lab_synchronous() {
-  (lab_as "$1" timeout 3 nc -N "${lab_host[$1]}" $((lab_base + 30 + $1))) <<<$'GET /synchronous HTTP/1.0\r\n\r' 2>/dev/null | head -n 1 | grep -q ' 200 '
+# lab_passes NODE PATH: whether that health check of Patroni succeeds.
+lab_passes() {
+  (lab_as "$1" timeout 3 nc -N "${lab_host[$1]}" $((lab_base + 30 + $1))) <<<"GET $2 HTTP/1.0"$'\r\n\r' 2>/dev/null | head -n 1 | grep -q ' 200 '
 }
+
+# Whether this standby is on record as synchronous, so that it may be promoted: that is later than PostgreSQL waits for it.
+lab_synchronous() { lab_passes "$1" /synchronous; }
 
 # The node whose raled leads, as $leader.
 lab_leader() {
