@@ -39,6 +39,12 @@ start_inserts() {
 }
 create_table() { client <<<'create table if not exists load (id uuid primary key)'; }
 
+# For servers that have no certificate from RALE. Without the timeouts, psql would outlive the machines.
+start_plain_inserts() {
+  start_inserts 'host=10.0.0.1,10.0.0.2 user=app dbname=postgres target_session_attrs=read-write
+    connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1'
+}
+
 acknowledged() { grep -c . "$work/acks" || true; }
 acks_exceed() { (($(acknowledged) > $1)); }
 inserts_go_on() { within 60 acks_exceed $(($(acknowledged) + 2)); }

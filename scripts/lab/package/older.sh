@@ -41,8 +41,7 @@ older() {
   within 60 sql pg1 "alter role replicator password 'secret'"
   start_older_agent pg2
   sql pg1 "create role app login password 'secret'; grant create on schema public to app"
-  start_inserts 'host=10.0.0.1,10.0.0.2 user=app dbname=postgres target_session_attrs=read-write
-    connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1'
+  start_plain_inserts
   synchronous
   checksum=$(configuration pg1) started=$(start_time pg1)
 

@@ -34,7 +34,7 @@ patroni() {
   logged pg1 systemctl enable --now "${value[unit]}"
   within 90 sql pg1 "create role app login password 'secret'; grant create on schema public to app"
   logged pg2 systemctl enable --now "${value[unit]}"
-  start_inserts 'host=10.0.0.1,10.0.0.2 user=app dbname=postgres target_session_attrs=read-write connect_timeout=2'
+  start_plain_inserts
   synchronous
   inodes=$(database_inodes)
 
