@@ -81,6 +81,10 @@ final class Election {
       askWhetherMember();
       return;
     }
+    if (core.isDiskSlow()) {
+      postponeCampaign();
+      return;
+    }
     firstCampaign = core.role() == Role.FOLLOWER;
     if (!removed) {
       logReason();
@@ -93,6 +97,27 @@ final class Election {
     } else {
       askPreVotes();
     }
+  }
+
+  /**
+   * Waits for another timeout, because the disk is still busy (S-11). If it is full or hangs, no
+   * peer would learn of a new term, and this node would ignore a leader that is alive after all.
+   */
+  private void postponeCampaign() {
+    if (core.leaderId() != Core.NOBODY) {
+      core.out.note(
+          Event.Level.INFO,
+          "node "
+              + core.leaderId()
+              + ", leader of term "
+              + core.term()
+              + ", is silent; this node will not campaign until its disk has finished writing");
+    }
+    core.follow(core.term(), Core.NOBODY);
+    // The refusals tell whether this node is cut off or removed. It claims an empty log, so that no
+    // rival gives way to it.
+    begin(Core.NOBODY);
+    askPreVotes(0, 0);
   }
 
   /**
@@ -153,7 +178,7 @@ final class Election {
    * the leader itself wants the election.
    */
   void timeoutNow(int from) {
-    if (core.mayLead()) {
+    if (mayCampaign()) {
       loggedFailures.clear();
       core.out.note(Event.Level.INFO, "node " + from + " is handing leadership over to this node");
       campaign(from);
@@ -192,13 +217,15 @@ final class Election {
   }
 
   private void askPreVotes() {
+    askPreVotes(core.log.lastIndex(), core.log.lastTerm());
+  }
+
+  private void askPreVotes(long lastIndex, long lastTerm) {
     askedAt = core.now;
     for (int voter : core.membership().voters()) {
       if (voter != core.self() && !ballot.hasAnswered(voter)) {
         core.out.send(
-            voter,
-            new Message.PreVoteRequest(
-                core.term(), core.term() + 1, core.log.lastIndex(), core.log.lastTerm()));
+            voter, new Message.PreVoteRequest(core.term(), core.term() + 1, lastIndex, lastTerm));
       }
     }
   }
@@ -298,7 +325,7 @@ final class Election {
   void onPreVoteResponse(int from, Message.PreVoteResponse response) {
     boolean asks =
         core.role() == Role.PRE_CANDIDATE
-            || (core.role() == Role.FOLLOWER && core.leaderId() == Core.NOBODY && !core.mayLead());
+            || (core.role() == Role.FOLLOWER && core.leaderId() == Core.NOBODY && !mayCampaign());
     if (!asks || response.campaignTerm() != core.term() + 1 || !core.membership().isVoter(from)) {
       return;
     }
@@ -413,6 +440,10 @@ final class Election {
     Membership members = core.membership();
     int others = members.voters().size() - (members.isVoter(core.self()) ? 1 : 0);
     return Math.min(members.quorum(), others);
+  }
+
+  private boolean mayCampaign() {
+    return core.mayLead() && !core.isDiskSlow();
   }
 
   private boolean hasMajority() {

@@ -6,7 +6,7 @@ import static org.rale.raft.Node.node;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 of three, whose disk finishes nothing: it is stuck, or full. */
+/** One node of three, whose disk finishes nothing: it is stuck, or full. */
 class HangingDiskTest {
   private static void acknowledgeAll(Node node) {
     long last = node.status().lastIndex();
@@ -27,6 +27,51 @@ class HangingDiskTest {
     acknowledgeAll(node);
     node.ticks(2);
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);
+  }
+
+  private static Node followerWithAnUnsyncedEntry() {
+    Node node = node(2, 1, 2, 3).log(1).following(1);
+    node.receive(1, Node.append(1, 1, 1, 1, 0, Node.entry(2, 1)));
+    return node;
+  }
+
+  @Test
+  void S_11_aFollowerStartsNoTermAndSoFindsItsLeaderAgain() {
+    Node node = followerWithAnUnsyncedEntry();
+    node.ticks(2 * Node.TIMEOUT_MAX);
+    assertThat(node.status().leaderId()).isEqualTo(Core.NOBODY);
+    node.receive(3, new Message.PreVoteResponse(1, 2, Denial.NONE));
+
+    node.receive(1, Node.append(1, 2, 2, 1, 0));
+    assertThat(node.status().term()).isEqualTo(1);
+    assertThat(node.status().leaderId()).isEqualTo(1);
+  }
+
+  @Test
+  void S_11_aFollowerIgnoresALateHandOver() {
+    Node node = followerWithAnUnsyncedEntry();
+    node.ticks(Node.HEARTBEAT);
+    node.receive(1, new Message.TimeoutNow(1));
+    assertThat(node.status().term()).isEqualTo(1);
+  }
+
+  @Test
+  void aFollowerCampaignsOnceItsDiskHasRecovered() {
+    Node node = followerWithAnUnsyncedEntry();
+    assertThat(Node.messages(node.ticks(Node.LEASE), Message.PreVoteRequest.class))
+        .containsOnly(new Message.PreVoteRequest(1, 2, 0, 0));
+    node.sync();
+    assertThat(Node.messages(node.ticks(Node.LEASE), Message.PreVoteRequest.class))
+        .containsOnly(new Message.PreVoteRequest(1, 2, 2, 1));
+  }
+
+  @Test
+  void aFollowerStillLearnsThatItWasRemoved() {
+    Node node = followerWithAnUnsyncedEntry();
+    node.ticks(Node.LEASE);
+    node.receive(1, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));
+    node.receive(3, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));
+    assertThat(node.status().removed()).isTrue();
   }
 
   @Test

@@ -19,6 +19,7 @@ final class Judges {
   final KnownDisks disks = new KnownDisks();
   private final SnapshotMembers snapshots = new SnapshotMembers();
   private final ActiveQuorum voices;
+  private final FitCandidates candidates = new FitCandidates();
   private final LogMatching logs = new LogMatching();
   private final IndexOrder indexes = new IndexOrder();
   private final LeaderAppendOnly appends = new LeaderAppendOnly();
@@ -76,6 +77,7 @@ final class Judges {
     matches.look(life, status);
     snapshots.look(life, applied);
     voices.look(life, status);
+    candidates.look(life, before, status, world.schedule.now());
     disks.look(life, status);
     localReads.look(life, before, status);
     watches.look(life, before, status);

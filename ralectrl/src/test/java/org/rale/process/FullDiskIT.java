@@ -123,8 +123,9 @@ class FullDiskIT {
       int acknowledged = 0;
       try (Client client = full.connect()) {
         while (acknowledged % 50 != 0 || !full.says("state", "disk_full")) {
-          String reply = client.ask("PUT k" + acknowledged + " " + VALUE);
-          acknowledged += reply.startsWith("OK: ") ? 1 : 0;
+          String put = "PUT k" + acknowledged + " " + VALUE;
+          Until.holds("node 1 serves a write", () -> client.ask(put).startsWith("OK: "));
+          acknowledged++;
         }
       }
       cluster.put("more", "x");
