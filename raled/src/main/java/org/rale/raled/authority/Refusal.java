@@ -2,6 +2,7 @@ package org.rale.raled.authority;
 
 import org.rale.request.ErrorCode;
 import org.rale.request.Response.Failed;
+import org.rale.settings.BadValueException;
 
 /** Ends a request or a renewal with a failure for the user. */
 final class Refusal extends Exception {
@@ -14,6 +15,14 @@ final class Refusal extends Exception {
 
   Refusal(ErrorCode code, String message, String hint) {
     this(Failed.of(code, message, hint));
+  }
+
+  static Refusal unusableKeys(Exception cause) {
+    return new Refusal(
+        ErrorCode.INTERNAL,
+        "could not use the node's keys: "
+            + (cause instanceof BadValueException bad ? bad.reason() : cause),
+        "correct that");
   }
 
   Failed failure() {

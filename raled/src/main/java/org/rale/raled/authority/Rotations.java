@@ -3,21 +3,18 @@ package org.rale.raled.authority;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -71,11 +68,6 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   private static final int STEP_MS = 30_000;
   private static final int MAX_WAITING = 8;
 
-  /** A node that rejoins or moves is no member for a while, and must not be locked out. */
-  private static final Duration GRACE = Duration.ofHours(1);
-
-  private static final Duration RETRY = Duration.ofMinutes(1);
-
   /** Reads the node's TLS files and secrets again. */
   public interface Reloader {
     /** Returns why the files are not in force, if they are not. */
@@ -90,16 +82,13 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   private final ThreadPoolExecutor rotations = Workers.pool("rale-rotation", 1, MAX_WAITING);
 
   private final ThreadPoolExecutor steps = Workers.pool("rale-rotation-step", 1, MAX_WAITING);
-  private volatile Reloader reloader = Optional::empty;
+  private final RotationParticipant participant = new RotationParticipant();
+  private final DeferredRotation deferred =
+      new DeferredRotation(
+          System::nanoTime, this::inAMinute, () -> state().equals("exposed"), this::catchUp);
   private volatile Optional<KeyFiles> files = Optional.empty();
   private volatile long formerMembersAtRotation;
   private volatile @Nullable ClusterView view;
-
-  /** The {@link System#nanoTime} at which a member last left; empty once that is dealt with. */
-  private final AtomicReference<OptionalLong> leftAt = new AtomicReference<>(OptionalLong.empty());
-
-  /** Guarded by {@link KeyFiles#LOCK}. */
-  private @Nullable Keys trusted;
 
   /**
    * @param node answers STATUS with all of the daemon's fields
@@ -112,7 +101,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   }
 
   public void reloadWith(Reloader next) {
-    reloader = next;
+    participant.reloadWith(next);
   }
 
   /** Applies reloaded settings. */
@@ -150,18 +139,17 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     if (before != null
         && files.isPresent()
         && before.membership().members().stream()
-            .anyMatch(member -> !next.membership().contains(member.id()))
-        && leftAt.getAndSet(OptionalLong.of(System.nanoTime())).isEmpty()) {
-      catchUpLater();
+            .anyMatch(member -> !next.membership().contains(member.id()))) {
+      deferred.memberLeft();
     }
   }
 
-  private void catchUpLater() {
-    CompletableFuture.delayedExecutor(RETRY.toMillis(), TimeUnit.MILLISECONDS)
+  private void inAMinute(Runnable task) {
+    CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES)
         .execute(
             () -> {
-              if (!offer(rotations, this::catchUp) && !rotations.isShutdown()) {
-                catchUpLater();
+              if (!offer(rotations, task) && !rotations.isShutdown()) {
+                inAMinute(task);
               }
             });
   }
@@ -169,27 +157,23 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   /**
    * The leader rotates after a removal if the client has not. It leaves an interrupted rotation to
    * the administrator, because each attempt would add a secret.
+   *
+   * @return false if this node may not try now
    */
-  private void catchUp() {
-    OptionalLong left = Objects.requireNonNull(leftAt.get());
+  private boolean catchUp() {
     ClusterView now = Objects.requireNonNull(view);
-    if (!state().equals("exposed") && leftAt.compareAndSet(left, OptionalLong.empty())) {
-      return;
+    if (now.leaderId() != now.self().nodeId() || isAnyoneJoining(now)) {
+      return false;
     }
-    if (System.nanoTime() - left.orElseThrow() >= GRACE.toNanos()
-        && now.leaderId() == now.self().nodeId()
-        && !isAnyoneJoining(now)) {
-      try {
-        if (cluster.survey().reports().values().stream()
-            .allMatch(report -> report.text(FIELD).equals("exposed"))) {
-          var unused = rotate(/* force= */ false);
-        }
-      } catch (Refusal e) {
-        log.warn("a former member's keys are still valid, because {}", e.failure().text());
+    try {
+      if (cluster.survey().reports().values().stream()
+          .allMatch(report -> report.text(FIELD).equals("exposed"))) {
+        var unused = rotate(/* force= */ false);
       }
-      leftAt.compareAndSet(left, OptionalLong.of(System.nanoTime()));
+    } catch (Refusal e) {
+      log.warn("a former member's keys are still valid, because {}", e.failure().text());
     }
-    catchUpLater();
+    return true;
   }
 
   private boolean isAnyoneJoining(ClusterView now) {
@@ -223,7 +207,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
           throw new Refusal(
               ErrorCode.FORBIDDEN, "only a member may send new keys", "run ralectrl ROTATE");
         }
-        return new AccessResponse.Done(step(step));
+        return new AccessResponse.Done(participant.apply(step, files()));
       }
       var unused = files();
       // The users that a cut-off node knows may be old.
@@ -286,7 +270,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
                   chain.get(chain.size() - 1).getNotAfter().toInstant(), ZoneOffset.UTC),
               own.directory().resolve("ca.crt"));
     } catch (IOException | BadValueException e) {
-      throw unusable(e);
+      throw Refusal.unusableKeys(e);
     }
   }
 
@@ -359,7 +343,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     Failed failure;
     try {
       if (isSelf(member)) {
-        return step(step);
+        return participant.apply(step, files());
       }
       try (MemberConnection connection =
           MemberConnection.await(client.connect(Survey.address(member), STEP_MS))) {
@@ -382,47 +366,6 @@ public final class Rotations implements KeyHandler, AutoCloseable {
             failure.detail(),
             failure.hint() + "; then run ralectrl ROTATE again",
             0));
-  }
-
-  /** Returns the reply's message, once the node works with the changed files. */
-  private String step(RotationStep step) throws Refusal {
-    KeyFiles own = files();
-    Keys keys = step.keys();
-    synchronized (KeyFiles.LOCK) {
-      try {
-        if (keys == null) {
-          return own.clientCertificates().text();
-        } else if (step.phase() == Phase.TRUST) {
-          own.trust(keys);
-          trusted = keys;
-        } else if (!keys.equals(trusted)) {
-          throw new Refusal(
-              ErrorCode.MEMBERSHIP_REFUSED,
-              "it has restarted, or another rotation has begun",
-              "wait a moment");
-        } else if (step.phase() == Phase.USE) {
-          own.use(keys);
-        } else {
-          own.retire(keys);
-        }
-      } catch (IOException | BadValueException e) {
-        throw unusable(e);
-      }
-      Optional<String> problem = reloader.reloadKeys();
-      if (problem.isPresent()) {
-        throw new Refusal(ErrorCode.INTERNAL, problem.get(), "correct that");
-      }
-      log.info("rotation of the keys: completed the phase {}", step.phase());
-      return "done";
-    }
-  }
-
-  private static Refusal unusable(Exception cause) {
-    return new Refusal(
-        ErrorCode.INTERNAL,
-        "could not use the node's keys: "
-            + (cause instanceof BadValueException bad ? bad.reason() : cause),
-        "correct that");
   }
 
   @Override
