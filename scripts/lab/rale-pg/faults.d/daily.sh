@@ -103,7 +103,10 @@ led_without() {
 
 # A standby whose may_lead is off is neither waited for nor promoted, also where nobody else is there.
 fault_may_lead() {
-  local n=$1 s=${sync:-$(($1 % servers + 1))} failed=0
+  local n=$1 s=${sync:-$(($1 % servers + 1))} failed=0 before reason='may_lead is off'
+  # The graver obstacle is reported first: a standby that was not synchronous may lack acknowledged WAL.
+  [[ $lab_sync == off ]] || reason='this server may not be promoted'
+  before=$(grep -c "$reason" "$lab_work/n$s/agent.log")
   echo 'may_lead = off' >>"$lab_work/n$s/rale-pg.conf"
   lab_pg "$s" reload || return 1
   within_s 30 led_without "$n" "$s" || { echo "n$s is synchronous still"; failed=1; }
@@ -111,7 +114,7 @@ fault_may_lead() {
   if ((servers == 3)); then
     within_s 60 takes_writes $((6 - n - s)) || { echo 'the third one did not take over'; failed=1; }
   else
-    within_s $((lab_ttl + 15)) grep -q 'may_lead is off' "$lab_work/n$s/agent.log" || { echo "n$s does not say why it stays"; failed=1; }
+    within_s $((lab_ttl + 15)) said_more "$s" "$reason" "$before" || { echo "n$s does not say why it stays"; failed=1; }
   fi
   ! takes_writes "$s" || { echo "n$s was promoted"; failed=1; }
   lab_agent "$n"

@@ -115,8 +115,8 @@ class HttpPortIT {
   void aLeaseIsKeptAliveWhileTheLeaderDiesAndNoErrorIsFinal() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon asked = cluster.follower();
-      String lease = grant(asked);
       Daemon leader = cluster.leader();
+      String lease = grant(asked);
       leader.kill9();
       long end = System.nanoTime() + Duration.ofSeconds(2L * TTL_S).toNanos();
       int kept = 0;
