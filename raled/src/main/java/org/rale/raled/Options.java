@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
       "HUP reloads the configuration; USR1 logs the status, USR2 the health.",
       "",
       "Exit codes: 0 stopped on request, 1 failed, 2 invalid usage or configuration,",
-      "3 cluster.db is damaged or not this node's."
+      "3 cluster.db can't be used; the log says why."
     })
 final class Options {
   @Option(

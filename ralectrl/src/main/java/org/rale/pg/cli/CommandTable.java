@@ -120,7 +120,7 @@ public final class CommandTable {
           command(
               "switchover [--to NODE] [--force]",
               "change the primary without losing a commit",
-              "The default is the most advanced standby.",
+              "By default, the agent chooses by zone, health and priority.",
               TO,
               FORCE),
           command(

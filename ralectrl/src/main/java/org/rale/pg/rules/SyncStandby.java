@@ -133,8 +133,8 @@ final class SyncStandby {
     if (strict) {
       out.report(
           ProblemCode.WAITING_FOR_SYNC_STANDBY,
-          "writes wait because no standby is streaming and synchronous_mode is strict",
-          "start a standby");
+          "writes wait because no eligible standby is streaming and synchronous_mode is strict",
+          "start a standby with may_lead on, in another zone if zones are set");
     }
     if (wanted.equals(bridge)) {
       phase.enter(new Idle());
