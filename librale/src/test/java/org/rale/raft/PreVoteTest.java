@@ -59,6 +59,7 @@ class PreVoteTest {
     asker.ticks(Node.TIMEOUT);
     asker.receive(1, denial);
     assertThat(asker.raft().term()).isEqualTo(7);
+    asker.sync();
     asker.ticks(Node.TIMEOUT);
     asker.receive(1, new Message.PreVoteResponse(7, 8, Denial.NONE));
     assertThat(asker.raft().term()).isEqualTo(8);
