@@ -1,6 +1,7 @@
 package org.rale.sim;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,6 +30,12 @@ final class AppliedLog {
 
   private final Map<Life, Long> lookedAt = new WeakHashMap<>();
 
+  /**
+   * Committed entries that nobody has applied yet, by index. A node that crashes may be the first
+   * to apply them, while it reads its file, and does not keep them in its log.
+   */
+  private final Map<Long, Entry> unapplied = new HashMap<>();
+
   /** By the index from which on it is in force. */
   private final TreeMap<Long, Membership> memberships = new TreeMap<>(Map.of(0L, Membership.NONE));
 
@@ -41,6 +48,9 @@ final class AppliedLog {
 
   void look(Life life, RaftStatus status) {
     highestTerm = Math.max(highestTerm, status.term());
+    for (long index = last() + 1; index <= status.commitIndex(); index++) {
+      unapplied.computeIfAbsent(index, life.shadow()::at);
+    }
     long from = lookedAt.getOrDefault(life, 0L);
     if (from == status.appliedIndex()) {
       return;
@@ -49,6 +59,8 @@ final class AppliedLog {
       Entry entry = life.shadow().at(index);
       if (entry != null) {
         compare(life, entry);
+      } else if (unapplied.containsKey(index)) {
+        take(life, unapplied.get(index));
       }
     }
     lookedAt.put(life, status.appliedIndex());
@@ -75,6 +87,7 @@ final class AppliedLog {
               + (log.size() + 1));
     }
     log.add(new Applied(entry, highestTerm));
+    unapplied.remove(entry.index());
     reference.apply(entry);
     if (entry.payload() instanceof Payload.Members members) {
       coverage.saw(Seen.MEMBERSHIP);
