@@ -28,6 +28,13 @@ public final class Source {
   private static final Pattern IDENTITY =
       Pattern.compile("(?m)^(\\d+)\\|(\\d{1,10})\\|(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})\\|");
 
+  /**
+   * A login trigger that writes must not wait for the standby that is being repaired, and the
+   * timeouts of the role or the database must not end a repair.
+   */
+  private static final String OPTIONS =
+      "-c synchronous_commit=local -c statement_timeout=0 -c idle_session_timeout=0";
+
   private final Host host;
   private final Runner runner;
   private final Address address;
@@ -50,14 +57,19 @@ public final class Source {
   }
 
   String conninfo() {
+    return conninfo(OPTIONS);
+  }
+
+  /** libpq ignores PGOPTIONS if the connection string has options, so all of them go here. */
+  private String conninfo(String options) {
     return host.conninfo(
         address,
         "dbname=postgres application_name="
             + applicationName(host.settings().node())
             + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
-            + " tcp_user_timeout=10000"
-            // A login trigger that writes would wait for the standby that is being repaired.
-            + " options=-csynchronous_commit=local");
+            + " tcp_user_timeout=10000 options='"
+            + options
+            + "'");
   }
 
   /** Logs in as pg_rewind and a standby do, and fails unless the server accepts writes. */
@@ -166,9 +178,9 @@ public final class Source {
 
   private List<String> psql(String sql, boolean replication)
       throws IOException, OperationException {
-    String target = conninfo() + (replication ? " replication=true" : "");
+    String target =
+        conninfo(OPTIONS + " -c search_path=pg_catalog") + (replication ? " replication=true" : "");
     ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
-    psql.environment().put("PGOPTIONS", "-c statement_timeout=0 -c search_path=pg_catalog");
     Runner.Output output = runner.run(10, psql, line -> true);
     if (output.succeeded()) {
       return output.lines();
