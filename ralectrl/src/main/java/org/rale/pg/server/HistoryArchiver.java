@@ -137,5 +137,7 @@ final class HistoryArchiver {
 
   private void withdraw(String name) throws IOException {
     Disk.rename(wal.status(name + ".ready"), wal.status(name + ".done"));
+    // After three failures, the archiver would leave the waiting WAL alone for a minute.
+    postmaster.reload();
   }
 }
