@@ -151,6 +151,8 @@ fault_other_data() {
   rm -rf "$data"
   mv "$data.mine" "$data"
   lab_agent "$s"
+  # The mark that the other data left stays until the standby streams steadily.
+  within_s 60 test ! -e "$data.unmanaged" || { echo "n$s still distrusts its own data"; return 1; }
   began=$(now)
 }
 
