@@ -104,7 +104,7 @@ final class Rewind {
     DataDirectory data = host.data();
     List<String> command = new ArrayList<>();
     command.addAll(List.of(host.program("pg_rewind"), "-D", data.path().toString()));
-    command.add("--source-server=" + source.conninfo());
+    command.add("--source-server=" + source.queryConninfo());
     // A crashed primary completes its own timeline first. A standby must not: it would write WAL
     // on a timeline that belongs to another server.
     ControlFile control = data.control();

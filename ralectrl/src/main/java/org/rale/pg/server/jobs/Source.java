@@ -28,12 +28,8 @@ public final class Source {
   private static final Pattern IDENTITY =
       Pattern.compile("(?m)^(\\d+)\\|(\\d{1,10})\\|(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})\\|");
 
-  /**
-   * A login trigger that writes must not wait for the standby that is being repaired, and the
-   * timeouts of the role or the database must not end a repair.
-   */
-  private static final String OPTIONS =
-      "-c synchronous_commit=local -c statement_timeout=0 -c idle_session_timeout=0";
+  /** A login trigger that writes would wait for the standby that is being repaired. */
+  private static final String LOCAL_COMMIT = "-csynchronous_commit=local";
 
   private final Host host;
   private final Runner runner;
@@ -56,20 +52,29 @@ public final class Source {
     return "clone." + node;
   }
 
+  /** Returns the connection string for a clone, which clone_command may pass through a shell. */
   String conninfo() {
-    return conninfo(OPTIONS);
+    return conninfo(LOCAL_COMMIT);
   }
 
-  /** libpq ignores PGOPTIONS if the connection string has options, so all of them go here. */
+  /**
+   * Returns the connection string for queries, which must not depend on the settings of the role or
+   * the database. PGOPTIONS would not do: libpq ignores it if the string has options.
+   */
+  String queryConninfo() {
+    return conninfo(
+        "'%s -cstatement_timeout=0 -cidle_session_timeout=0 -csearch_path=pg_catalog'"
+            .formatted(LOCAL_COMMIT));
+  }
+
   private String conninfo(String options) {
     return host.conninfo(
         address,
         "dbname=postgres application_name="
             + applicationName(host.settings().node())
             + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3"
-            + " tcp_user_timeout=10000 options='"
-            + options
-            + "'");
+            + " tcp_user_timeout=10000 options="
+            + options);
   }
 
   /** Logs in as pg_rewind and a standby do, and fails unless the server accepts writes. */
@@ -178,8 +183,7 @@ public final class Source {
 
   private List<String> psql(String sql, boolean replication)
       throws IOException, OperationException {
-    String target =
-        conninfo(OPTIONS + " -c search_path=pg_catalog") + (replication ? " replication=true" : "");
+    String target = queryConninfo() + (replication ? " replication=true" : "");
     ProcessBuilder psql = host.process(List.of(host.program("psql"), "-XwqAt", "-c", sql, target));
     Runner.Output output = runner.run(10, psql, line -> true);
     if (output.succeeded()) {
