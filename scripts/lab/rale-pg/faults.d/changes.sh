@@ -108,7 +108,8 @@ fault_change() {
   signal KILL "${agent_pid[n]}"
   # shellcheck disable=SC2046,SC2086 # ids
   kill -KILL $pids $(lab_postgres "$n") 2>/dev/null
-  [[ -z $wipes ]] || rm -r "$(data_of "$n")"
+  # The guard may create standby.signal during the first attempt.
+  [[ -z $wipes ]] || within_s 10 rm -r "$(data_of "$n")" || return 1
   within_s 40 other_primary "$n" || { echo 'no standby has taken over'; return 1; }
   [[ $code != login_failed && $code != file_unreadable ]] || undo_change || return 1
   lab_agent "$n"
