@@ -57,7 +57,10 @@ final class FirstRequest extends ChannelInboundHandlerAdapter {
     }
     decided = true;
     (same == HTTP_2.length ? http2 : http1).accept(ctx.channel(), received);
-    ctx.pipeline().remove(this);
+    // A malformed request closes the connection, which empties the pipeline.
+    if (!ctx.isRemoved()) {
+      ctx.pipeline().remove(this);
+    }
   }
 
   @Override
