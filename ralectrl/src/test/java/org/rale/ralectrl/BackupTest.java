@@ -132,7 +132,7 @@ class BackupTest {
   }
 
   @Test
-  void itIsFetchedOverOneConnection() throws Exception {
+  void backupIsFetchedOverOneConnection() throws Exception {
     // Any further connection would be left without an answer.
     try (FakeServer server = FakeServer.tcp(giving(), FakeServer.silent())) {
       Program.Run run = backup(server);
@@ -144,7 +144,7 @@ class BackupTest {
   }
 
   @Test
-  void asJsonAndLocal() throws Exception {
+  void localBackupPrintsJsonSummary() throws Exception {
     try (FakeServer server = FakeServer.tcp(giving())) {
       Program.Run run = backup(server, "--local", "-o", "json");
       assertThat(run.out())
@@ -156,7 +156,7 @@ class BackupTest {
   }
 
   @Test
-  void aLostReplyIsAskedForAgain() throws Exception {
+  void pieceIsRequestedAgainAfterLostReply() throws Exception {
     try (FakeServer server = FakeServer.tcp(givingUpTo(4), givingUpTo(3), giving())) {
       assertWhole(backup(server));
       assertThat(server.requests()).filteredOn(line -> line.contains("\"piece\":2,")).hasSize(2);
@@ -166,14 +166,14 @@ class BackupTest {
   }
 
   @Test
-  void aServerThatBreaksOffAgainAndAgainIsLeft() throws Exception {
+  void givesUpOnServerThatKeepsDisconnecting() throws Exception {
     try (FakeServer server = FakeServer.tcp(givingUpTo(3), givingUpTo(1))) {
       assertNothing(backup(server), 3, "no server could be reached");
     }
   }
 
   @Test
-  void theNextServerBeginsAnew() throws Exception {
+  void backupRestartsOnTheNextServer() throws Exception {
     try (FakeServer full = FakeServer.tcp(FakeServer.failing("OVERLOADED", "too many"));
         FakeServer dying = FakeServer.tcp(givingUpTo(3), givingUpTo(1));
         FakeServer server = FakeServer.tcp(giving())) {
@@ -189,7 +189,7 @@ class BackupTest {
   }
 
   @Test
-  void aPieceThatCameDamagedEndsIt() throws Exception {
+  void damagedPieceFailsTheBackup() throws Exception {
     String piece = pieces.get(3);
     int at = piece.indexOf("data_base64") + 500;
     char other = piece.charAt(at) == 'A' ? 'B' : 'A';
@@ -200,7 +200,7 @@ class BackupTest {
   }
 
   @Test
-  void whatTheServerDoesNotKnowAnyMoreEndsIt() throws Exception {
+  void unknownBackupOrWrongPieceFailsTheBackup() throws Exception {
     pieces.set(
         3, "{\"status\":\"error\",\"code\":\"BAD_REQUEST\",\"message\":\"has no backup 7\"}\n");
     try (FakeServer server = FakeServer.tcp(giving())) {
@@ -213,7 +213,7 @@ class BackupTest {
   }
 
   @Test
-  void aFileOfTheNameIsReplacedOnlyIfThatIsSaid() throws Exception {
+  void existingFileIsOverwrittenOnlyWithForce() throws Exception {
     Files.writeString(file, "mine");
     try (FakeServer server = FakeServer.tcp(giving())) {
       backup(server)
@@ -231,7 +231,7 @@ class BackupTest {
   }
 
   @Test
-  void theFileOfANodeIsNotReplaced() throws Exception {
+  void clusterDbIsNotOverwrittenEvenWithForce() throws Exception {
     byte[] node = SampleFiles.whole();
     Files.write(file, node);
     try (FakeServer server = FakeServer.tcp(giving())) {
@@ -249,7 +249,7 @@ class BackupTest {
   }
 
   @Test
-  void aDamagedBackupIsNotSaidToBeOfUse() throws Exception {
+  void dbCheckReportsDamagedBackupAsUnusable() throws Exception {
     try (FakeServer server = FakeServer.tcp(giving())) {
       assertWhole(backup(server));
     }
@@ -262,7 +262,7 @@ class BackupTest {
   }
 
   @Test
-  void howFarItIsIsShownOnATerminalAlone() throws Exception {
+  void progressBarIsShownOnATerminal() throws Exception {
     try (FakeServer server = FakeServer.tcp(giving())) {
       Program.Run run = backup(new Program().onTerminal(), server.address());
       assertWhole(run);
@@ -273,7 +273,7 @@ class BackupTest {
   }
 
   @Test
-  void dbSaysThatItIsABackup() throws Exception {
+  void dbCommandRecognizesABackupFile() throws Exception {
     try (FakeServer server = FakeServer.tcp(giving())) {
       assertWhole(backup(server));
     }
@@ -308,7 +308,7 @@ class BackupTest {
   }
 
   @Test
-  void oneFileIsNamed() throws IOException {
+  void requiresExactlyOneFileArgument() throws IOException {
     for (String[] words : new String[][] {{"BACKUP"}, {"BACKUP", "a", "b"}}) {
       assertThat(new Program().run(words).exit()).isEqualTo(2);
     }

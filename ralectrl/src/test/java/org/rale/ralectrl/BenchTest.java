@@ -52,7 +52,7 @@ class BenchTest {
   }
 
   @Test
-  void whatGetNeedsIsPutFirstAndNothingElseIsTouched() throws IOException {
+  void getBenchmarkFirstWritesMissingKeysAndLeavesOthersAlone() throws IOException {
     keys.put("b/000000003", "12345678");
     keys.put("b/000000004", "of another size");
     try (FakeServer server = server()) {
@@ -85,7 +85,7 @@ class BenchTest {
   }
 
   @Test
-  void theSameSeedAsksTheSame() throws IOException {
+  void sameSeedProducesSameRequests() throws IOException {
     List<List<String>> asked = new ArrayList<>();
     for (String seed : List.of("5", "5", "6")) {
       try (FakeServer server = server()) {
@@ -100,7 +100,7 @@ class BenchTest {
   }
 
   @Test
-  void noOperationSucceeds() throws IOException {
+  void failsIfNoOperationSucceeds() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying("ERROR: no leader is known"))) {
       Program.Run run = run(server, "put");
       assertThat(run.exit()).isEqualTo(1);
@@ -112,7 +112,7 @@ class BenchTest {
   }
 
   @Test
-  void keysThatCannotBePutAreSaid() throws IOException {
+  void failsIfKeysCannotBePreloaded() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying("ERROR: store is full"))) {
       Program.Run run = run(server, "local");
       assertThat(run.exit()).isEqualTo(1);
@@ -124,14 +124,14 @@ class BenchTest {
   }
 
   @Test
-  void nobodyIsThere() throws IOException {
+  void unreachableServerExitsWith3() throws IOException {
     Program.Run run = new Program().run("-s", FakeServer.closedAddress(), "BENCH", "put");
     assertThat(run.exit()).isEqualTo(3);
     assertThat(run.err()).contains("ralectrl: error: no server could be reached\n");
   }
 
   @Test
-  void aTerminalShowsHowItGoes() throws IOException {
+  void progressIsShownOnATerminal() throws IOException {
     try (FakeServer server = server()) {
       Program.Run run =
           new Program()

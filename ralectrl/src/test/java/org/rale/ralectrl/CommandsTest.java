@@ -155,7 +155,7 @@ class CommandsTest {
   }
 
   @Test
-  void twoHyphensComeBeforeAValueThatBeginsWithOne() throws IOException {
+  void doubleHyphenAllowsValueThatStartsWithHyphen() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(STORED))) {
       run(server, List.of("PUT", "k", "--", "-v")).printed("OK\n");
       assertThat(asked(server)).contains("\"value\":\"-v\"");
@@ -163,7 +163,7 @@ class CommandsTest {
   }
 
   @Test
-  void theFoundingOfAClusterIsSaid() throws IOException {
+  void addReportsThatItFoundedACluster() throws IOException {
     String founded = "{\"status\":\"ok\",\"node_id\":2,\"already_member\":false,\"founded\":true}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(founded))) {
       Program.Run run = run(server, List.of("ADD", "2", "node2", "::1", "7400", "2"));
@@ -179,7 +179,7 @@ class CommandsTest {
   }
 
   @Test
-  void statusIsTheLineOfTheTextProtocol() throws IOException {
+  void statusPrintsAsOneLineJsonOrTable() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying("{}"))) {
       run(server, List.of("STATUS"))
           .printed("STATUS: node_id=1, role=leader, cluster_size=3, leader_id=1, last_applied=9\n");
@@ -197,7 +197,7 @@ class CommandsTest {
   }
 
   @Test
-  void listIsATable() throws IOException {
+  void listPrintsATableOfNodes() throws IOException {
     String reply =
         "{\"status\":\"ok\",\"nodes\":[{\"id\":1,\"name\":\"node1\",\"ip\":\"127.0.0.1\","
             + "\"rale_port\":7400,\"dstore_port\":7401,\"role\":\"leader\",\"state\":\"online\"},"
@@ -227,7 +227,7 @@ class CommandsTest {
   }
 
   @Test
-  void aListWithAllThatWasMeasuredFitsIntoATerminal() throws IOException {
+  void listWithAllMeasurementsFitsTheTerminalWidth() throws IOException {
     String reply =
         "{\"status\":\"ok\",\"nodes\":["
             + "{\"id\":1,\"name\":\"node1\",\"ip\":\"192.168.100.101\",\"rale_port\":7400,"
@@ -257,7 +257,7 @@ class CommandsTest {
   }
 
   @Test
-  void moreKeysThanTheLimitAreSaidOnStandardError() throws IOException {
+  void truncatedKeyListWarnsOnStandardError() throws IOException {
     String reply = "{\"status\":\"ok\",\"keys\":[\"a\"],\"count\":1,\"truncated\":true}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {
       Program.Run run = run(server, List.of("KEYS", "--limit", "1"));
@@ -273,7 +273,7 @@ class CommandsTest {
   }
 
   @Test
-  void aKeyThatIsNoLineOfTextIsNotPrintedAsOne() throws IOException {
+  void keysRefusesToPrintControlCharacters() throws IOException {
     String reply =
         "{\"status\":\"ok\",\"keys\":[\"a\",\"b\\u001b[2J\"],\"count\":2,\"truncated\":false}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {
@@ -288,7 +288,7 @@ class CommandsTest {
   }
 
   @Test
-  void anApiKeyOfTheOriginalWhichIsNoLoginSaysThatItDoesNothing() throws IOException {
+  void apiKeyWithoutUserIsIgnoredWithAWarning() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying("{\"status\":\"ok\"}"))) {
       Program.Run run = run(server, List.of("PING", "-k", "secret"));
       assertThat(run.out()).isEqualTo("PONG\n");

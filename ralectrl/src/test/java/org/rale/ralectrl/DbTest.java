@@ -78,7 +78,7 @@ class DbTest {
     "dump -o json --values,dump-values.json",
     "keys --snapshot --values,keys-snapshot.txt",
   })
-  void ofAWholeFile(String words, String golden) throws Exception {
+  void intactFilePrintsTheExpectedOutput(String words, String golden) throws Exception {
     Path file = file(SampleFiles.whole());
     db(words, file).printed(expected(golden, file));
   }
@@ -89,7 +89,7 @@ class DbTest {
     "Keys --values,keys-values.txt",
     "keys --values -o json,keys-values.json",
   })
-  void keysSayWhatMayNotBeCommitted(String words, String golden) throws Exception {
+  void keysWarnsOfPossiblyUncommittedEntries(String words, String golden) throws Exception {
     Path file = file(SampleFiles.whole());
     Program.Run run = db(words, file);
     assertThat(run.out()).isEqualTo(expected(golden, file));
@@ -98,7 +98,7 @@ class DbTest {
   }
 
   @Test
-  void showsWhatClientsOfEtcdWrote() throws Exception {
+  void dumpShowsEtcdTransactionsAndCompactions() throws Exception {
     Path file = file(SampleFiles.nested());
     assertThat(db("dump", file).out())
         .contains("TXN 0 conditions, then 1 step, else 0 steps")
@@ -109,7 +109,7 @@ class DbTest {
   }
 
   @Test
-  void aTornTailIsSoundAndSaid() throws Exception {
+  void tornTailIsReportedButIsNotDamage() throws Exception {
     Path file = file(SampleFiles.torn(SampleFiles.log()));
     Program.Run check = db("check", file);
     assertThat(check.out())
@@ -131,7 +131,7 @@ class DbTest {
   }
 
   @Test
-  void aCopyThatWasCutShortIsDamaged() throws Exception {
+  void truncatedCopyIsReportedAsDamaged() throws Exception {
     Path file = file(Arrays.copyOf(SampleFiles.log(), 4_661));
     for (String word : List.of("check", "dump", "keys")) {
       Program.Run run = db(word, file);
@@ -142,7 +142,7 @@ class DbTest {
   }
 
   @Test
-  void damageInTheLog() throws Exception {
+  void damagedLogIsReportedByCheckDumpAndKeys() throws Exception {
     Path file = file(SampleFiles.damagedLog(SampleFiles.whole()));
     Program.Run check = db("check", file);
     assertThat(check.exit()).isEqualTo(7);
@@ -180,7 +180,7 @@ class DbTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("damaged")
-  void everyKindOfDamageIsSeven(String name, byte[] bytes, String detail) throws Exception {
+  void everyKindOfDamageExitsWith7(String name, byte[] bytes, String detail) throws Exception {
     Path file = file(bytes);
     Program.Run check = db("check", file);
     assertThat(check.exit()).isEqualTo(7);
@@ -194,7 +194,7 @@ class DbTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"check", "dump", "keys"})
-  void whatIsNoClusterDbIsEight(String word) throws Exception {
+  void foreignOrUnreadableFileExitsWith8(String word) throws Exception {
     Path text = file("node_id = 1\n".getBytes(StandardCharsets.UTF_8));
     db(word, text)
         .failed(
@@ -236,7 +236,7 @@ class DbTest {
   }
 
   @Test
-  void aLinkIsFollowedAndSaid() throws Exception {
+  void symlinkIsFollowedAndReported() throws Exception {
     Path file = file(SampleFiles.log());
     Path link = Files.createSymbolicLink(directory.resolve("link"), file);
     assertThat(db("check", link).out())
@@ -247,7 +247,7 @@ class DbTest {
   }
 
   @Test
-  void aFileThatNobodyMayWriteTo() throws Exception {
+  void readOnlyFileCanBeChecked() throws Exception {
     Path file = file(SampleFiles.log());
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r--r--r--"));
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("r-xr-xr-x"));

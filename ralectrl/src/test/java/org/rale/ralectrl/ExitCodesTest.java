@@ -65,7 +65,7 @@ class ExitCodesTest {
   }
 
   @Test
-  void aMessageCannotDriveTheTerminal() throws IOException {
+  void controlCharactersInErrorMessageAreEscaped() throws IOException {
     String reply =
         "{\"status\":\"error\",\"code\":\"KEY_NOT_FOUND\",\"message\":\"no \\u001b[31mkey\"}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(reply))) {

@@ -22,7 +22,7 @@ class FailoverTest {
   private static final String REMOVED = "{\"status\":\"ok\",\"node_id\":2}";
 
   @Test
-  void theNextServerIsAskedWhenOneIsNotThere() throws IOException {
+  void nextServerIsTriedIfOneIsUnreachable() throws IOException {
     try (FakeServer second = FakeServer.tcp(replying(VALUE))) {
       ask(FakeServer.closedAddress() + "," + second.address(), "GET", "k").printed("v\n");
     }
@@ -46,7 +46,7 @@ class FailoverTest {
   }
 
   @Test
-  void aServerWithoutALeaderLeavesItToTheNextOne() throws IOException {
+  void nextServerIsTriedIfOneHasNoLeader() throws IOException {
     try (FakeServer first = FakeServer.tcp(failing("NO_LEADER", "no leader is known"));
         FakeServer second = FakeServer.tcp(replying(REMOVED))) {
       ask(first.address() + "," + second.address(), "REMOVE", "2").printed("node 2 removed\n");
@@ -62,7 +62,7 @@ class FailoverTest {
   }
 
   @Test
-  void aServerThatIsCutOffFromTheLeaderNamesTheNextOne() throws IOException {
+  void followsRedirectFromServerCutOffFromTheLeader() throws IOException {
     try (FakeServer second = FakeServer.tcp(replying(STORED));
         FakeServer first = FakeServer.tcp(naming("[", second.address()))) {
       ask(first.address(), "PUT", "k", "v").printed("OK\n");
@@ -70,7 +70,7 @@ class FailoverTest {
   }
 
   @Test
-  void twoThatNameEachOtherAreAskedOnceEach() throws IOException {
+  void redirectsTryEachServerOnlyOnce() throws IOException {
     String closed = FakeServer.closedAddress();
     try (FakeServer second = FakeServer.tcp(naming(closed));
         FakeServer first = FakeServer.tcp(naming(second.address(), closed))) {
@@ -101,7 +101,7 @@ class FailoverTest {
   }
 
   @Test
-  void allThatWasTriedIsTold() throws IOException {
+  void errorListsEveryServerTried() throws IOException {
     String closed = FakeServer.closedAddress();
     try (FakeServer second = FakeServer.tcp(failing("NO_LEADER", "no leader is known"))) {
       ask(closed + "," + second.address(), "GET", "k")
@@ -117,7 +117,7 @@ class FailoverTest {
   }
 
   @Test
-  void S_15_aChangeIsSentAgainAsTheSameChange() throws IOException {
+  void S_15_retriedWriteKeepsItsClientIdAndSequence() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(2));
         FakeServer second = FakeServer.tcp(replying(STORED))) {
       ask(first.address() + "," + second.address(), "PUT", "k", "v").printed("OK\n");
@@ -132,7 +132,7 @@ class FailoverTest {
   }
 
   @Test
-  void eachRunIsAnotherClient() throws IOException {
+  void eachRunUsesANewClientId() throws IOException {
     try (FakeServer server = FakeServer.tcp(replying(STORED))) {
       ask(server.address(), "PUT", "k", "v").printed("OK\n");
       String first = change(server.requests());
@@ -143,7 +143,7 @@ class FailoverTest {
   }
 
   @Test
-  void S_15_aChangeThatMayHaveBeenMadeIsNotCalledFailed() throws IOException {
+  void S_15_possiblyAppliedWriteIsReportedAsUnknownOutcome() throws IOException {
     try (FakeServer server = FakeServer.tcp(closingAfter(2))) {
       String note = server.address() + ": the server closed the connection without an answer";
       ask(server.address(), "PUT", "k", "v")
@@ -170,7 +170,7 @@ class FailoverTest {
   }
 
   @Test
-  void aMismatchIsAnOutcomeOfTheRetryToo() throws IOException {
+  void revisionMismatchOnRetryIsADefiniteOutcome() throws IOException {
     try (FakeServer first = FakeServer.tcp(closingAfter(2));
         FakeServer second =
             FakeServer.tcp(failing("REVISION_MISMATCH", "revision mismatch: at revision 12"))) {
@@ -180,7 +180,7 @@ class FailoverTest {
   }
 
   @Test
-  void anOutcomeThatTheServerDoesNotKnowIsAskedForAgain() throws IOException {
+  void writeIsRetriedAfterUnknownOutcome() throws IOException {
     try (FakeServer server =
         FakeServer.tcp(failing("UNKNOWN_OUTCOME", "outcome unknown: lost"), replying(STORED))) {
       ask(server.address(), "DELETE", "k");
@@ -206,7 +206,7 @@ class FailoverTest {
   }
 
   @Test
-  void aMembershipChangeThatNobodyGotIsSentToTheNext() throws IOException {
+  void undeliveredMembershipChangeGoesToTheNextServer() throws IOException {
     try (FakeServer second = FakeServer.tcp(replying(REMOVED))) {
       ask(FakeServer.closedAddress() + "," + second.address(), "REMOVE", "2")
           .printed("node 2 removed\n");
@@ -214,7 +214,7 @@ class FailoverTest {
   }
 
   @Test
-  void aReadThatIsNeverAnsweredEndsInTime() throws IOException {
+  void unansweredReadTimesOut() throws IOException {
     try (FakeServer server = FakeServer.tcp(silent())) {
       ask(server.address(), "GET", "k", "--timeout", "0.3")
           .failed(
@@ -229,14 +229,14 @@ class FailoverTest {
   }
 
   @Test
-  void aChangeThatIsNeverAnsweredIsUnknown() throws IOException {
+  void unansweredWriteHasUnknownOutcome() throws IOException {
     try (FakeServer server = FakeServer.tcp(silent())) {
       assertThat(ask(server.address(), "PUT", "k", "v", "--timeout", "0.3").exit()).isEqualTo(6);
     }
   }
 
   @Test
-  void theServerGetsALittleLessTimeThanThereIs() throws IOException {
+  void serverTimeoutIsShorterThanClientTimeout() throws IOException {
     try (FakeServer server = FakeServer.tcp(replying(VALUE))) {
       ask(server.address(), "GET", "k", "--timeout", "2").printed("v\n");
       Matcher time = Pattern.compile("\"timeout_ms\":([0-9]+)").matcher(server.requests().get(0));
@@ -246,7 +246,7 @@ class FailoverTest {
   }
 
   @Test
-  void aConnectionThatIsRefusedWithAReasonIsNoUnknownOutcome() throws IOException {
+  void overloadRefusalOnConnectIsADefiniteFailure() throws IOException {
     FakeServer.Conduct full =
         peer ->
             peer.write("{\"status\":\"error\",\"code\":\"OVERLOADED\",\"message\":\"too many\"}\n");
@@ -256,7 +256,7 @@ class FailoverTest {
   }
 
   @Test
-  void aReplyThatIsNoneIsToldAsSuch() throws IOException {
+  void replyInAnotherProtocolIsReported() throws IOException {
     try (FakeServer server = FakeServer.tcp(replying("SSH-2.0-OpenSSH"))) {
       Program.Run run = ask(server.address(), "GET", "k");
       assertThat(run.exit()).isEqualTo(3);
@@ -267,7 +267,7 @@ class FailoverTest {
   }
 
   @Test
-  void anHttpPortIsNamedAndHasCertainlyChangedNothing() throws IOException {
+  void httpPortIsRecognizedAndIsADefiniteFailure() throws IOException {
     FakeServer.Conduct http =
         peer -> {
           while (peer.read() != null) {

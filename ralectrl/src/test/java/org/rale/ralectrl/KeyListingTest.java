@@ -44,7 +44,7 @@ class KeyListingTest {
   }
 
   @Test
-  void aNodeThatKnowsNoRangesListsWhatItCanAndFails() throws IOException {
+  void nodeWithoutRangeSupportListsFirstPageAndFails() throws IOException {
     replying(
         FIRST,
         "{\"status\":\"error\",\"code\":\"UNKNOWN_COMMAND\",\"message\":\"unknown command"
@@ -77,7 +77,7 @@ class KeyListingTest {
   }
 
   @Test
-  void anEmptyRangeAsksNobody() throws IOException {
+  void emptyRangeSendsNoRequest() throws IOException {
     replying(SECOND);
     run("KEYS", "--start", "b", "--end", "a").printed("");
     assertThat(server.requests()).isEmpty();

@@ -15,7 +15,7 @@ class LeaderTest {
   }
 
   @Test
-  void zeroWhereTheNodeLeads() throws IOException {
+  void exitsWith0IfThisNodeIsLeader() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(leader(1)))) {
       new Program()
           .run("-s", server.address(), "LEADER")
@@ -25,7 +25,7 @@ class LeaderTest {
   }
 
   @Test
-  void tenWhereAnotherOneLeads() throws IOException {
+  void exitsWith10IfAnotherNodeIsLeader() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(leader(2)))) {
       Program.Run run = new Program().run("-s", server.address(), "leader");
       assertThat(run).isEqualTo(new Program.Run(10, run.bytes(), ""));
@@ -34,7 +34,7 @@ class LeaderTest {
   }
 
   @Test
-  void elevenWhereNobodyLeads() throws IOException {
+  void exitsWith11IfThereIsNoLeader() throws IOException {
     String none = "{\"status\":\"ok\",\"leader_id\":-1,\"term\":5}";
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(none))) {
       Program.Run run = new Program().run("-s", server.address(), "LEADER");
@@ -44,7 +44,7 @@ class LeaderTest {
   }
 
   @Test
-  void bothQuestionsGoToOneNode() throws IOException {
+  void statusAndLeaderRequestsGoToTheSameNode() throws IOException {
     String stopping = FakeServer.STATUS + "\n";
     try (FakeServer first =
             FakeServer.tcp(

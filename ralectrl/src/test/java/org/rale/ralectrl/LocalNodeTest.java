@@ -54,7 +54,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void startEndsInTimeWhenTheNodeNeverServes() throws IOException {
+  void startTimesOutIfTheNodeNeverBecomesReady() throws IOException {
     start(script("exit 0"), "--timeout", "0.3")
         .failed(
             3,
@@ -78,7 +78,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void raledMustBeSomewhere() {
+  void startFailsIfRaledIsNotFound() {
     new Program()
         .with("PATH", directory.toString())
         .run("START", "--config", config.toString())
@@ -128,7 +128,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void aNodeThatDoesNotStopInTime() throws IOException {
+  void stopTimesOutIfTheProcessKeepsRunning() throws IOException {
     long pid = ProcessHandle.current().pid();
     FakeServer.Conduct stubborn =
         peer ->
@@ -151,7 +151,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void withoutAPidItIsTheSocketThatTells() throws IOException {
+  void stopWithoutPidWaitsForTheSocketToClose() throws IOException {
     FakeServer[] node = new FakeServer[1];
     FakeServer.Conduct ending =
         peer -> {
@@ -180,7 +180,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void withoutAnOptionItIsTheNodeOfTheConfiguration() throws IOException {
+  void stopUsesTheDefaultConfigurationFile() throws IOException {
     Path home = directory.resolve("home");
     Files.createDirectories(home.resolve(".config/rale"));
     Files.copy(config, home.resolve(".config/rale/raled.conf"));
@@ -190,7 +190,7 @@ class LocalNodeTest {
   }
 
   @Test
-  void aSocketThatWasLeftBehindIsNoNode() throws IOException {
+  void staleSocketMeansTheNodeIsNotRunning() throws IOException {
     FakeServer.leaveBehind(socket);
     assertThat(socket).exists();
     Program.Run run = stop();

@@ -114,7 +114,7 @@ class LockTest {
   }
 
   @Test
-  void theCommandRunsBetweenTheTxnAndTheRevoke() throws IOException {
+  void commandRunsBetweenAcquiringAndReleasingTheLock() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, TAKEN, heldBy("%s")))) {
       Program.Run run =
           lock(
@@ -137,7 +137,7 @@ class LockTest {
   }
 
   @Test
-  void theExitCodeIsTheCommands() throws IOException {
+  void exitCodeOfTheCommandIsPassedThrough() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, TAKEN, heldBy("%s")))) {
       assertThat(lock(server, "--", "sh", "-c", "exit 121").exit()).isEqualTo(121);
     }
@@ -148,7 +148,7 @@ class LockTest {
   }
 
   @Test
-  void aLockThatIsHeldIsNotAskedFor() throws IOException {
+  void heldLockFailsWithoutAnAttemptToAcquireIt() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(heldBy("host=db1 pid=7"), TAKEN, "%s"))) {
       lock(server, "--", "true")
           .failed(
@@ -164,7 +164,7 @@ class LockTest {
 
   /** The answer was lost, and the key is ours: the lease in it is nobody else's. */
   @Test
-  void anUnknownOutcomeIsSettledByOurOwnKey() throws IOException {
+  void unknownOutcomeIsResolvedByReadingTheLockKey() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, UNKNOWN, heldBy("%s")))) {
       lock(server, "--", "sh", "-c", "exec test \"$RALE_LOCK_TOKEN\" = 33").printed("");
       assertThat(verbs(server))
@@ -174,7 +174,7 @@ class LockTest {
 
   /** It may come yet: by then its lease must be gone. */
   @Test
-  void anUnknownOutcomeOfWhichNothingIsSeenIsPutOutOfTheWorld() throws IOException {
+  void unconfirmedAcquisitionRevokesItsLease() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, UNKNOWN, FREE))) {
       Program.Run run = lock(server, "--", "true");
       assertThat(run.exit()).isEqualTo(125);
@@ -190,7 +190,7 @@ class LockTest {
 
   /** Somebody revoked it after the last KEEPALIVE: the next holder may have been there already. */
   @Test
-  void aLeaseThatIsGoneWhenItIsGivenBackWasLost() throws IOException {
+  void missingLeaseAtReleaseIsReportedAsLostLock() throws IOException {
     String gone =
         "{\"status\":\"error\",\"code\":\"LEASE_NOT_FOUND\",\"message\":\"lease not found: 17\"}";
     try (FakeServer server =
@@ -204,7 +204,7 @@ class LockTest {
   }
 
   @Test
-  void aLockThatCannotBeGivenBackIsAWarning() throws IOException {
+  void failedReleaseOnlyWarns() throws IOException {
     String refused = "{\"status\":\"error\",\"code\":\"INTERNAL\",\"message\":\"no\"}";
     try (FakeServer server =
         FakeServer.tcp(new OneLock(FREE, TAKEN, heldBy("%s")).revoking(refused))) {
@@ -218,7 +218,7 @@ class LockTest {
 
   /** A full disk, or a reader that has gone. */
   @Test
-  void aStandardErrorThatFailsChangesNoExitCode() throws IOException {
+  void brokenStandardErrorDoesNotChangeTheExitCode() throws IOException {
     String refused = "{\"status\":\"error\",\"code\":\"INTERNAL\",\"message\":\"no\"}";
     try (FakeServer server =
         FakeServer.tcp(new OneLock(FREE, TAKEN, heldBy("%s")).revoking(refused))) {
@@ -250,7 +250,7 @@ class LockTest {
 
   /** By then the cluster has granted the lock, and the command must not begin. */
   @Test
-  void aSignalWhileTheLockIsTakenIsTheEnd() throws IOException {
+  void signalDuringAcquisitionRevokesTheLeaseAndExits() throws IOException {
     for (String when : List.of("LEASE GRANT", "TXN")) {
       OneLock conduct =
           new OneLock(FREE, TAKEN, heldBy("%s")).at("\"command\":\"" + when, () -> raise("TERM"));
@@ -263,7 +263,7 @@ class LockTest {
   }
 
   @Test
-  void aSignalToWhoWaitsIsTheEnd() throws IOException {
+  void signalInterruptsWaitingForTheLock() throws IOException {
     OneLock conduct =
         new OneLock(heldBy("other"), TAKEN, "%s").at("\"command\":\"GET", () -> raise("TERM"));
     try (FakeServer server = FakeServer.tcp(conduct)) {
@@ -318,7 +318,7 @@ class LockTest {
         "/etc/passwd|126|the command \"/etc/passwd\" can't be executed",
         "/etc|126|the command \"/etc\" can't be executed"
       })
-  void aCommandThatCannotRunIsNotWaitedFor(String command, int exit, String message) {
+  void unrunnableCommandFailsBeforeLocking(String command, int exit, String message) {
     new Program()
         .with("PATH", System.getenv("PATH"))
         .run("LOCK", "a", "--", command)

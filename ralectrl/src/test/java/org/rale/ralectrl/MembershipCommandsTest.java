@@ -98,7 +98,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void aNameStandsForTheMemberAsItWasListed() throws IOException {
+  void transferAndRemoveAcceptAMemberName() throws IOException {
     try (FakeServer server = member("a", "b", "c", "d")) {
       run(server, "TRANSFER", "c").printed("leader is node 3\n");
       run(server, "REMOVE", "c").printed("node 3 removed\n");
@@ -130,7 +130,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void aCheckBelievesOnlyAReadThroughAMajority() throws IOException {
+  void statusCheckFailsWithoutAQuorumRead() throws IOException {
     try (FakeServer server =
         server(command -> command.equals("STATUS") ? FakeServer.STATUS : NO_LEADER)) {
       assertThat(run(server, "STATUS").exit()).isZero();

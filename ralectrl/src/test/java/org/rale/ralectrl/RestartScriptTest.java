@@ -87,7 +87,7 @@ class RestartScriptTest {
   }
 
   @Test
-  void itRestartsAtOnceIfTheOthersAreWell() throws Exception {
+  void restartsImmediatelyIfOtherNodesAreHealthy() throws Exception {
     assertThat(run()).isZero();
     assertThat(output).isEqualTo("rale-restart: node 1 was restarted\n");
     assertThat(dir.resolve("restarted")).hasContent("0");
@@ -124,7 +124,7 @@ class RestartScriptTest {
     "cluster_id=c2, is not the node that the cluster expects",
     "peer_2_path=none, 'is up to date, but has no link to node 2'"
   })
-  void aNodeThatWouldNotCountPreventsTheRestart(String field, String reason) throws Exception {
+  void unhealthyPeerPreventsTheRestart(String field, String reason) throws Exception {
     node(3, WELL + ", " + field);
     givesUpBecause("node 3 at 10.0.0.3:7401 " + reason);
   }

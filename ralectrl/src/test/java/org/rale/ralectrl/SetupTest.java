@@ -72,7 +72,7 @@ class SetupTest {
   }
 
   @Test
-  void anEditedFileStays() throws Exception {
+  void initAndJoinRefuseToOverwriteEditedConfiguration() throws Exception {
     Files.writeString(config, "node_id = 7\n");
     assertThat(run("INIT").err()).contains("has been edited");
     assertThat(run("JOIN", token(Ports.free())).err()).contains("has been edited");
@@ -81,7 +81,7 @@ class SetupTest {
   }
 
   @Test
-  void dataStay() throws Exception {
+  void initAndJoinRefuseToOverwriteExistingData() throws Exception {
     Path data =
         Files.writeString(
             Files.createDirectories(directory.resolve("n/data")).resolve("cluster.db"), "rows");
@@ -107,7 +107,7 @@ class SetupTest {
   }
 
   @Test
-  void aTokenMayComeAsAnEditorSavedIt() throws Exception {
+  void tokenFileMayHaveUtf16AndLineBreaks() throws Exception {
     int server = Ports.free();
     String token = token(server);
     Path file =
@@ -124,7 +124,7 @@ class SetupTest {
   }
 
   @Test
-  void aTokenMayBePastedWithABlank() throws Exception {
+  void tokenMayBeSplitByASpace() throws Exception {
     int server = Ports.free();
     String token = token(server);
     Program.Run run =
@@ -138,7 +138,7 @@ class SetupTest {
   }
 
   @Test
-  void theAuthorOfAFileIsRecognized() throws Exception {
+  void detectsWhetherSetupOrTheUserWroteTheConfiguration() throws Exception {
     Path bin = Files.createDirectories(directory.resolve("bin"));
     Machine machine = Machine.of(config, Files.createFile(bin.resolve("raled")), Duration.ZERO);
     Files.writeString(

@@ -31,7 +31,7 @@ class TerminalTest {
   }
 
   @Test
-  void addAtARemovedNodeNamesTheOption() throws IOException {
+  void addAtRemovedNodeSuggestsTheServerOption() throws IOException {
     onlyTerminalSees(
         "--server HOST:PORT ADD 1 a h 1 2",
         "ADD 1 a h 1 2",
@@ -39,7 +39,7 @@ class TerminalTest {
   }
 
   @Test
-  void setChangesNoSetting() throws IOException {
+  void setWithASettingsNamePointsToRaledConf() throws IOException {
     onlyTerminalSees(
         "raled.conf",
         "SET --key log_level --value error",

@@ -65,7 +65,7 @@ class TxnTest {
   }
 
   @Test
-  void theDocumentIsAnArgument() throws IOException {
+  void readsTransactionFromArgument() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(SUCCEEDED))) {
       run(server, new byte[0], DOCUMENT)
           .printed(
@@ -80,7 +80,7 @@ class TxnTest {
   }
 
   @Test
-  void theDocumentIsOnStandardInput() throws IOException {
+  void readsTransactionFromStandardInput() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(SUCCEEDED))) {
       run(server, DOCUMENT.getBytes(UTF_8), "-", "--output", "json").printed(SUCCEEDED + "\n");
       assertAsked(server);
@@ -88,7 +88,7 @@ class TxnTest {
   }
 
   @Test
-  void theDocumentIsInAFile() throws IOException {
+  void readsTransactionFromFile() throws IOException {
     Path file = Files.writeString(directory.resolve("txn.json"), DOCUMENT);
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(OTHERWISE))) {
       Program.Run run = run(server, new byte[0], file.toString());
@@ -108,7 +108,7 @@ class TxnTest {
   }
 
   @Test
-  void aFileThatIsNotThereIsNoTransaction() {
+  void missingFileIsAUsageError() {
     String path = directory.resolve("none").toString();
     new Program()
         .run("TXN", path)
@@ -137,7 +137,7 @@ class TxnTest {
         "{\"then\":[{]}|line 1, column 11: Unexpected close marker ']': expected '}'",
         "`{\"then\":[{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"a\nb\"}]}`|Illegal unquoted"
       })
-  void whatIsNoTransactionIsNotSent(String document, String detail) {
+  void invalidDocumentIsNotSent(String document, String detail) {
     Program.Run run = new Program().reading(document.getBytes(UTF_8)).run("TXN", "-");
     assertThat(run.exit()).isEqualTo(2);
     assertThat(run.err())
@@ -147,7 +147,7 @@ class TxnTest {
   }
 
   @Test
-  void theRulesOfTheServerAreApplied() {
+  void forbiddenCommandIsRefusedBeforeSending() {
     new Program()
         .run("TXN", "{\"then\":[{\"command\":\"CAS\",\"key\":\"k\"}]}")
         .failed(

@@ -54,7 +54,7 @@ class UsageTest {
         "WATCH",
         "WATCH-LEADER"
       })
-  void helpOfACommand(String name) throws IOException {
+  void printsHelpForEachCommand(String name) throws IOException {
     String expected = resource("help/" + name + ".txt");
     new Program().run("HELP", name).printed(expected);
     new Program().run("help", name.toLowerCase(Locale.ROOT)).printed(expected);
@@ -63,7 +63,7 @@ class UsageTest {
   }
 
   @Test
-  void helpOfTheProgram() throws IOException {
+  void printsGeneralHelp() throws IOException {
     String expected = resource("help/ralectrl.txt");
     new Program().run("HELP").printed(expected);
     new Program().run("--help").printed(expected);
@@ -164,7 +164,7 @@ class UsageTest {
   }
 
   @Test
-  void anOptionThatNobodyKnows() {
+  void unknownOptionIsAUsageError() {
     new Program()
         .run("PUT", "k", "-x")
         .failed(
@@ -180,7 +180,7 @@ class UsageTest {
 
   @ParameterizedTest
   @MethodSource("withoutACommand")
-  void theCommandsAreNamedWhenThereIsNone(List<String> arguments) {
+  void missingOrUnknownCommandListsTheCommands(List<String> arguments) {
     String message = arguments.isEmpty() ? "no command specified" : "unknown command \"GTE\"";
     new Program()
         .run(arguments.toArray(String[]::new))
@@ -222,7 +222,7 @@ class UsageTest {
   }
 
   @Test
-  void configPointsToTheFile() {
+  void configCommandPointsToRaledConf() {
     assertThat(new Program().run("CONFIG").err()).contains("raled.conf");
   }
 }

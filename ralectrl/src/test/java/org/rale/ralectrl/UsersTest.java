@@ -62,7 +62,7 @@ class UsersTest {
   @TempDir Path directory;
 
   @Test
-  void aPasswordFromAPipeIsWhole() throws Exception {
+  void passwordIsReadCompletelyFromAPipe() throws Exception {
     Path pipe = directory.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", "-m", "600", "" + pipe).start().waitFor()).isZero();
     Process writer = new ProcessBuilder("sh", "-c", "echo secret >\"$0\"", "" + pipe).start();
@@ -88,7 +88,7 @@ class UsersTest {
   }
 
   @Test
-  void aPasswordIsNoArgument() throws IOException {
+  void passwordAsArgumentIsRefused() throws IOException {
     try (FakeServer server = FakeServer.tcp(DONE)) {
       run(server, new Program(), "USER", "add", "bob", "secret")
           .failed(

@@ -18,7 +18,7 @@ class ValuesTest {
       "{\"status\":\"ok\",\"key\":\"k\",\"revision\":1,\"created_revision\":1,\"version\":1}";
 
   @Test
-  void standardInputIsTakenAsItIs() throws IOException {
+  void putSendsBinaryStandardInputUnchanged() throws IOException {
     byte[] all = new byte[256];
     for (int value = 0; value < all.length; value++) {
       all[value] = (byte) value;
@@ -79,7 +79,7 @@ class ValuesTest {
   }
 
   @Test
-  void getPrintsBytesThatAreNoText() throws IOException {
+  void getPrintsBinaryValuesUnchanged() throws IOException {
     byte[] bytes = {(byte) 0xff, 0, (byte) 0xc3, '\n'};
     assertThat(get(bytes, "-n")).isEqualTo(bytes);
     assertThat(get(bytes)).startsWith(bytes).hasSize(5).endsWith('\n');

@@ -52,7 +52,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void aLineAtOnceAndOneForEachChange() throws IOException {
+  void printsCurrentLeaderAndThenEachChange() throws IOException {
     try (FakeServer server = FakeServer.tcp(saying(leader(1, 2), none(2), leader(2, 3)))) {
       watch(server.address(), "--count", "3")
           .printed(
@@ -69,7 +69,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void asJsonItIsWhatTheServerSaid() throws IOException {
+  void jsonOutputIsTheServersReply() throws IOException {
     try (FakeServer server = FakeServer.tcp(saying(none(2), leader(2, 3)))) {
       watch(server.address(), "--count", "2", "--output", "json")
           .printed(none(2) + "\n" + leader(2, 3) + "\n");
@@ -77,7 +77,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void aLeaderWhoseAddressIsNotKnownHasAsManyWords() throws IOException {
+  void unknownLeaderAddressIsPrintedAsDashes() throws IOException {
     String reply = "{\"status\":\"ok\",\"leader_id\":2,\"term\":5}";
     try (FakeServer server = FakeServer.tcp(saying(reply))) {
       watch(server.address(), "--count", "1").printed("leader 2 - - - term 5\n");
@@ -85,7 +85,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void whatDidNotChangeIsNotToldAgain() throws IOException {
+  void unchangedLeaderIsNotPrintedAgain() throws IOException {
     try (FakeServer server =
         FakeServer.tcp(
             saying(leader(1, 2), leader(1, 2), none(2), none(3), none(4), leader(1, 5)))) {
@@ -101,7 +101,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void whenAServerIsGoneTheNextOneIsAskedForWhatIsNew() throws IOException {
+  void resumesOnTheNextServerAfterDisconnect() throws IOException {
     try (FakeServer first = FakeServer.tcp(saying(leader(1, 2)));
         FakeServer second = FakeServer.tcp(saying(leader(1, 2), leader(2, 3)))) {
       watch(first.address() + "," + second.address(), "--count", "2")
@@ -120,7 +120,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void aServerThatLagsBehindIsNotBelieved() throws IOException {
+  void staleReplyFromLaggingServerIsIgnored() throws IOException {
     try (FakeServer first = FakeServer.tcp(saying(leader(1, 2), leader(2, 3)));
         FakeServer second =
             FakeServer.tcp(saying(leader(1, 2), none(2), leader(2, 3), leader(3, 4)))) {
@@ -136,7 +136,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void aServerThatLagsBehindForLongLeavesItToTheNextOne() throws IOException {
+  void switchesServerIfOneKeepsLagging() throws IOException {
     try (FakeServer first =
             FakeServer.tcp(saying(leader(2, 3)), saying(leader(2, 3), leader(3, 4)));
         FakeServer second = FakeServer.tcp(saying(leader(1, 2), leader(1, 2), leader(1, 2)))) {
@@ -147,7 +147,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void aServerThatHearsNoLeaderLeavesItToTheNextOne() throws IOException {
+  void switchesServerIfOneHasNoLeader() throws IOException {
     try (FakeServer first = FakeServer.tcp(saying(none(2), none(2), none(2)));
         FakeServer second = FakeServer.tcp(saying(leader(1, 2)))) {
       watch(first.address() + "," + second.address(), "--count", "2")
@@ -157,7 +157,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void aServerThatRefusesOrNeverAnswersLeavesItToTheNextOne() throws IOException {
+  void switchesServerIfOneRefusesOrHangs() throws IOException {
     try (FakeServer first = FakeServer.tcp(failing("SHUTTING_DOWN", "node 1 is shutting down"));
         FakeServer second = FakeServer.tcp(silent());
         FakeServer third = FakeServer.tcp(saying(leader(1, 2)))) {
@@ -172,7 +172,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void whenNoServerAnswersForTheTimeoutItEnds() throws IOException {
+  void failsIfNoServerAnswersWithinTheTimeout() throws IOException {
     String closed = FakeServer.closedAddress();
     watch(closed, "-t", "0.3")
         .failed(
@@ -192,7 +192,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void whatTheServersRefuseHasItsExitCode() throws IOException {
+  void serverErrorDeterminesTheExitCode() throws IOException {
     try (FakeServer outside = FakeServer.tcp(failing("NOT_MEMBER", "node 1 is in no cluster"));
         FakeServer stopping = FakeServer.tcp(failing("SHUTTING_DOWN", "it is shutting down"));
         FakeServer old = FakeServer.tcp(failing("UNKNOWN_COMMAND", "Unknown command"))) {
@@ -205,7 +205,7 @@ class WatchLeaderTest {
   }
 
   @Test
-  void whenNobodyReadsItEndsWell() throws IOException {
+  void brokenPipeExitsWith0ButOtherWriteErrorsFail() throws IOException {
     assertThat(exitCodeWhereWritingFailsWith("Broken pipe")).isZero();
     assertThat(exitCodeWhereWritingFailsWith("No space left on device")).isEqualTo(1);
   }

@@ -39,7 +39,7 @@ class WatchTest {
   }
 
   @Test
-  void aLineForEachChangeFromNowOn() throws IOException {
+  void printsALineForEachNewChange() throws IOException {
     try (FakeServer server =
         FakeServer.tcp(
             saying(events(7), events(9, put("a b", "x\\ny", 8), delete("a b", 9)), events(12)))) {
@@ -52,7 +52,7 @@ class WatchTest {
   }
 
   @Test
-  void whatOneStepChangedIsNotTornByTheCount() throws IOException {
+  void countDoesNotSplitTheEventsOfOneRevision() throws IOException {
     String first = put("a", "1", 8);
     String second = delete("b", 8);
     try (FakeServer server = FakeServer.tcp(saying(events(9, first, second, put("c", "2", 9))))) {
@@ -64,7 +64,7 @@ class WatchTest {
   }
 
   @Test
-  void theNextServerGoesOnWhereOneWasGoneOrQuiet() throws IOException {
+  void resumesOnTheNextServerAtTheLastRevision() throws IOException {
     try (FakeServer first = FakeServer.tcp(saying(events(8, put("a", "1", 8))));
         FakeServer second = FakeServer.tcp(saying(events(11)));
         FakeServer third = FakeServer.tcp(saying(events(12, put("a", "2", 12))))) {
@@ -78,7 +78,7 @@ class WatchTest {
   }
 
   @Test
-  void aRevisionIsTooOldWhereNoServerRemembers() throws IOException {
+  void oldRevisionFailsOnlyIfNoServerHasIt() throws IOException {
     try (FakeServer first = FakeServer.tcp(failing("REVISION_TOO_OLD", "too old"));
         FakeServer second = FakeServer.tcp(saying(events(8, put("a", "1", 8))))) {
       new Program()

@@ -43,7 +43,7 @@ class ContractTest {
   }
 
   @Test
-  void everyTestThatIsNamedIsThere() throws IOException {
+  void everyCitedTestExists() throws IOException {
     Map<String, String> sources = sources();
     List<String> missing = new ArrayList<>();
     for (String row : rows()) {

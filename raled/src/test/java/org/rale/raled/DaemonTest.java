@@ -95,7 +95,7 @@ class DaemonTest {
   }
 
   @Test
-  void reloadTakesWhatIsReloadableAndWarnsOfTheRest() throws IOException {
+  void reloadAppliesReloadableSettingsAndWarnsOfOthers() throws IOException {
     write("dstore_keep_alive_timeout = 20\nnode_id = 2\n");
     signal("HUP");
     assertThat(node.calls).containsExactly("reload 20");
@@ -116,7 +116,7 @@ class DaemonTest {
   }
 
   @Test
-  void logFilesAreOpenedAgainWhateverTheConfigurationIsLike() throws IOException {
+  void sighupReopensLogFilesEvenIfTheConfigurationIsInvalid() throws IOException {
     Files.writeString(file, "node_id = x\n");
     Files.move(dir.resolve("raled1.log"), dir.resolve("raled1.log.1"));
     signal("HUP");
@@ -163,7 +163,7 @@ class DaemonTest {
   }
 
   @Test
-  void aReloadAnswersInNoLinkAndInNoFileWithContent() throws IOException {
+  void reloadResultIsNotWrittenToSymlinkOrNonEmptyFile() throws IOException {
     Path target = Files.createFile(dir.resolve("target"));
     Files.createSymbolicLink(dir.resolve("reload.link"), target);
     Path notes = Files.writeString(dir.resolve("reload.txt"), "notes");

@@ -184,7 +184,7 @@ class LauncherIT {
   }
 
   @Test
-  void fromACheckoutThroughLinks() throws Exception {
+  void runsFromACheckoutThroughSymlinks() throws Exception {
     Path one = Files.createSymbolicLink(dir.resolve("one"), SCRIPTS.resolve("raled"));
     Files.createDirectory(dir.resolve("sub"));
     Path two = Files.createSymbolicLink(dir.resolve("sub/two"), Path.of("../one"));
@@ -197,7 +197,7 @@ class LauncherIT {
   }
 
   @Test
-  void usageAndConfigurationErrorsAreTwo() throws Exception {
+  void usageAndConfigurationErrorsExitWith2() throws Exception {
     assertThat(run(command(installed, "--nonsense")).exitCode()).isEqualTo(2);
     Ended ended = run(command(installed, "-c", config("node_id = 0\nnod_id = 1\n")));
     assertThat(ended.exitCode()).isEqualTo(2);
@@ -208,7 +208,7 @@ class LauncherIT {
   }
 
   @Test
-  void theProcessIsTheDaemonAndTermStopsIt() throws Exception {
+  void launcherBecomesTheDaemonAndHandlesSignals() throws Exception {
     Process process = startNode("");
     BufferedReader out = process.inputReader();
     BufferedReader err = process.errorReader();
@@ -247,7 +247,7 @@ class LauncherIT {
 
   /** A graceful stop waits for the request under way, and this one is for an hour. */
   @Test
-  void aSecondStopDoesNotWait() throws Exception {
+  void secondSigintSkipsTheGracefulShutdown() throws Exception {
     Process process = startNode("communication_timeout = 3600\n");
     assertThat(process.inputReader().readLine()).isEqualTo(ready(1));
     try (Socket socket = new Socket(OwnAddress.TEXT, dstorePort);

@@ -79,7 +79,7 @@ class MainTest {
   }
 
   @Test
-  void anUnexpectedFailureOfTheStartIsToldAndLogged() throws IOException {
+  void unexpectedStartupFailureIsPrintedAndLogged() throws IOException {
     assertThat(
             run(
                 "--pid-file",
@@ -113,7 +113,7 @@ class MainTest {
   }
 
   @Test
-  void helpTellsOptionsSignalsAndExitCodes() {
+  void helpListsOptionsSignalsAndExitCodes() {
     assertThat(run("-h")).isZero();
     assertThat(out())
         .contains("-c, --config=FILE", "-C, --check", "-v, --verbose", "-d, --daemon")
@@ -132,7 +132,7 @@ class MainTest {
   }
 
   @Test
-  void wrongUsageIsTwoAndSaysWhatIsWrong() throws IOException {
+  void usageErrorExitsWith2AndAMessage() throws IOException {
     String file = config("");
     for (String[] args :
         new String[][] {
@@ -170,7 +170,7 @@ class MainTest {
   }
 
   @Test
-  void withoutConfigThePlacesAreTriedInTurn() throws IOException {
+  void defaultConfigurationPathsAreTriedInOrder() throws IOException {
     Path first = dir.resolve("a.conf");
     Path second = dir.resolve("b.conf");
     ConfigSearch search = new ConfigSearch(List.of(first, second));
@@ -187,7 +187,7 @@ class MainTest {
   }
 
   @Test
-  void theSearchOrderIsThatOfTheOriginal() {
+  void configurationIsSoughtInHomeThenEtcThenWorkingDirectory() {
     assertThat(ConfigSearch.of(Map.of(), "/home/u").places())
         .containsExactly(
             Path.of("/home/u/.config/rale/raled.conf"),
@@ -197,7 +197,7 @@ class MainTest {
   }
 
   @Test
-  void theHomeOfTheEnvironmentCountsOverThatOfTheUserDatabase() {
+  void homeVariableOverridesTheUserDatabase() {
     assertThat(ConfigSearch.of(Map.of("HOME", "/srv/rale"), "/home/u").places())
         .startsWith(Path.of("/srv/rale/.config/rale/raled.conf"));
     assertThat(ConfigSearch.of(Map.of("HOME", ""), "/home/u").places())
@@ -259,7 +259,7 @@ class MainTest {
   }
 
   @Test
-  void aSocketThatIsLeftOverIsNoHindranceAndAnotherFileIs() throws IOException {
+  void checkAcceptsStaleSocketButNotAnotherFileAtItsPath() throws IOException {
     String file = config("");
     ServerSocketChannel control = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     control.bind(UnixDomainSocketAddress.of(dir.resolve("s")));
@@ -272,7 +272,7 @@ class MainTest {
   }
 
   @Test
-  void theReadyLineIsAllThatStandardOutputGets() throws IOException {
+  void standardOutputGetsOnlyTheReadyLine() throws IOException {
     assertThat(run("-c", config(""), "-p", pidFile.toString())).isZero();
     assertThat(out()).isEqualTo("raled: node 1 ready (fake)\n");
     assertThat(err()).isEmpty();
@@ -280,7 +280,7 @@ class MainTest {
   }
 
   @Test
-  void rejoinWithNobodyToAskIsWrongUsage() throws IOException {
+  void rejoinWithoutKnownMembersIsAUsageError() throws IOException {
     assertThat(run("-c", config(""), "-p", pidFile.toString(), "--rejoin"))
         .isEqualTo(ExitCode.USAGE);
     assertThat(out()).isEmpty();
@@ -291,7 +291,7 @@ class MainTest {
   }
 
   @Test
-  void aNodeThatCannotListenAsksNobodyToRemoveIt() throws IOException {
+  void rejoinContactsNoMemberIfTheNodeCannotListen() throws IOException {
     String file = config("");
     Files.createDirectory(dir.resolve("s"));
     try (ServerSocketChannel member = ServerSocketChannel.open()) {
@@ -307,13 +307,13 @@ class MainTest {
   }
 
   @Test
-  void theExitCodeIsTheNodes() throws IOException {
+  void exitCodeOfTheNodeIsPassedThrough() throws IOException {
     assertThat(run("-c", config("node_name = failing"), "-p", pidFile.toString()))
         .isEqualTo(ExitCode.FAILED);
   }
 
   @Test
-  void aFailedStartIsToldOnTheTerminalAndInTheLog() throws IOException {
+  void startupFailureIsPrintedAndLogged() throws IOException {
     assertThat(run("-c", config("node_name = damaged"), "-p", pidFile.toString()))
         .isEqualTo(ExitCode.BAD_DATA);
     assertThat(out()).isEmpty();
@@ -324,7 +324,7 @@ class MainTest {
   }
 
   @Test
-  void aBrokenInvariantIsToldOnTheTerminalAndInTheLog() throws IOException {
+  void brokenInvariantIsPrintedAndLogged() throws IOException {
     assertThat(run("-c", config("node_name = broken"), "-p", pidFile.toString()))
         .isEqualTo(ExitCode.FAILED);
     assertThat(err()).contains("raled: failed: ", "an invariant is broken");
@@ -334,7 +334,7 @@ class MainTest {
   }
 
   @Test
-  void aFailedStartIsToldOnceWhereTheLogGoesToTheTerminal() throws IOException {
+  void startupFailureIsPrintedOnceIfTheLogGoesToStderr() throws IOException {
     PrintStream before = System.err;
     System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
     try {
@@ -350,7 +350,7 @@ class MainTest {
   }
 
   @Test
-  void aPidFileThatIsNotOursKeepsTheNodeFromStarting() throws IOException {
+  void pidFileWithForeignContentPreventsTheStart() throws IOException {
     Files.writeString(pidFile, "precious");
     assertThat(run("-c", config(""), "-p", pidFile.toString())).isEqualTo(ExitCode.FAILED);
     assertThat(out()).isEmpty();

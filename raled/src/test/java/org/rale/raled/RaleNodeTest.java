@@ -20,7 +20,7 @@ class RaleNodeTest {
   @TempDir Path dir;
 
   @Test
-  void aFileThatIsDamagedIsToldInSentences() throws Exception {
+  void damagedFileErrorExplainsTheRemedy() throws Exception {
     Files.write(dir.resolve("cluster.db"), new byte[8_192]);
     try (FileStorage storage = FileStorage.open(dir)) {
       assertThatThrownBy(() -> ClusterDb.open(storage, 1, new SplittableRandom(1)))
@@ -49,7 +49,7 @@ class RaleNodeTest {
     "2001:db8:0:0:1:0:0:1, [2001:db8::1:0:0:1]:7400",
     "::, [::]:7400"
   })
-  void theReadyLineHasAddressesAsPeopleWriteThem(String host, String words) {
+  void readyLineShowsAddressesInShortForm(String host, String words) {
     assertThat(RaleNode.address(new InetSocketAddress(host, 7400))).isEqualTo(words);
   }
 }

@@ -22,7 +22,7 @@ class PortsTest {
   }
 
   @Test
-  void aPortThatSomebodyTookIsLeftOut() throws Exception {
+  void portInUseIsSkipped() throws Exception {
     try (Ports ports = new Ports();
         ServerSocket taken =
             new ServerSocket(ports.next() + 1, 1, InetAddress.getLoopbackAddress())) {

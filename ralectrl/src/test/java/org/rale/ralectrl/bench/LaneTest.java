@@ -140,7 +140,7 @@ class LaneTest {
   }
 
   @Test
-  void repliesMayBeCutAnywhere() throws Exception {
+  void repliesMayBeSplitAtAnyByte() throws Exception {
     Gets work = new Gets(200);
     Server server =
         server(
@@ -186,7 +186,7 @@ class LaneTest {
   }
 
   @Test
-  void errorsEndNothing() throws Exception {
+  void errorRepliesDoNotEndTheRun() throws Exception {
     Gets work = new Gets(3);
     Server server =
         server(
@@ -201,7 +201,7 @@ class LaneTest {
   }
 
   @Test
-  void aBrokenConnectionLosesWhatIsUnderWayAndTheNextServerGetsTheRest() throws Exception {
+  void brokenConnectionLosesOnlyRequestsInFlight() throws Exception {
     Gets work = new Gets(30);
     Server first =
         server(
@@ -231,7 +231,7 @@ class LaneTest {
   }
 
   @Test
-  void aSilentServerIsLeft() throws Exception {
+  void switchesServerAfterReplyTimeout() throws Exception {
     Gets work = new Gets(6);
     Server silent =
         server(
@@ -249,7 +249,7 @@ class LaneTest {
   }
 
   @Test
-  void whatMustNotWaitEndsWhenNobodyIsLeft() throws Exception {
+  void finiteWorkEndsWhenNoServerIsReachable() throws Exception {
     Gets work = new Gets(5);
     Server only = server((in, out) -> write(out, in.readLine().isEmpty() ? "" : "OK: 1\n"));
     run(work, 1, PATIENT, only);
@@ -259,7 +259,7 @@ class LaneTest {
   }
 
   @Test
-  void aReplyToNothingBreaksTheConnection() throws Exception {
+  void unsolicitedReplyIsNotCounted() throws Exception {
     Gets work = new Gets(2);
     Server first =
         server(
@@ -275,7 +275,7 @@ class LaneTest {
   }
 
   @Test
-  void aReplyWithoutAnEndIsNotReadForEver() throws Exception {
+  void oversizedReplyDropsTheConnection() throws Exception {
     Gets work = new Gets(3);
     Server endless =
         server(
@@ -321,7 +321,7 @@ class LaneTest {
   }
 
   @Test
-  void afterAStopNothingMoreIsAsked() throws Exception {
+  void noRequestIsSentAfterStop() throws Exception {
     Gets work = new Gets(Integer.MAX_VALUE);
     Server server =
         server(

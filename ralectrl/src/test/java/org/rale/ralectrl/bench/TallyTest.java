@@ -60,7 +60,7 @@ class TallyTest {
   }
 
   @Test
-  void theWarmUpIsForgotten() {
+  void restartDiscardsWarmUpResults() {
     Tally tally = known();
     tally.failed("kind", "sample", 3);
     tally.countNew();
@@ -100,7 +100,7 @@ class TallyTest {
   }
 
   @Test
-  void manyKindsOfErrorsAreKeptTogether() {
+  void excessErrorKindsAreGroupedAsOther() {
     ErrorKinds errors = new ErrorKinds();
     for (int kind = 0; kind < 1_000; kind++) {
       errors.add("kind " + kind, "sample", 1);
@@ -111,7 +111,7 @@ class TallyTest {
   }
 
   @Test
-  void theTextReportTellsSettingsErrorsAndLatencies() {
+  void textReportShowsSettingsErrorsAndLatencies() {
     Tally tally = known();
     tally.failed("outcome unknown", "ERROR: outcome unknown: \u001b[2J", 2);
     tally.countNew();
@@ -139,7 +139,7 @@ class TallyTest {
   }
 
   @Test
-  void theJsonReportTellsSettingsAndResults() throws IOException {
+  void jsonReportShowsSettingsAndResults() throws IOException {
     Tally tally = known();
     tally.failed("a \"kind\"", "sample", 2);
     tally.countNew();

@@ -23,7 +23,7 @@ class AddedNodeCheckTest {
   }
 
   @Test
-  void namesEachMistake() {
+  void warnsOfWrongPortWrongNameAndLoopbackAddress() {
     assertThat(doubts("b", "10.0.0.2", 7400, STATUS)).isEmpty();
     assertThat(doubts("a", "10.0.0.2", 7040, STATUS))
         .containsExactly(
@@ -37,7 +37,7 @@ class AddedNodeCheckTest {
   }
 
   @Test
-  void anEarlierReleaseReportsNoPort() {
+  void portIsNotCheckedIfAnOlderNodeOmitsIt() {
     assertThat(doubts("b", "10.0.0.2", 7040, STATUS.subList(0, 2))).isEmpty();
   }
 }

@@ -173,7 +173,7 @@ class ChecksTest {
   }
 
   @Test
-  void aSilentNodeIsAProblemOnlyIfTheClusterMissesItToo() {
+  void unreachableNodeIsAProblemOnlyIfTheClusterSeesItOffline() {
     assertThat(complaints(examine(WELL, WELL, "")))
         .containsExactly(
             "warning: n3 is in contact with the cluster, but was not checked: connection refused");

@@ -34,7 +34,7 @@ class LeaseScheduleTest {
   }
 
   @Test
-  void aThirdOfTheTimeIsOverAndItIsRenewed() {
+  void renewsAfterAThirdOfTheTtl() {
     expectWait(0, 3333);
     expect(3332, Action.WAIT);
     expect(3334, Action.RENEW);
@@ -61,7 +61,7 @@ class LeaseScheduleTest {
   }
 
   @Test
-  void whatFailsIsTriedAgainSoonUntilItIsTooLate() {
+  void failedRenewalIsRetriedUntilTheDeadline() {
     expect(3334, Action.RENEW);
     schedule.notRenewed(at(3400));
     expectWait(3400, 3900);
@@ -76,7 +76,7 @@ class LeaseScheduleTest {
   }
 
   @Test
-  void termIsFinal() {
+  void renewalAfterSigtermDoesNotPreventTheKill() {
     expect(3334, Action.RENEW);
     expect(7000, Action.TERM);
     schedule.renewed(at(6900));
@@ -86,7 +86,7 @@ class LeaseScheduleTest {
   }
 
   @Test
-  void aLeaseThatIsGoneIsKilledFor() {
+  void lostLeaseKillsTheCommandImmediately() {
     expect(3334, Action.RENEW);
     schedule.leaseGone();
     assertThat(schedule.isLost(at(3350))).isTrue();
@@ -94,14 +94,14 @@ class LeaseScheduleTest {
   }
 
   @Test
-  void aProcessThatWasStoppedFindsItsTimeOver() {
+  void suspensionBeyondTheTtlKillsTheCommand() {
     expectWait(100, 3333);
     expect(60_000, Action.KILL);
     assertThat(schedule.isLost(at(60_000))).isTrue();
   }
 
   @Test
-  void oneThatWasStoppedForLessHasTimeToEndInOrder() {
+  void shorterSuspensionSendsSigtermFirst() {
     expectWait(100, 3333);
     expect(8000, Action.TERM);
     expectWait(8001, 9000);
@@ -109,7 +109,7 @@ class LeaseScheduleTest {
 
   /** It ended meanwhile, and nobody saw when. */
   @Test
-  void aCommandWhoseEndIsSeenTooLateMayHaveRunWithoutTheLock() {
+  void lockCountsAsLostFromTheKillDeadline() {
     expectWait(100, 3333);
     assertThat(schedule.isLost(at(8999))).isFalse();
     assertThat(schedule.isLost(at(9000))).isTrue();
@@ -118,7 +118,7 @@ class LeaseScheduleTest {
 
   /** Behind that a REVOKE that finds no lease says nothing of the command. */
   @Test
-  void aLeaseCanEndByItselfBeforeItsTimeIsOver() {
+  void leaseMayExpireSlightlyBeforeItsTtl() {
     assertThat(schedule.mayHaveEnded(at(9499))).isFalse();
     assertThat(schedule.mayHaveEnded(at(9500))).isTrue();
     schedule.renewed(at(3334));
@@ -127,7 +127,7 @@ class LeaseScheduleTest {
 
   /** An answer that waited in the queue while the process was stopped does not revive a lease. */
   @Test
-  void anAnswerToALongForgottenKeepAliveIsTooLate() {
+  void staleRenewalDoesNotPreventTheKill() {
     expect(3334, Action.RENEW);
     schedule.renewed(at(3334));
     expect(60_000, Action.KILL);

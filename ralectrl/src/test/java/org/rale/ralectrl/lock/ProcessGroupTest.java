@@ -28,7 +28,7 @@ class ProcessGroupTest {
 
   /** One that makes the next one and ends, all the time: each is there for a moment only. */
   @Test
-  void oneThatForksAllTheTimeIsNeverGone() throws Exception {
+  void groupThatKeepsForkingIsNotReportedAsGone() throws Exception {
     Path script =
         Files.writeString(
             home.resolve("s"),
@@ -47,7 +47,7 @@ class ProcessGroupTest {
   }
 
   @Test
-  void whatIsLeftIsKilledAtTheEnd() throws Exception {
+  void endKillsRemainingChildren() throws Exception {
     ProcessGroup group =
         begun("trap '' TERM HUP INT; sleep 1000 & echo $! >\"$HOME_OF_TEST/pid\"; exit 4");
     ended.await();
@@ -60,7 +60,7 @@ class ProcessGroupTest {
   }
 
   @Test
-  void whatWasNotStartedIsGone() throws Exception {
+  void groupThatFailedToStartIsGone() throws Exception {
     ProcessGroup group = ProcessGroup.withGuardian();
     assertThat(group.isGone()).isTrue();
     assertThatThrownBy(() -> group.start(List.of("a\0b"), Map.of(), ended::countDown))

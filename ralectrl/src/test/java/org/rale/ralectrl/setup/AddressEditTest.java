@@ -25,13 +25,13 @@ class AddressEditTest {
         "`\uFEFFnode_ip = \\\n  10.0.0.2`|\uFEFFnode_ip = 10.1.0.2",
         "#node_ip = 10.0.0.2|`#node_ip = 10.0.0.2\nnode_ip = 10.1.0.2\n`"
       })
-  void onlyTheValueChanges(String text, String edited) {
+  void editChangesOnlyTheAddressValue(String text, String edited) {
     assertThat(AddressEdit.apply(text, NODE, NODE.withAddresses("10.1.0.2", null)))
         .isEqualTo(edited);
   }
 
   @Test
-  void theOwnEntryAndTheListeningAddressesFollow() {
+  void ownMemberEntryAndListenAddressesAreUpdatedToo() {
     String text =
         """
         node_ip = %1$s

@@ -21,7 +21,7 @@ class LocalNetworkTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"10.0.0.1", "fd00::1", "::1", "fd00:10::", "fd00:0:1:2:3:4:5:6", "a0::b:0:0:c"})
-  void anAddressIsWrittenAsPeopleWriteIt(String text) throws Exception {
+  void addressIsFormattedInShortForm(String text) throws Exception {
     assertThat(LocalNetwork.text(InetAddress.getByName(text))).isEqualTo(text);
   }
 

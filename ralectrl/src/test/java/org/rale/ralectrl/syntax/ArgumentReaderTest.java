@@ -104,7 +104,7 @@ class ArgumentReaderTest {
   }
 
   @Test
-  void theUsualLinesNeedNoPicocli() {
+  void commonCommandLinesAreParsedWithoutPicocli() {
     assertThat(ArgumentReader.simpleGlobal(PROGRAM, List.of("STATUS"))).isNotNull();
     assertThat(
             ArgumentReader.simpleGlobal(
@@ -121,12 +121,12 @@ class ArgumentReaderTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"-x", "--local=true", "-p7401", "--port", "--port --host", "-l -l", "-ln"})
-  void whatIsWrongOrRareIsLeftToPicocli(String line) {
+  void invalidOrRareSyntaxFallsBackToPicocli(String line) {
     assertThat(simpleCommand("GET", line.split(" "))).isNull();
   }
 
   @Test
-  void aNameOfTheCommandIsNoGlobalOne() {
+  void commandsShortOptionShadowsTheGlobalOne() {
     ParsedArguments add = simpleCommand("ADD", "-p", "10.0.0.1", "--port", "7401");
     assertThat(add.options()).containsOnlyKeys("--node-ip", "--port");
   }
@@ -134,7 +134,7 @@ class ArgumentReaderTest {
   /** {@link ParsedArguments} looks options up by these names. */
   @ParameterizedTest
   @MethodSource("commands")
-  void longNamesAreOfOneOption(String name) {
+  void longOptionNamesAreUnique(String name) {
     List<String> longNames = new ArrayList<>();
     Syntax syntax = Objects.requireNonNull(Catalog.find(name)).syntax();
     assertThat(syntax.name()).isEqualTo(name);

@@ -69,7 +69,7 @@ final class AccessTest {
   }
 
   @Test
-  void anUnknownOutcomeIsToldOfTheUserAndNotOfItsKey() throws Exception {
+  void unknownOutcomeOfUserChangeNamesTheUserNotTheInternalKey() throws Exception {
     node.losesOutcomes = true;
     assertThat(owner.ask("USER ADD carol c1"))
         .contains("outcome unknown", "user carol added")
@@ -77,7 +77,7 @@ final class AccessTest {
   }
 
   @Test
-  void whoHasNotLoggedInMayOnlyPing() throws Exception {
+  void anonymousClientMayOnlyPing() throws Exception {
     Client nobody = node.client(Caller.NOBODY);
     assertThat(nobody.ask("PING")).isEqualTo("OK: PONG");
     for (String line :
@@ -168,7 +168,7 @@ final class AccessTest {
   }
 
   @Test
-  void whoRevokesALeaseNeedsTheRightToWriteItsKeys() throws Exception {
+  void revokingALeaseRequiresWriteAccessToItsKeys() throws Exception {
     Client bob = node.client("bob", "b1");
     String lease = owner.ask("LEASE GRANT 60").substring("OK: ".length());
     done("LEASE PUT " + lease + " jobs/3 x");
@@ -182,7 +182,7 @@ final class AccessTest {
   }
 
   @Test
-  void noClientSeesOrChangesTheUsersAsAKey() throws Exception {
+  void internalUsersKeyIsHiddenFromClients() throws Exception {
     for (Client client : new Client[] {owner, node.client("alice", "a1")}) {
       assertThat(client.ask("KEYS")).contains("\"keys\":[\"jobs/1\",\"other\"],\"count\":2");
       assertThat(client.ask("{\"command\":\"RANGE\"}")).doesNotContain("rale_users");
@@ -194,7 +194,7 @@ final class AccessTest {
   }
 
   @Test
-  void aWatchOfAllKeysSleepsWhileUsersChange() throws Exception {
+  void watchOfAllKeysDoesNotReportUserChanges() throws Exception {
     String revision = owner.ask("WATCH").replaceAll(".*\"revision\":(\\d+).*", "$1");
     Client watcher = node.client("alice", "a1");
     CompletableFuture<String> watched =
@@ -205,7 +205,7 @@ final class AccessTest {
   }
 
   @Test
-  void whoLosesTheRightWhileWaitingLearnsNothing() throws Exception {
+  void pendingWatchIsRefusedAfterReadAccessIsRevoked() throws Exception {
     Client bob = node.client("bob", "b1");
     String revision = owner.ask("WATCH").replaceAll(".*\"revision\":(\\d+).*", "$1");
     CompletableFuture<String> watched =
@@ -224,7 +224,7 @@ final class AccessTest {
   }
 
   @Test
-  void whoWaitsWhileLoginsBecomeRequiredLearnsNothing() throws Exception {
+  void pendingAnonymousWatchIsRefusedOnceLoginsAreRequired() throws Exception {
     node.access.require(false);
     CompletableFuture<Response> watched = new CompletableFuture<>();
     Request watch = new Request.Watch(Bytes.utf8("jobs/"), node.rale.appliedIndex());
@@ -247,7 +247,7 @@ final class AccessTest {
   }
 
   @Test
-  void aNewPasswordEndsTheLoginsOfTheFormerOneUnlessThatIsKept() throws Exception {
+  void passwordChangeEndsOldLoginsUnlessKeepIsGiven() throws Exception {
     Client bob = node.client("bob", "b1");
     done("USER PASSWORD bob b2 KEEP");
     succeeds(bob, "GET jobs/1");
@@ -262,7 +262,7 @@ final class AccessTest {
   }
 
   @Test
-  void aRemovedAdministratorMakesNoUserAtANodeThatHasNotHeardOfIt() throws Exception {
+  void removedAdministratorCannotAddUsersAtALaggingNode() throws Exception {
     done("USER ADD eve e1 admin");
     Client eve = node.client("eve", "e1");
     node.lags = true;
@@ -314,7 +314,7 @@ final class AccessTest {
   }
 
   @Test
-  void administratorsNeverUndoWhatOthersDo() throws Exception {
+  void concurrentRoleChangesAreAllKept() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       var added =
@@ -331,7 +331,7 @@ final class AccessTest {
   }
 
   @Test
-  void withoutALeaderAPasswordIsNotCalledWrong() throws Exception {
+  void loginWithoutLeaderReportsNoLeaderNotWrongPassword() throws Exception {
     Failed none = Failed.of(ErrorCode.NO_LEADER, "no leader is known");
     try (Access cutOff =
         new Access((request, timeoutMs, reply) -> reply.accept(none), () -> 0, true, "")) {
@@ -344,7 +344,7 @@ final class AccessTest {
   }
 
   @Test
-  void aNodeThatHasJustStartedSendsTheUserOfACertificateOn() {
+  void startingNodeGivesCertificateUserARetryableError() {
     Failed none = Failed.of(ErrorCode.NO_LEADER, "no leader is known");
     try (Access starting =
         new Access((request, timeoutMs, reply) -> reply.accept(none), () -> 0, true, "")) {
@@ -355,7 +355,7 @@ final class AccessTest {
   }
 
   @Test
-  void whatIsNoDocumentOfUsersLetsTheOwnerAloneIn() throws Exception {
+  void corruptUsersDocumentAdmitsOnlyTheSocketOwner() throws Exception {
     node.rale.processCommand("{\"command\":\"PUT\",\"key_base64\":\"AA==\",\"value\":\"x\"}");
     assertThat(owner.ask("USER LIST"))
         .startsWith("ERROR: the users and roles can't be read")
@@ -369,7 +369,7 @@ final class AccessTest {
 
   /** Over HTTP, anything may come. */
   @Test
-  void noLoginIsTooOddToBeRefused() throws Exception {
+  void malformedCredentialsAreRefusedCleanly() throws Exception {
     for (String user : new String[] {"", "bob", "raled", "a\nb", "x".repeat(100_000), "\ud800"}) {
       for (String password : new String[] {"", ".", "a.b.c", "..", "\0", "x".repeat(100_000)}) {
         CompletableFuture<LoginResult> login = new CompletableFuture<>();
@@ -382,7 +382,7 @@ final class AccessTest {
   }
 
   @Test
-  void aTokenStandsForALoginUntilThePasswordChanges() throws Exception {
+  void tokenIsValidUntilThePasswordChanges() throws Exception {
     CompletableFuture<LoginResult> login = new CompletableFuture<>();
     node.access.login(new AccessRequest.Login("bob", new Secret("b1")), FROM, login::complete);
     Caller.User bob = ((LoginResult.Accepted) login.get()).caller();
@@ -396,7 +396,7 @@ final class AccessTest {
   }
 
   @Test
-  void theTokenOfANodeIsForStatusAndListAlone() throws Exception {
+  void nodeTokenAllowsOnlyStatusAndList() throws Exception {
     String token = new Tokens(System::currentTimeMillis).issueForNode(node.access.users());
     Client other = node.client(AccessRequest.NODE, token);
     succeeds(other, "STATUS", "LIST");

@@ -97,7 +97,7 @@ class CallerIdentifierTest {
   }
 
   @Test
-  void aLinkUnderAnUnknownIdWaitsUntilItsAddressIsAMembers() throws Exception {
+  void unknownNodeIsRefusedUntilItsCertificateNamesAMember() throws Exception {
     try (TestNode node = node("require_auth = true");
         TestNode unknown =
             new TestNode(

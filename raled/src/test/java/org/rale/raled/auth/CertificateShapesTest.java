@@ -100,8 +100,8 @@ class CertificateShapesTest {
     "ofleaf, ofleaf, leaf, false",
     "toodeep, toodeep beyond last, ca, false",
   })
-  void aChainIsTakenIfOpensslTakesIt(String name, String chain, String trusted, boolean valid)
-      throws Exception {
+  void chainIsAcceptedExactlyIfOpensslAcceptsIt(
+      String name, String chain, String trusted, boolean valid) throws Exception {
     files.join("chain", chain.split(" "));
     Path trustedFile = files.join("trusted", trusted.split(" "));
 

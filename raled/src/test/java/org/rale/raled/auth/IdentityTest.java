@@ -21,7 +21,7 @@ class IdentityTest {
   @TempDir private Path directory;
 
   @Test
-  void thePasswordDecidesAndNotTheCertificate() throws Exception {
+  void passwordLoginOverridesTheCertificate() throws Exception {
     try (GuardedNode node = new GuardedNode(directory, true)) {
       GuardedNode.Client owner = node.client(Caller.OWNER);
       owner.ask("USER ADD bob his-password");

@@ -87,7 +87,7 @@ class AddedAuthoritiesTest {
   }
 
   @Test
-  void theirCertificatesAreNeitherReplacedNorAnObstacle() throws Exception {
+  void certificatesFromAddedAuthoritiesSurviveRenewalAndRotation() throws Exception {
     tls.issue("pg-main-a-server", "company", "/CN=a").issue("app", "company", "/CN=app");
     X509Certificate server = tls.certificate("pg-main-a-server.crt");
     X509Certificate node = tls.certificate("node.crt");
@@ -106,7 +106,7 @@ class AddedAuthoritiesTest {
   }
 
   @Test
-  void theIssuerOfARetiredAuthorityIsReportedAndGoesWithIt() throws Exception {
+  void issuerOfRetiredAuthorityIsReportedAndRemovedWithIt() throws Exception {
     tls.issue("root", null, "/CN=root", AUTHORITY)
         .issue("ca", "root", "/CN=intermediate", AUTHORITY, "subjectKeyIdentifier=hash")
         .join("ca.crt", "ca", "root");
@@ -119,7 +119,7 @@ class AddedAuthoritiesTest {
   }
 
   @Test
-  void anOutdatedCopyKeepsItsAdditionsOnce() throws Exception {
+  void updatedTrustFileKeepsAddedAuthoritiesWithoutDuplicates() throws Exception {
     TrustFile copy = new TrustFile(home, "\uFEFF" + trusted());
     String current = successor().authority();
     List<String> warnings = new ArrayList<>();

@@ -141,7 +141,7 @@ class JoinsTest {
   }
 
   @Test
-  void aTokenAdmitsOneMachineAsOftenAsItAsks() throws Exception {
+  void tokenCanBeReusedOnlyByTheSameMachine() throws Exception {
     JoinToken token = token();
     assertThat(token.pins(files.certificate("ca.crt"))).isTrue();
     Admitted admitted =
@@ -162,7 +162,7 @@ class JoinsTest {
   }
 
   @Test
-  void ofTwoMachinesAtTwoServersOnlyOneWins() {
+  void concurrentJoinsWithOneTokenAdmitOnlyOneMachine() {
     JoinToken token = token();
     try (Joins other = server()) {
       beforeWrite = () -> join(other, token, "b");
@@ -182,7 +182,7 @@ class JoinsTest {
   }
 
   @Test
-  void withoutTheKeyATokenIsNotSpent() throws Exception {
+  void tokenIsNotSpentWhileTheCaKeyIsMissing() throws Exception {
     JoinToken token = token();
     Path safe = Files.move(files.file("ca.key"), directory.resolve("safe"));
     assertThat(refusal(join(joins, token, "a"))).contains("key is not on this node", "put it back");

@@ -60,7 +60,7 @@ class RenewalTest {
   }
 
   @Test
-  void postgresFollowsTheSharedNamesAndKeepsItsOwn() throws Exception {
+  void postgresCertificateTracksSharedNamesAndKeepsItsOwn() throws Exception {
     String name = "pg-my-db-pg-1-server";
     files.openssl("x509 -in server.crt -noout -pubkey -out public");
     new CertificateTool(Path.of("sh"))
@@ -106,7 +106,7 @@ class RenewalTest {
   }
 
   @Test
-  void waitsForAKeyThatWasTakenOff() throws Exception {
+  void renewalWaitsUntilTheCaKeyIsBack() throws Exception {
     Path safe = Files.move(files.file("ca.key"), directory.resolve("safe"));
     assertThat(checkAfter(1)).containsExactly("manual");
     assertThat(String.join(" ", checkAfter(731)))

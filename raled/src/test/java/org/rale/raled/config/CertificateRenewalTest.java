@@ -47,7 +47,7 @@ class CertificateRenewalTest {
   }
 
   @Test
-  void aCertificateWaitsForItsKey() throws Exception {
+  void newCertificateIsLoadedOnlyWithItsMatchingKey() throws Exception {
     Files.move(files.file("next.crt"), files.file("n1.crt"), REPLACE_EXISTING);
     CertificateRenewal.Result half = settled(Instant.now());
     assertThat(half.config()).isEmpty();
@@ -68,7 +68,7 @@ class CertificateRenewalTest {
   }
 
   @Test
-  void aFurtherAuthorityIsTaken() throws Exception {
+  void addedAuthorityIsLoaded() throws Exception {
     files
         .issue("other", null, "/CN=other", "basicConstraints=CA:TRUE")
         .join("ca.crt", "ca", "other");
@@ -76,7 +76,7 @@ class CertificateRenewalTest {
   }
 
   @Test
-  void aCertificateThatIsNotValidYetIsTakenWhenItIs() throws Exception {
+  void futureCertificateIsLoadedOnceItIsValid() throws Exception {
     files.replace("n1", "127.0.0.1", "20990101", "20990301");
     assertThat(settled(Instant.now()).problems())
         .singleElement()

@@ -44,14 +44,14 @@ class ConfigKeysTest {
 
   @ParameterizedTest
   @MethodSource("all")
-  void whatIsExpectedIsToldInEveryError(ConfigKey<?> key) throws Exception {
+  void everyKeyHasHelpAndDescribesItsExpectedValue(ConfigKey<?> key) throws Exception {
     assertThat(key.help()).matches("[A-Z].*\\.");
     assertThat(key.kind().expected()).isNotBlank();
     assertThat(key.name()).matches("[a-z_]+");
   }
 
   @Test
-  void theReloadableOnesAreThoseOfTheOriginalTheLogDirectoryTheHooksAndSecurity() {
+  void exactlyTheListedKeysAreReloadable() {
     assertThat(ConfigKeys.ALL.stream().filter(key -> key.is(Trait.RELOADABLE)).map(ConfigKey::name))
         .containsExactlyInAnyOrder(
             "http_host_names",
@@ -112,7 +112,7 @@ class ConfigKeysTest {
     "max_log_entries_per_request, 1, 1000000",
     "leadership_priority, 1, 10",
   })
-  void aNumberIsTakenUpToBothEndsOfItsRange(String key, long min, long max) {
+  void numberIsAcceptedOnlyWithinItsInclusiveRange(String key, long min, long max) {
     assertThat(accepts(key, Long.toString(min))).isTrue();
     assertThat(accepts(key, Long.toString(max))).isTrue();
     assertThat(accepts(key, Long.toString(min - 1))).isFalse();
@@ -155,7 +155,7 @@ class ConfigKeysTest {
     "db_1, db_1",
     "1a.example, 1a.example",
   })
-  void addressesComeInThreeForms(String text, String host) {
+  void addressMayBeIpv4Ipv6OrHostName(String text, String host) {
     assertThat(read("node_ip = " + text).config().orElseThrow().nodeIp()).isEqualTo(host);
   }
 
@@ -181,7 +181,7 @@ class ConfigKeysTest {
         "0:0:0:0:0:0:0:0",
         "g::1"
       })
-  void whatIsNoAddressOfANodeIsRefused(String text) {
+  void invalidNodeAddressIsRefused(String text) {
     assertThat(accepts("node_ip", text)).isFalse();
   }
 
@@ -200,14 +200,14 @@ class ConfigKeysTest {
   }
 
   @Test
-  void aWildcardIsAnAddressToListenOn() {
+  void bindIpAcceptsWildcardAddresses() {
     assertThat(accepts("bind_ip", "0.0.0.0")).isTrue();
     assertThat(accepts("bind_ip", "::")).isTrue();
     assertThat(accepts("bind_ip", "*")).isFalse();
   }
 
   @Test
-  void namesAreAsTheOriginalHasThem() {
+  void nodeNameAllowsOnlyLettersDigitsHyphensAndUnderscores() {
     assertThat(List.of("a", "1", "node-1", "Node_1", "a".repeat(64)))
         .allMatch(text -> accepts("node_name", text));
     assertThat(List.of("", "-a", "_a", "a.b", "a b", "ä", "a".repeat(65)))
@@ -231,14 +231,14 @@ class ConfigKeysTest {
   }
 
   @Test
-  void truthHasFourWritings() {
+  void booleanAcceptsTrueOnYesOneAndTheirOpposites() {
     assertThat(List.of("true", "ON", "yes", "1", "false", "off", "No", "0"))
         .allMatch(text -> accepts("enable_metrics", text));
     assertThat(List.of("", "2", "y", "truth")).noneMatch(text -> accepts("enable_metrics", text));
   }
 
   @Test
-  void allKeysOfTheOriginalAreThere() {
+  void allKeysOfTheCImplementationExist() {
     String names =
         "node_id node_name node_ip node_priority rale_port dstore_port path data_dir max_size"
             + " max_connections dstore_keep_alive_interval dstore_keep_alive_timeout log_directory"
@@ -257,7 +257,7 @@ class ConfigKeysTest {
   }
 
   @Test
-  void defaultsAreThoseOfTheOriginal() {
+  void defaultsMatchTheCImplementation() {
     Map<String, String> defaults =
         ConfigKeys.ALL.stream().collect(Collectors.toMap(ConfigKey::name, ConfigKey::defaultText));
     assertThat(defaults)

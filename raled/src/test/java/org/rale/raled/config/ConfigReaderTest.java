@@ -46,7 +46,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void controlCharactersOfTheFileDriveNoTerminal() {
+  void controlCharactersAreEscapedInErrors() {
     assertThat(problems("no\rsett\u001bing"))
         .isEqualTo(
             """
@@ -111,7 +111,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void everyKeyReachesItsPlace() {
+  void everyKeySetsItsField() {
     NodeConfig config =
         config(
             """
@@ -189,17 +189,17 @@ class ConfigReaderTest {
   }
 
   @Test
-  void bindIpFollowsNodeIp() {
+  void bindIpDefaultsToNodeIp() {
     assertThat(config("node_ip = 10.0.0.9").bindIp()).isEqualTo("10.0.0.9");
   }
 
   @Test
-  void noConnectionsStandForTheDefault() {
+  void zeroMaxConnectionsMeansTheDefault() {
     assertThat(config("max_connections = 0").maxConnections()).isEqualTo(1000);
   }
 
   @Test
-  void allErrorsAreToldInOneRun() {
+  void allErrorsAreReportedTogether() {
     assertThat(
             problems(
                 """
@@ -249,7 +249,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void theEnvironmentIsOverTheFile() {
+  void environmentOverridesTheFile() {
     Loaded loaded =
         read(
             "node_id = 1\nlog_level = info",
@@ -305,7 +305,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void whatCannotBeExpandedIsAnError() {
+  void unsetOrMalformedVariableIsAnError() {
     assertThat(problems("node_id = ${NO}\npath = ${NO\nnode_name = ${a b:c}\n"))
         .isEqualTo(
             """
@@ -335,7 +335,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void timeoutsMustFitEachOther() {
+  void inconsistentElectionAndHeartbeatTimesAreRefused() {
     assertThat(problems("election_timeout_min = 300\n"))
         .isEqualTo(
             """
@@ -355,7 +355,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void theBoundOfRewritesMustNotBeLessThanTheirConstant() {
+  void rewriteMaxSizeMustNotBeBelowRewriteMinSize() {
     assertThat(problems("\nrewrite_max_size = 16MB\n"))
         .isEqualTo(
             """
@@ -367,7 +367,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void aKeepAliveThatEndsBeforeItsProbeGetsAWarning() {
+  void warnsIfKeepAliveTimeoutDoesNotExceedItsInterval() {
     assertThat(problems("dstore_keep_alive_timeout = 5\n"))
         .isEqualTo(
             """
@@ -378,7 +378,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void aNodeThatNobodyReachesGetsAWarning() {
+  void warnsIfNodeWithNetworkAddressListensOnLoopback() {
     assertThat(problems("node_ip = 10.0.0.1\nbind_ip = 127.0.0.1\n"))
         .isEqualTo(
             """
@@ -406,7 +406,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void theOwnNodeMustBeAmongTheMembers() {
+  void clusterMembersMustIncludeThisNode() {
     assertThat(problems("cluster_members = 2:b:10.0.0.2:1:2, 3:c:10.0.0.3:1:2\n"))
         .isEqualTo(
             """

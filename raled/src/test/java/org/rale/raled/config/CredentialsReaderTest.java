@@ -68,7 +68,7 @@ class CredentialsReaderTest {
   }
 
   @Test
-  void aKeyWithAPassphraseIsRefusedWithTheWayToRemoveIt() throws IOException {
+  void encryptedKeyIsRefusedWithHintToDecryptIt() throws IOException {
     certificates.openssl("pkey -in n1.key -aes128 -passout pass:secret -out new");
     replace("n1.key", "new");
     assertThat(problems(certificates.config("n1")))
@@ -93,7 +93,7 @@ class CredentialsReaderTest {
   }
 
   @Test
-  void aClientsCertificateIsNoNodes() {
+  void clientCertificateIsRefusedAsNodeCertificate() {
     certificates.user("anna");
     assertThat(problems(certificates.config("anna")))
         .contains("this certificate is not valid for a node");
@@ -112,7 +112,7 @@ class CredentialsReaderTest {
     "20200101, 20200301, the certificate of this node expired on 2020-03-01T00:00:00Z",
     "20990101, 20990301, the certificate is not valid until 2099-01-01T00:00:00Z",
   })
-  void aCertificateOutOfItsTimeIsUsedWithAWarning(String from, String to, String warning)
+  void certificateOutsideItsValidityIsUsedWithAWarning(String from, String to, String warning)
       throws IOException {
     certificates.replace("n1", "127.0.0.1", from, to);
     assertThat(parse(certificates.config("n1")).errors()).isEmpty();
@@ -120,14 +120,14 @@ class CredentialsReaderTest {
   }
 
   @Test
-  void filesThatAreNotThereAreNamed() {
+  void missingTlsFileIsReported() {
     assertThat(
             problems("enable_tls = on\ntls_cert_file = /a\ntls_key_file = /b\ntls_ca_file = /c\n"))
         .contains("file /b does not exist");
   }
 
   @Test
-  void aReloadTellsOfNewCertificates() throws IOException {
+  void reloadReportsChangedCertificates() throws IOException {
     NodeConfig old = parse(certificates.config("n1")).config().orElseThrow();
     certificates.replace("n1", "127.0.0.1", "20200101", "20990101");
     NodeConfig next = parse(certificates.config("n1")).config().orElseThrow();

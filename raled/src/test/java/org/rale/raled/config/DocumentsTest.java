@@ -36,7 +36,7 @@ class DocumentsTest {
   }
 
   @Test
-  void theBookNamesEveryKey() throws IOException {
+  void manualListsEveryKey() throws IOException {
     String book = Files.readString(BOOK);
     int mark = book.indexOf(KeyDocuments.MARK);
     assertThat(mark).isPositive();
@@ -50,7 +50,7 @@ class DocumentsTest {
   }
 
   @Test
-  void theSampleIsTheDefault() {
+  void sampleFileShowsTheDefaultValues() {
     NodeConfig asItStands = read(KeyDocuments.sample());
     String uncommented =
         Pattern.compile("(?m)^#(?=[a-z_]+ = \\S)").matcher(KeyDocuments.sample()).replaceAll("");

@@ -14,7 +14,7 @@ class ReloadTest {
   }
 
   @Test
-  void nothingChangedWhereOnlyTheWritingDid() {
+  void equivalentSpellingIsNotAChange() {
     NodeConfig old = config("max_size = 1024\nraled_log_level = INFO");
     Reload reload = Reload.between(old, config("max_size = 1kB\nnode_id = 1"));
     assertThat(reload.changed()).isEmpty();
@@ -22,7 +22,7 @@ class ReloadTest {
   }
 
   @Test
-  void reloadableKeysAreTakenAndOthersStay() {
+  void onlyReloadableKeysAreApplied() {
     NodeConfig old = config("node_id = 2\nlog_level = debug\nnode_priority = 3");
     NodeConfig read = config("node_id = 3\ndstore_keep_alive_timeout = 20\nsocket_path = /tmp/x\n");
     Reload reload = Reload.between(old, read);
@@ -50,7 +50,7 @@ class ReloadTest {
   }
 
   @Test
-  void everyKeyThatIsReloadableIsTaken() {
+  void everyReloadableKeyIsApplied() {
     String changed =
         """
         dstore_keep_alive_interval = 6

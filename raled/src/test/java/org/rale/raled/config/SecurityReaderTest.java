@@ -42,7 +42,7 @@ class SecurityReaderTest {
   }
 
   @Test
-  void withoutKeysNothingIsProtected() {
+  void securityIsOffByDefault() {
     SecuritySettings security = parse("").config().orElseThrow().security();
     assertThat(security).isEqualTo(new SecuritySettings(Optional.empty(), List.of(), false, false));
   }
@@ -90,7 +90,7 @@ class SecurityReaderTest {
   }
 
   @Test
-  void aShortSecretIsRefusedWithTheWayToALongOne() throws IOException {
+  void shortSecretInFileIsRefusedWithHintToGenerateOne() throws IOException {
     assertThat(problems(readSecrets("\n0123456789abcde")))
         .isEqualTo(
             directory.resolve("secret")
@@ -115,7 +115,7 @@ class SecurityReaderTest {
   }
 
   @Test
-  void aCommentIsNoSecret() throws IOException {
+  void commentInSecretFileIsRefused() throws IOException {
     assertThat(problems(readSecrets("# the secret of the cluster\n" + SECRET)))
         .contains(
             "secret:1: error: this is not a valid secret", "Comments are not allowed in this file.")
@@ -126,13 +126,13 @@ class SecurityReaderTest {
   }
 
   @Test
-  void anEmptyFileIsNoSecret() throws IOException {
+  void emptySecretFileIsRefused() throws IOException {
     assertThat(problems(readSecrets("\n \n"))).contains("there is no secret in ");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"rw----r--", "rw-----w-", "rw--w----", "rwxrwxrwx"})
-  void aSecretThatOthersCanReachIsRefusedWithTheCommandThatEndsIt(String mode) throws IOException {
+  void secretFileAccessibleToOthersIsRefusedWithChmodHint(String mode) throws IOException {
     Path secret = file("secret", SECRET, mode);
     assertThat(problems(parse("shared_secret_file = " + secret)))
         .isEqualTo(
@@ -153,20 +153,20 @@ class SecurityReaderTest {
   }
 
   @Test
-  void theConfigurationMayBeOpenIfNoSecretStandsInIt() throws IOException {
+  void configurationWithoutSecretMayBeWorldReadable() throws IOException {
     Path config = file("raled.conf", "require_auth = on", "rw-r--r--");
     assertThat(problems(ConfigReader.read(config, Map.of("RALE_SHARED_SECRET", SECRET)))).isEmpty();
   }
 
   @Test
-  void aSecretComesFromOnePlace() throws IOException {
+  void sharedSecretAndSharedSecretFileConflict() throws IOException {
     Path secret = file("secret", SECRET, "rw-------");
     assertThat(problems(parse("shared_secret = " + SECRET + "\nshared_secret_file = " + secret)))
         .contains("shared_secret and shared_secret_file are both set");
   }
 
   @Test
-  void aSecretThatIsRefusedIsNotCalledMissing() throws IOException {
+  void refusedSecretIsNotAlsoReportedAsMissing() throws IOException {
     Path open = file("secret", SECRET, "rw-r--r--");
     assertThat(problems(parse("node_ip = 10.0.0.1\nshared_secret_file = " + open)))
         .contains("other users can read or write")
@@ -185,7 +185,7 @@ class SecurityReaderTest {
   }
 
   @Test
-  void aNodeThatOthersReachWarnsUntilItAsksWhoTheyAre() {
+  void nodeOnTheNetworkWarnsUntilItIsSecured() {
     assertThat(problems(parse("node_ip = 10.0.0.1")))
         .isEqualTo(
             """

@@ -171,7 +171,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void clientsLogInAgainOnTheseErrors() {
+  void authenticationErrorsMatchThoseThatMakeEtcdClientsLogInAgain() {
     fails(
         () -> put(node.channel, "k1"),
         Status.Code.INVALID_ARGUMENT,
@@ -331,7 +331,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void refusalsHaveTheWordsOfEtcd() {
+  void errorMessagesMatchEtcd() {
     Status.Code code = Status.Code.FAILED_PRECONDITION;
     fails(() -> admin.userAdd(user("bob", "x")), code, "etcdserver: user name already exists");
     fails(
@@ -356,7 +356,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void theConfigurationDecidesWhetherUsersCount() {
+  void requireAuthSettingDecidesWhetherAuthIsEnabled() {
     assertThat(admin.authStatus(AuthStatusRequest.getDefaultInstance()).getEnabled()).isTrue();
     admin.authEnable(AuthRequest.getDefaultInstance());
     assertThatThrownBy(() -> admin.authDisable(AuthRequest.getDefaultInstance()))
@@ -425,7 +425,7 @@ class AuthServiceTest {
 
   /** Patroni gives up its primary if this fails, but logs in when something else does. */
   @Test
-  void leasesLiveOnWhileClientsNoticeThatTheyMustLogIn() throws Exception {
+  void leaseKeepAliveBrieflyWorksWithoutLogin() throws Exception {
     long lease =
         LeaseGrpc.newBlockingStub(as("bob", "b1"))
             .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(30).build())

@@ -98,7 +98,7 @@ class GrpcTest {
   }
 
   @Test
-  void membersAreToldAtTheAddressOfClients() {
+  void memberListReturnsClientUrls() {
     assertThat(
             ClusterGrpc.newBlockingStub(channel)
                 .memberList(MemberListRequest.getDefaultInstance())
@@ -108,7 +108,7 @@ class GrpcTest {
   }
 
   @Test
-  void aRefusalSaysWhatToUseInstead() {
+  void unsupportedCallNamesTheAlternative() {
     assertThatThrownBy(
             () -> ClusterGrpc.newBlockingStub(channel).memberAdd(Refused.getDefaultInstance()))
         .hasMessageContaining("UNIMPLEMENTED")
@@ -116,7 +116,7 @@ class GrpcTest {
   }
 
   @Test
-  void aRequestWaitsAsLongAsTheClientButFiveSecondsAtMost() throws Exception {
+  void timeoutIsTheClientsDeadlineCappedAtFiveSeconds() throws Exception {
     LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(channel);
     stub.leaseGrant(LeaseGrantRequest.getDefaultInstance());
     assertThat(next().timeoutMs()).isBetween(3_001, 5_000);
@@ -125,7 +125,7 @@ class GrpcTest {
   }
 
   @Test
-  void aFloodWaitsInFrontOfTheNodeAndEachRequestIsAnswered() throws Exception {
+  void floodIsQueuedAndEveryRequestIsAnswered() throws Exception {
     LeaseGrpc.LeaseFutureStub stub = LeaseGrpc.newFutureStub(channel);
     List<Future<LeaseGrantResponse>> calls = new ArrayList<>();
     for (int i = 0; i < 1_500; i++) {
@@ -144,7 +144,7 @@ class GrpcTest {
   }
 
   @Test
-  void requestsThatNobodyEndsFindAnEndOfTheMemoryAndNotTheOthers() throws Exception {
+  void unfinishedRequestsHitTheMemoryLimitWhileOthersAreServed() throws Exception {
     byte[] value = new byte[1 << 20];
     PutRequest put = PutRequest.newBuilder().setValue(ByteString.copyFrom(value)).build();
     BlockingQueue<Status> ended = new LinkedBlockingQueue<>();
@@ -175,7 +175,7 @@ class GrpcTest {
   }
 
   @Test
-  void keptLeasesAreAnsweredInTheOrderOfTheRequests() throws Exception {
+  void keepAlivesAreAnsweredInRequestOrder() throws Exception {
     Answers answers = new Answers();
     StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(channel).leaseKeepAlive(answers);
@@ -191,7 +191,7 @@ class GrpcTest {
   }
 
   @Test
-  void noErrorOfTheNodeReachesWhoKeepsALeaseAliveButThatItIsUnavailable() throws Exception {
+  void keepAliveReportsNodeErrorsAsUnavailable() throws Exception {
     for (ErrorCode code : ErrorCode.values()) {
       if (code == ErrorCode.LEASE_NOT_FOUND || code == ErrorCode.OVERLOADED) {
         continue;
@@ -240,7 +240,7 @@ class GrpcTest {
   }
 
   @Test
-  void aKeepAlivePassesAFlood() throws Exception {
+  void keepAliveBypassesQueuedRequests() throws Exception {
     for (int i = 0; i < 600; i++) {
       LeaseGrpc.newFutureStub(channel).leaseGrant(LeaseGrantRequest.getDefaultInstance());
     }
@@ -254,7 +254,7 @@ class GrpcTest {
   }
 
   @Test
-  void streamsBeyondTheMemoryAreToldToGoElsewhere() throws Exception {
+  void streamsBeyondTheMemoryLimitGetUnavailable() throws Exception {
     Answers answers = new Answers();
     for (int i = 0; i < 10_000; i++) {
       LeaseGrpc.newStub(channel).leaseKeepAlive(answers);
@@ -283,7 +283,7 @@ class GrpcTest {
   }
 
   @Test
-  void onlyALeaderThatWasJustConfirmedReadsAlone() throws Exception {
+  void serializableReadIsLocalOnlyOnARecentlyConfirmedLeader() throws Exception {
     assertThat(serializableReadIsLocal()).isFalse();
     // The first call of a process may take longer than a confirmation counts.
     assertThat(serializableReadIsLocal() || serializableReadIsLocal()).isTrue();

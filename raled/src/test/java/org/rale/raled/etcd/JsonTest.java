@@ -106,7 +106,7 @@ class JsonTest {
   }
 
   @Test
-  void aGetWithABodyLeavesTheConnectionInOrder() throws IOException {
+  void getWithBodyLeavesTheConnectionUsable() throws IOException {
     String version = "{\"etcdserver\":\"3.5.0\",\"etcdcluster\":\"3.5.0\"}";
     assertThat(
             server.raw(
@@ -116,7 +116,7 @@ class JsonTest {
   }
 
   @Test
-  void aStreamIsALineInAChunk() throws IOException {
+  void streamedMessageIsOneLineInOneHttpChunk() throws IOException {
     String alive = "{\"result\":{" + header(17) + ",\"ID\":\"7\",\"TTL\":\"30\"}}\n";
     assertThat(server.post("/v3/lease/keepalive", "{\"ID\":\"7\"}"))
         .isEqualTo("200 " + Integer.toHexString(alive.length()) + "\r\n" + alive + "\r\n0\r\n\r\n");
@@ -131,7 +131,7 @@ class JsonTest {
   }
 
   @Test
-  void aLeaseThatHasEndedIsAnAnswerWithoutTimeToLive() throws IOException {
+  void keepAliveOfExpiredLeaseReturnsNoTtl() throws IOException {
     assertThat(server.post("/v3/lease/keepalive", "{\"ID\":8}"))
         .contains("{\"result\":{" + header(17) + ",\"ID\":\"8\"}}\n")
         .startsWith("200 ");
@@ -144,7 +144,7 @@ class JsonTest {
   }
 
   @Test
-  void withoutALeaderOnlyWhatChangesNothingGetsAStatusThatLibrariesRepeat() throws IOException {
+  void withoutLeaderOnlyIdempotentCallsGetRetryableStatus503() throws IOException {
     for (ErrorCode code :
         List.of(
             ErrorCode.NO_LEADER,
@@ -171,7 +171,7 @@ class JsonTest {
   }
 
   @Test
-  void onlyPatroniGetsAnAnswerThatItsLibraryCannotDecodeAndOnlyForCode14() throws IOException {
+  void onlyPatroniGetsTheGzipWorkaroundAndOnlyForUnavailable() throws IOException {
     String patroni = "Patroni/3.0.2 Python/3.11.2 Linux";
     failure = Failed.of(ErrorCode.NO_LEADER, "none");
     assertThat(server.raw(keptAlive("/v3/lease/keepalive", patroni)))
@@ -190,7 +190,7 @@ class JsonTest {
   }
 
   @Test
-  void aChangeThatIsUnderWayWhenTheNodeEndsGetsAnError() throws Exception {
+  void writeInFlightAtShutdownGetsAnError() throws Exception {
     CompletableFuture<Request> submitted = new CompletableFuture<>();
     try (ScriptedServer silent =
             new ScriptedServer(
@@ -252,7 +252,7 @@ class JsonTest {
   }
 
   @Test
-  void theHealthIsThatOfALinearizableRead() throws IOException {
+  void healthRequiresALinearizableRead() throws IOException {
     String ask = ScriptedServer.request("GET /health", "");
     assertThat(server.raw(ask)).startsWith("HTTP/1.1 200 ").endsWith("{\"health\":\"true\"}");
     failure = Failed.of(ErrorCode.NO_LEADER, "none");

@@ -85,7 +85,7 @@ class KvServiceTest {
   }
 
   @Test
-  void aPutReturnsWhatItReplacedAndKeepsWhatItIsToldTo() {
+  void putHonorsPrevKvIgnoreLeaseAndIgnoreValue() {
     long lease =
         LeaseGrpc.newBlockingStub(node.channel)
             .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
@@ -105,7 +105,7 @@ class KvServiceTest {
   }
 
   @Test
-  void aRangeIsSortedFilteredAndCut() {
+  void rangeSupportsSortingFilteringAndLimit() {
     kv.put(put("k3", "a").build());
     kv.put(put("k1", "c").build());
     long third = kv.put(put("k2", "b").build()).getHeader().getRevision();
@@ -152,7 +152,7 @@ class KvServiceTest {
   }
 
   @Test
-  void aTransactionIsJudgedByTheStateBeforeItAndSeesItsOwnChanges() {
+  void transactionComparesPriorStateAndReadsItsOwnWrites() {
     kv.put(put("k", "v").build());
     Compare absent =
         Compare.newBuilder()
@@ -188,7 +188,7 @@ class KvServiceTest {
   }
 
   @Test
-  void noComparisonOfAMissingValueHolds() {
+  void valueComparisonOnMissingKeyAlwaysFails() {
     for (CompareResult result :
         List.of(CompareResult.EQUAL, CompareResult.NOT_EQUAL, CompareResult.LESS)) {
       Compare value =

@@ -64,7 +64,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void aLockThatFailsHoldsUpNobody() throws Exception {
+  void failedLockAttemptDoesNotBlockTheNext() throws Exception {
     fallBehind();
     assertThatThrownBy(lock(lease())::get).hasMessageContaining("request timed out");
     node.divertNothing();
@@ -73,7 +73,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void theKeyOfAnAttemptThatHasEndedGoesOnceThereIsALeaderAgain() throws Exception {
+  void keyOfCanceledLockAttemptIsDeletedOnceALeaderIsBack() throws Exception {
     ByteString held = lock(lease()).get().getKey();
     long lease = lease();
     ListenableFuture<LockResponse> waiting = lock(lease);
@@ -94,7 +94,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void theLateEndOfAnAttemptDoesNotTakeTheLockFromTheNextOne() throws Exception {
+  void lateCleanupOfCanceledAttemptDoesNotReleaseTheRetrysLock() throws Exception {
     ByteString held = lock(lease()).get().getKey();
     long lease = lease();
     String key = "name/" + Long.toHexString(lease);
@@ -114,7 +114,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void aNodeWithoutHistoryMakesARevisionThatCanBeWatched() throws Exception {
+  void nodeWithoutHistoryAdvancesToAWatchableRevision() throws Exception {
     RangeRequest read = RangeRequest.newBuilder().setKey(NAME).build();
     long floor = KVGrpc.newBlockingStub(node.channel).range(read).getHeader().getRevision();
     node.divert(

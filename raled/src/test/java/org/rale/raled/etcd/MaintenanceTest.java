@@ -55,7 +55,7 @@ class MaintenanceTest extends LiveNodeFixture {
   }
 
   @Test
-  void aSnapshotIsABackupThatEndsAsEtcdctlDemands() throws Exception {
+  void snapshotIsABackupWithTheChecksumThatEtcdctlExpects() throws Exception {
     put("long", "x".repeat(600_000));
     long revision = put("k", "v");
 

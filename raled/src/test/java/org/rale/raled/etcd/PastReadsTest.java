@@ -43,7 +43,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void S_15_aTransactionWhosePastIsTooLargeChangesNothing() {
+  void S_15_transactionWithOversizedHistoricalReadsChangesNothing() {
     long revision = put("long", "v".repeat(3 << 19));
     TxnRequest.Builder inner = TxnRequest.newBuilder();
     for (int i = 0; i < 128; i++) {
@@ -59,7 +59,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void thePastIsReadBetweenChanges() {
+  void transactionMixesHistoricalReadsWithWrites() {
     long first = put("k", "first");
     long second = put("k", "second");
     TxnRequest inner =
@@ -86,7 +86,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void aRevisionCountsOnlyInTheListThatIsTaken() throws Exception {
+  void unreadableRevisionFailsOnlyInTheExecutedBranch() throws Exception {
     long compacted = put("k", "first");
     kv.compact(CompactionRequest.newBuilder().setRevision(put("k", "second")).build());
     for (long revision : new long[] {compacted, FUTURE}) {
@@ -126,7 +126,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void aConditionThatChangesMeanwhileLeadsToTheOtherReads() throws Exception {
+  void concurrentChangeOfConditionRunsTheOtherBranchsReads() throws Exception {
     long first = put("k", "first");
     long second = put("k", "second");
     raceWithFlag();
@@ -145,7 +145,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void aConditionThatChangesMeanwhileMayLeadToNoReads() throws Exception {
+  void concurrentChangeOfConditionMaySelectBranchWithoutHistoricalReads() throws Exception {
     long first = put("k", "first");
     raceWithFlag();
 
@@ -161,7 +161,7 @@ class PastReadsTest extends LiveNodeFixture {
   }
 
   @Test
-  void nothingIsChangedIfItLeadsToARevisionThatCannotBeRead() throws Exception {
+  void concurrentSwitchToBranchWithFutureRevisionChangesNothing() throws Exception {
     put("k", "first");
     raceWithFlag();
 

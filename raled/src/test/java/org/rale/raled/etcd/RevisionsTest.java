@@ -42,7 +42,7 @@ class RevisionsTest extends LiveNodeFixture {
   }
 
   @Test
-  void callsThatChangeNoKeyLeaveIt() throws Exception {
+  void callsThatChangeNoKeyKeepTheRevision() throws Exception {
     long revision = put("k", "v");
     TxnRequest create =
         TxnRequest.newBuilder()
@@ -74,7 +74,7 @@ class RevisionsTest extends LiveNodeFixture {
   }
 
   @Test
-  void theChangeOfFormatLeavesIt() throws Exception {
+  void formatUpgradeKeepsTheRevision() throws Exception {
     node.command("PUT k v");
     long revision = revision();
     grant();
@@ -82,7 +82,7 @@ class RevisionsTest extends LiveNodeFixture {
   }
 
   @Test
-  void aLogIndexAboveItIsInTheFuture() {
+  void logIndexAboveTheRevisionIsAFutureRevision() {
     long next = put("k", "v") + 1;
     grant();
     assertThatThrownBy(
@@ -93,7 +93,7 @@ class RevisionsTest extends LiveNodeFixture {
   }
 
   @Test
-  void whileAMemberIsTooOldItIsTheLogIndex() {
+  void revisionIsTheLogIndexWhileAMemberRunsAnOldRelease() {
     node.divert(
         request ->
             request instanceof Request.Change change
@@ -107,7 +107,7 @@ class RevisionsTest extends LiveNodeFixture {
 
   /** The scripted node has applied index 17, and the leader has answered for index 20. */
   @Test
-  void aNodeThatIsBehindAChangeWithoutEffectDoesNotGuess() throws Exception {
+  void laggingNodeTimesOutRatherThanGuessTheRevisionOfANoOp() throws Exception {
     try (ScriptedServer behind =
         new ScriptedServer(
             (request, ms, reply) ->

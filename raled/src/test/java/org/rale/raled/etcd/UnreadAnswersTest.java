@@ -68,7 +68,7 @@ class UnreadAnswersTest extends LiveNodeFixture {
   }
 
   @Test
-  void S_16_aJsonClientThatDoesNotReadGivesWayToOneThatDoes() throws Exception {
+  void S_16_stalledJsonClientIsDisconnectedToServeAnother() throws Exception {
     int keys = 15;
     fill(keys);
     String range = "{\"key\":\"aw==\",\"range_end\":\"bA==\"}";

@@ -104,7 +104,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void tellsWhatComesAfterTheRevisionInItsFirstAnswer() throws Exception {
+  void watchReportsOnlyChangesAfterItsCreation() throws Exception {
     node.command("PUT k0 old");
     WatchResponse created = create(prefix());
     assertThat(created.getCreated()).isTrue();
@@ -116,7 +116,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void beginsWithTheChangeAtTheStartRevisionAndTellsWhatWasThereBefore() throws Exception {
+  void watchIncludesTheStartRevisionAndPreviousValue() throws Exception {
     node.command("PUT k a");
     node.command("PUT k b");
     long second =
@@ -130,7 +130,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void leavesOutWhatIsFiltered() throws Exception {
+  void filteredEventTypesAreOmitted() throws Exception {
     create(prefix().addFilters(FilterType.NOPUT));
     node.command("PUT k a");
     node.command("DELETE k");
@@ -138,7 +138,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aStreamHasSeveralWatchesWhichEndOneByOne() throws Exception {
+  void cancelingOneWatchKeepsOthersOnTheStream() throws Exception {
     create(prefix());
     assertThat(create(prefix()).getWatchId()).isEqualTo(1);
     cancel(0);
@@ -150,7 +150,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aStartThatIsTooOldIsCancelledWithOneThatWorks() throws Exception {
+  void compactedStartRevisionCancelsWatchAndNamesAUsableOne() throws Exception {
     for (int i = 0; i < 5; i++) {
       node.command("PUT k " + i);
     }
@@ -166,7 +166,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aQuietKeyIsResumedAfterLongerKeysHaveOverflowedTheHistory() throws Exception {
+  void watchOfQuietKeyResumesAfterOtherKeysOverflowTheHistory() throws Exception {
     node.command("PUT k a");
     long seen = create(prefix()).getHeader().getRevision();
     cancel(0);
@@ -184,7 +184,7 @@ class WatchServiceTest {
 
   @Test
   @Timeout(60)
-  void aClientThatAsksIsToldHowFarItsWatchesAre() throws Exception {
+  void progressRequestReturnsTheCurrentRevision() throws Exception {
     create(prefix());
     node.command("PUT other b");
     WatchRequest ask =
@@ -203,7 +203,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aWatchThatWouldTellNothingIsRefused() throws Exception {
+  void watchOfEmptyRangeIsRefused() throws Exception {
     WatchResponse refused = create(prefix().setRangeEnd(ByteString.copyFromUtf8("a")));
     assertThat(refused.getCreated() && refused.getCanceled()).isTrue();
     assertThat(refused.getWatchId()).isEqualTo(-1);
@@ -212,7 +212,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aConnectionHasAThousandWatchesThatAllTellAndNoMore() throws Exception {
+  void connectionServesUpToAThousandWatches() throws Exception {
     for (int i = 0; i < 1_000; i++) {
       assertThat(create(prefix()).getCanceled()).isFalse();
     }
@@ -241,7 +241,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void watchesThatHaveEndedHinderNoNewOne() throws Exception {
+  void canceledWatchesDoNotCountTowardTheLimit() throws Exception {
     WatchRequest other =
         WatchRequest.newBuilder()
             .setCreateRequest(
@@ -262,7 +262,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aCancelledStartInTheFutureSilencesNoLaterWatch() throws Exception {
+  void canceledWatchOfFutureRevisionDoesNotBlockLaterWatches() throws Exception {
     node.divert(Request.Watch.class::isInstance, (request, ms, reply) -> {});
     cancel(create(prefix().setStartRevision(1_000_000)).getWatchId());
     assertThat(next().getCanceled()).isTrue();
@@ -275,7 +275,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void tooLongAKeyIsRefusedAndTheStreamGoesOn() throws Exception {
+  void oversizedKeyIsRefusedAndTheStreamStaysOpen() throws Exception {
     assertThat(
             create(prefix().setKey(ByteString.copyFromUtf8("k".repeat(2_000)))).getCancelReason())
         .endsWith("request is too large");
@@ -283,7 +283,7 @@ class WatchServiceTest {
   }
 
   @Test
-  void aLongRevisionComesInFragmentsToWhoAsksForThem() throws Exception {
+  void largeRevisionIsFragmentedOnRequest() throws Exception {
     for (int i = 0; i < 5; i++) {
       node.command("PUT k" + i + " " + "v".repeat(1_000_000));
     }

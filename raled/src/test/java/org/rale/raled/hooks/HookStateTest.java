@@ -39,7 +39,7 @@ class HookStateTest {
   }
 
   @Test
-  void theVariablesTellTermLeaderAndMembers() {
+  void variablesContainTermLeaderAndMembers() {
     assertThat(standing(9, 1, 2, 5).variables())
         .containsEntry("RALE_TERM", "5")
         .containsEntry("RALE_LEADER_ID", "2")
@@ -60,7 +60,7 @@ class HookStateTest {
   }
 
   @Test
-  void aTermIsNewsWhereThereIsALeader() {
+  void newTermIsARoleChangeOnlyIfThereIsALeader() {
     HookState one = standing(9, 1, 2, 5);
     assertThat(standing(9, 1, 2, 5).hasRoleOf(one)).isTrue();
     assertThat(standing(9, 1, 2, 6).hasRoleOf(one)).isFalse();

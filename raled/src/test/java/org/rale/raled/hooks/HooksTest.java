@@ -105,7 +105,7 @@ class HooksTest {
   }
 
   @Test
-  void eachIsToldOfWhatIsNewsToIt() {
+  void eachHookRunsOnlyForItsKindOfChange() {
     begin(
         "echo $RALE_HOOK $RALE_NODE_ID $RALE_NODE_NAME $RALE_CLUSTER_NAME $RALE_ROLE >>role",
         "echo $RALE_HOOK $RALE_VOTERS >>members",
@@ -123,7 +123,7 @@ class HooksTest {
   }
 
   @Test
-  void theLatestStateWins() throws IOException {
+  void changesDuringARunAreCoalescedIntoTheLatest() throws IOException {
     begin("echo $RALE_TERM >>terms; while [ ! -e go ]; do sleep 0.02; done", "", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> read("terms").equals("5\n"));
@@ -138,7 +138,7 @@ class HooksTest {
   }
 
   @Test
-  void oneThatHangsIsEndedWithAllThatItStarted() {
+  void hangingHookIsTerminatedWithItsChildren() {
     begin("sleep 1000 & echo $! >child; wait", "echo >members", Duration.ofMillis(300));
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("members").isEmpty());
@@ -148,7 +148,7 @@ class HooksTest {
   }
 
   @Test
-  void oneThatTakesNoNoticeOfTermIsKilled() {
+  void hookThatIgnoresSigtermIsKilled() {
     begin("trap '' TERM; echo >up; sleep 1000", "echo >members", Duration.ofMillis(300));
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("members").isEmpty());
@@ -156,7 +156,7 @@ class HooksTest {
   }
 
   @Test
-  void oneThatFailsIsLoggedAndTheNextOneRuns() {
+  void failedHookIsLoggedAndTheNextOneRuns() {
     begin("echo out; echo err >&2; exit 3", "echo >members", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("members").isEmpty());
@@ -166,7 +166,7 @@ class HooksTest {
   }
 
   @Test
-  void whatIsLeftBehindHoldsNothingUp() {
+  void backgroundChildDoesNotDelayTheNextHook() {
     // It ends with the directory, too, which may be gone before the loop has seen the file.
     String left = "(while [ -d \"$d\" ] && [ ! -e go ]; do sleep 0.05; done) & exit 0";
     begin("echo before; d=$PWD; " + left, "echo >members", LONG);
@@ -182,7 +182,7 @@ class HooksTest {
 
   /** So what is left of a run in this process does not depend on what the hook leaves behind. */
   @Test
-  void whatIsLeftBehindFindsItsOutputClosed() throws IOException {
+  void outputOfBackgroundChildIsClosedWhenTheHookExits() throws IOException {
     begin(
         "(trap '' PIPE; while [ ! -e go ]; do sleep 0.02; done; echo x || echo >closed) & exit 0",
         "echo >members",
@@ -194,7 +194,7 @@ class HooksTest {
   }
 
   @Test
-  void oneThatSaysMoreThanAPipeHoldsIsHeardToItsEnd() {
+  void outputLargerThanThePipeBufferIsDrained() {
     begin("seq 1 100000; exit 3", "", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> logged("on_role_change failed with exit code 3 after "));
@@ -203,7 +203,7 @@ class HooksTest {
   }
 
   @Test
-  void eachIsToldWhatIsKnownWhenItBegins() throws IOException {
+  void queuedHookGetsTheStateAtItsStart() throws IOException {
     begin("echo >up; while [ ! -e go ]; do sleep 0.02; done", "echo $RALE_VOTERS >>members", LONG);
     hooks.viewChanged(view(1, 5, 2));
     await(() -> !read("up").isEmpty());
@@ -214,7 +214,7 @@ class HooksTest {
   }
 
   @Test
-  void oneThatCouldNotBeStartedWasNotTold() {
+  void hookThatFailedToStartIsRetried() {
     begin("true " + "x".repeat(200_000), "", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> logged("WARN could not run on_role_change, will retry: "));
@@ -223,7 +223,7 @@ class HooksTest {
   }
 
   @Test
-  void whatIsSetLaterIsRunWithWhatIsKnown() {
+  void hookConfiguredLaterRunsWithTheCurrentState() {
     begin("", "", LONG);
     hooks.viewChanged(view(2, 5, 3));
     hooks.configure(commands("echo $RALE_ROLE >>role", "", LONG));
@@ -234,7 +234,7 @@ class HooksTest {
   }
 
   @Test
-  void theEndIsTheLastThingTheyAreTold() throws InterruptedException {
+  void shutdownRunsRoleHookWithRoleStopped() throws InterruptedException {
     begin("echo $RALE_ROLE >>role", "echo >>members", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("members").isEmpty());
@@ -244,7 +244,7 @@ class HooksTest {
   }
 
   @Test
-  void theEndWaitsForNoneThatHangs() throws InterruptedException {
+  void shutdownKillsAHangingHookAfterTheTimeout() throws InterruptedException {
     begin("trap '' TERM; echo $$ >up; sleep 1000", "", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("up").isEmpty());
@@ -255,7 +255,7 @@ class HooksTest {
   }
 
   @Test
-  void whoIsInAHurryWaitsForNone() throws InterruptedException {
+  void immediateShutdownKillsTheRunningHook() throws InterruptedException {
     begin("trap '' TERM; echo $$ >up; sleep 1000", "", LONG);
     hooks.viewChanged(view(1, 5, 3));
     await(() -> !read("up").isEmpty());

@@ -18,7 +18,7 @@ class OutputLogTest {
   }
 
   @Test
-  void linesComeWhole() {
+  void splitOutputIsLoggedAsCompleteLines() {
     say("one\ntw");
     say("o\n\nthree\nlast");
     assertThat(lines).containsExactly("one", "two", "", "three");
@@ -27,13 +27,13 @@ class OutputLogTest {
   }
 
   @Test
-  void nothingIsNoLine() {
+  void emptyOutputLogsNothing() {
     output.end();
     assertThat(lines).isEmpty();
   }
 
   @Test
-  void thereIsABound() {
+  void lineLengthAndLineCountAreLimited() {
     say("x".repeat(OutputLog.MAX_LINE_BYTES + 500) + "\n");
     for (int i = 0; i < 2 * OutputLog.MAX_LINES; i++) {
       say("line\n");

@@ -26,7 +26,7 @@ class CrossSiteTest {
   }
 
   @Test
-  void aPageOfAnotherAddressChangesNothing() {
+  void crossOriginWritesAreRefused() {
     assertThat(refused(HttpMethod.POST, "origin", "https://example.com")).isTrue();
     assertThat(refused(HttpMethod.POST, "origin", "http://10.0.0.1:8080")).isTrue();
     assertThat(refused(HttpMethod.POST, "origin", "null")).isTrue();
@@ -35,7 +35,7 @@ class CrossSiteTest {
   }
 
   @Test
-  void aPageOfTheSameAddressAndLinksToItWork() {
+  void sameOriginWritesAndCrossOriginReadsAreAllowed() {
     assertThat(
             refused(
                 HttpMethod.POST, "origin", "http://10.0.0.1:2379", "sec-fetch-site", "same-origin"))
@@ -64,7 +64,7 @@ class CrossSiteTest {
         "alias.test | accept-language: * & sec-fetch-mode: cors | false",
         "alias.test | user-agent: Mozilla/5.0 (Windows NT) WindowsPowerShell/5.1 | false",
       })
-  void onlyABrowserMustUseANameOfTheNode(String host, String headers, boolean refused) {
+  void hostHeaderIsCheckedOnlyForBrowsers(String host, String headers, boolean refused) {
     HttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/");
     request.headers().set("host", host);
     for (String header : headers.split(" & ")) {

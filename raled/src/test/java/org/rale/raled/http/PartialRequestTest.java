@@ -52,7 +52,7 @@ class PartialRequestTest {
   }
 
   @Test
-  void S_16_aRequestWithoutMemoryIsToldSoAndMakesRoomForTheOther() {
+  void S_16_requestBeyondTheMemoryLimitGets429AndFreesItsMemory() {
     EmbeddedChannel first = begin();
     EmbeddedChannel second = begin();
     send(first, PIECES - 1);

@@ -14,7 +14,7 @@ class BindAddressTest {
   }
 
   @Test
-  void numericAddressesAndLocalhostAreWhatTheySay() throws UnknownHostException {
+  void numericAddressesAndLocalhostResolveWithoutWarning() throws UnknownHostException {
     assertThat(BindAddress.of("0.0.0.0")).isEqualTo(address("0.0.0.0"));
     assertThat(BindAddress.of("198.51.100.1")).isEqualTo(address("198.51.100.1"));
     assertThat(BindAddress.of("localhost").isLoopbackAddress()).isTrue();
@@ -23,7 +23,7 @@ class BindAddressTest {
   }
 
   @Test
-  void aNameThatIsALoopbackAddressIsTold() throws UnknownHostException {
+  void warnsIfHostNameResolvesToLoopback() throws UnknownHostException {
     assertThat(BindAddress.warning("db1", address("127.0.1.1")))
         .hasValueSatisfying(
             text ->
@@ -34,7 +34,7 @@ class BindAddressTest {
   }
 
   @Test
-  void whoListensOnLoopbackIsToldOfMembersOnOtherHostsOnly() throws UnknownHostException {
+  void loopbackListenerWarnsOnlyOfMembersOnOtherHosts() throws UnknownHostException {
     assertThat(BindAddress.warning(LOOPBACK, 2, address("198.51.100.2")))
         .hasValueSatisfying(
             text -> assertThat(text).contains("node 2 is on another host, at 198.51.100.2"));

@@ -43,7 +43,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void theInputsOfOneRoundShareATurn() throws Exception {
+  void requestsInOneLoopIterationAreCoalescedIntoOneTurn() throws Exception {
     Runnable turn = turns::incrementAndGet;
     inOneRound(
         () -> {
@@ -56,7 +56,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void anEarlierTimeReplacesALaterOne() throws Exception {
+  void earlierDeadlineReplacesALaterOne() throws Exception {
     CompletableFuture<Long> taken = new CompletableFuture<>();
     Runnable turn = () -> taken.complete(System.nanoTime());
     long due = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(20);
@@ -81,7 +81,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void S_13_socketsAreReadBetweenTheTurnsOfANodeThatNeverRests() throws Exception {
+  void S_13_busyNodeDoesNotStarveItsSockets() throws Exception {
     CompletableFuture<Integer> readAfter = new CompletableFuture<>();
     Channel port =
         new Bootstrap()

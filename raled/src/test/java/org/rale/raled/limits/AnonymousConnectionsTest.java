@@ -43,12 +43,12 @@ class AnonymousConnectionsTest {
   }
 
   @Test
-  void S_16_theOldestOfTheHostWithTheMostGivesWay() {
+  void S_16_evictsOldestConnectionOfTheHostWithTheMost() {
     assertThat(serve(1, 2, 2, 2)).map(Channel::isOpen).containsExactly(true, false, true, true);
   }
 
   @Test
-  void usersKeepTheirPlacesAndLateStrangersDoNot() {
+  void anonymousOverflowConnectionsAreEvictedButUsersAreNot() {
     List<Channel> users = serve(1, 1, 1);
     users.forEach(AnonymousConnections::remove);
     Channel late = connect(gate, 2, Verdict.LATE);
@@ -58,7 +58,7 @@ class AnonymousConnectionsTest {
   }
 
   @Test
-  void strangersOfAnotherPortGiveWayWhenDescriptorsAreShort() {
+  void descriptorShortageEvictsAnonymousClientsOfAnotherPort() {
     List<Channel> crowd = serve(1, 1, 1);
     ConnectionGate other = new ConnectionGate(3, 0, descriptors);
     connect(other, 2, Verdict.SERVE);
@@ -67,7 +67,7 @@ class AnonymousConnectionsTest {
   }
 
   @Test
-  void withoutRequireAuthNobodyIsAStranger() {
+  void noConnectionIsEvictedWithoutRequireAuth() {
     loginRequired = false;
     List<Channel> clients = serve(1, 1, 1);
     connect(gate, 1, Verdict.LATE);
@@ -104,7 +104,7 @@ class AnonymousConnectionsTest {
   }
 
   @Test
-  void S_17_aHostThatTakesTooMuchTimeCanOnlyLogInForAWhile() {
+  void S_17_hostOverItsTimeBudgetIsTemporarilyLimitedToSmallRequests() {
     int much = AnonymousTimeLimit.FREE_BYTES + 1;
     assertThat(IntStream.range(0, 5).mapToObj(i -> maySend(1, much)))
         .containsExactly(true, true, true, true, false);

@@ -16,7 +16,7 @@ class ConnectionFailureLogTest {
   }
 
   @Test
-  void aHostGetsOneWarningAndOnlySomeHostsDo() {
+  void warnsOncePerHostForALimitedNumberOfHosts() {
     for (int i = 0; i < ConnectionFailureLog.MAX_HOSTS; i++) {
       assertThat(log.level(host(i))).isEqualTo(Level.WARN);
       assertThat(log.level(host(i))).isEqualTo(Level.DEBUG);
@@ -25,7 +25,7 @@ class ConnectionFailureLogTest {
   }
 
   @Test
-  void strangersHideNoReasonOfAMember() {
+  void membersFailuresAreLoggedEvenAtTheHostLimit() {
     for (int i = 0; i <= ConnectionFailureLog.MAX_HOSTS; i++) {
       log.level(host(i));
     }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ConnectionSlotsTest {
   @Test
-  void S_16_whoHasTooFewOpenFilesForMaxConnectionsIsToldHowManyAreEnough() {
+  void S_16_lowOpenFileLimitWarnsWithTheRequiredValue() {
     assertThat(ConnectionSlots.warning(1024, 1000))
         .hasValueSatisfying(
             text -> assertThat(text).contains("open files is 1024", "LimitNOFILE=2368"));

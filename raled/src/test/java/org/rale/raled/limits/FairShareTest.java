@@ -62,7 +62,7 @@ final class FairShareTest {
   }
 
   @Test
-  void aSingleConnectionGetsHalf() {
+  void singleConnectionGetsHalfOfTheCapacity() {
     Client only = new Client(share);
     only.send(Integer.MAX_VALUE);
     assertThat(only.inFlight).isEqualTo(FairShare.SIZE / 2);

@@ -36,7 +36,7 @@ class HttpAtTextPortTest {
         "OPTIONS * HTTP/1.1\r",
         "POST http://db1/ HTTP/1.1\r"
       })
-  void noLineOfAnHttpRequestIsCarriedOut(String first) throws Exception {
+  void httpRequestIsRefusedAndItsBodyIsNotExecuted(String first) throws Exception {
     assertThat(exchange(first + "\nHost: db1\r\n\r\nPING\n"))
         .startsWith("HTTP/1.1 400 ")
         .endsWith("use http_port\n");
@@ -44,7 +44,7 @@ class HttpAtTextPortTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PING\nPOST / HTTP/1.1\r", "AUTH bob HTTP/1.1\r", "AUTH /bob HTTP/1.1"})
-  void aCommandMayLookLikeOne(String first) throws Exception {
+  void commandThatResemblesHttpIsStillServed(String first) throws Exception {
     assertThat(exchange(first + "\nPING\n")).endsWith("OK: PONG\n");
   }
 }

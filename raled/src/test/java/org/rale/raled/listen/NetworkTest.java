@@ -188,7 +188,7 @@ final class NetworkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aHalfClosedClientGetsTheReplyToALineThatHadToWait(boolean nio) throws Exception {
+  void halfClosedClientGetsRepliesToQueuedRequests(boolean nio) throws Exception {
     Network network = network(nio);
     Client client = new Client(network);
     client.say("KEYS\nPUT k v\nKEYS\n");
@@ -210,7 +210,7 @@ final class NetworkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void localUsersAreServedOverTheControlSocketAndMayStop(boolean nio) throws Exception {
+  void controlSocketServesRequestsIncludingStop(boolean nio) throws Exception {
     network(nio);
     Path path = directory.resolve("c.sock");
     try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(path))) {
@@ -240,7 +240,7 @@ final class NetworkTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theEndOfAnEndlessLineIsHeardByTheClient(boolean nio) throws Exception {
+  void oversizedLineGetsAnErrorBeforeTheConnectionCloses(boolean nio) throws Exception {
     Client client = new Client(network(nio));
     client.say("PUT a " + "x".repeat(Limits.MAX_LINE_BYTES + 1_000_000) + "\n");
     assertThat(client.hear()).startsWith("ERROR: the line has more than 2097152 bytes");
@@ -248,7 +248,7 @@ final class NetworkTest {
   }
 
   @Test
-  void S_16_clientsAboveMaxConnectionsAreToldSoAndNodesGetInAllTheSame() throws Exception {
+  void S_16_maxConnectionsRefusesClientsButAdmitsPeers() throws Exception {
     Network network = network(false);
     network.transport().start(new TestNodeEvents(), TestNode.view(new Identity(7, 1, 11)));
     List<Client> clients = new ArrayList<>();
@@ -287,7 +287,7 @@ final class NetworkTest {
   }
 
   @Test
-  void S_16_statusAndStopAreAnsweredWhenAllPlacesAreTakenAndNothingElse() throws Exception {
+  void S_16_onlyStatusAndStopAreServedAtTheConnectionLimit() throws Exception {
     Network network = network(false);
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
       assertThat(local("PING\n")).isEqualTo("OK: PONG");
@@ -332,7 +332,7 @@ final class NetworkTest {
   }
 
   @Test
-  void atTheEndWhatIsUnderWayIsAnsweredAndTheSocketIsGone() throws Exception {
+  void shutdownAnswersPendingRequestsAndRemovesTheSocket() throws Exception {
     Network network = network(false);
     Client client = new Client(network).say("KEYS\n");
     Consumer<Response> reply = held.take();
@@ -346,7 +346,7 @@ final class NetworkTest {
   }
 
   @Test
-  void atTheEndWhatIsNotAnsweredInTimeIsCut() throws Exception {
+  void shutdownClosesUnansweredConnectionsAfterTheTimeout() throws Exception {
     Network network = network(false);
     Client client = new Client(network).say("KEYS\n");
     held.take();
@@ -355,7 +355,7 @@ final class NetworkTest {
   }
 
   @Test
-  void aPortThatIsTakenIsNamedAndTheOthersAreGivenBack() throws Exception {
+  void portInUseIsReportedAndOtherListenersAreReleased() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
       assertThatThrownBy(() -> Network.bind(config(0, port)))
@@ -376,7 +376,7 @@ final class NetworkTest {
   }
 
   @Test
-  void S_17_manyConnectionsWithGarbageHurtNobody() throws Exception {
+  void S_17_keepsServingAfterManyConnectionsSendGarbage() throws Exception {
     Network network = network(false);
     IntStream.range(0, 50)
         .forEach(

@@ -27,7 +27,7 @@ final class PlainClientsTest {
   }
 
   @Test
-  void aShortConnectionCountsForAMinuteAndIsNamedForAnHour() {
+  void closedConnectionIsCountedForAMinuteAndListedForAnHour() {
     connect(5, false).close();
     seconds = 60;
     assertThat(clients.count()).isEqualTo(1);

@@ -24,7 +24,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void theSocketIsTheOwnersAloneAndNothingElseStaysBehind() throws Exception {
+  void socketIsOwnerOnlyAndLeavesNoTemporaryFiles() throws Exception {
     SocketFile file = new SocketFile(path(), false);
     try (ServerSocketChannel server = bind(file)) {
       assertThat(server.isOpen()).isTrue();
@@ -38,7 +38,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void theGroupMayConnectWhereThatIsWanted() throws Exception {
+  void groupAccessCanBeEnabled() throws Exception {
     try (ServerSocketChannel server = bind(new SocketFile(path(), true))) {
       assertThat(server.isOpen()).isTrue();
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path())))
@@ -47,7 +47,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void beforeItIsPublishedItLiesInAPrivateDirectory() throws Exception {
+  void socketIsFirstBoundInAPrivateDirectory() throws Exception {
     Path place = new SocketFile(path(), false).prepare();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(place.getParent())))
         .isEqualTo("rwx------");
@@ -103,7 +103,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void anotherProcesssSocketIsNotRemoved() throws Exception {
+  void socketOfAnotherProcessIsNotRemoved() throws Exception {
     SocketFile first = new SocketFile(path(), false);
     ServerSocketChannel server = bind(first);
     Files.delete(path());
@@ -131,7 +131,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void aPathThatTheSystemCanNotTakeIsRefusedInWords() {
+  void overlongPathIsRefusedWithTheLimit() {
     Path tooLong = directory.resolve("s".repeat(108));
     assertThatThrownBy(() -> new SocketFile(tooLong, false).prepare())
         .isInstanceOf(PortException.class)
@@ -139,7 +139,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void aDirectoryThatIsNotThereIsNamed() {
+  void missingDirectoryIsReported() {
     assertThatThrownBy(() -> new SocketFile(directory.resolve("no/where.sock"), false).prepare())
         .isInstanceOf(PortException.class)
         .hasMessageContaining("no/where.sock");

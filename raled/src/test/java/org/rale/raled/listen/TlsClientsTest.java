@@ -70,7 +70,7 @@ class TlsClientsTest {
 
   /** As openssl and socat do it. The sockets of Java end both directions at once. */
   @Test
-  void aClientMayEndItsInputAndGetsAllReplies() throws Exception {
+  void halfClosedTlsClientGetsAllReplies() throws Exception {
     String requests = "PING\n".repeat(3);
     StringBuilder replies = new StringBuilder();
     CountDownLatch ended = new CountDownLatch(1);
@@ -122,7 +122,7 @@ class TlsClientsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PING\n", "{\"command\":\"PING\"}\n"})
-  void aPlainClientGetsOneLineInItsOwnForm(String request) throws IOException {
+  void plainClientIsRefusedInItsOwnProtocol(String request) throws IOException {
     try (Socket socket = plain()) {
       assertThat(exchange(socket, request))
           .startsWith(request.startsWith("{") ? "{\"status\":\"error\"" : "ERROR: ")
@@ -132,7 +132,7 @@ class TlsClientsTest {
   }
 
   @Test
-  void whoSpeaksTlsInVainIsToldSoAtOnce() throws Exception {
+  void tlsClientOfPlainNodeGetsAHandshakeAlert() throws Exception {
     try (TestNode without = new TestNode(directory, new Identity(7, 2, 2)).start();
         Socket socket = new Socket("127.0.0.1", without.dstorePort())) {
       socket.getOutputStream().write(new byte[] {0x16, 3, 1, 0, 5});

@@ -67,7 +67,7 @@ class LogsTest {
   }
 
   @Test
-  void eachLoggerHasItsLog() throws IOException {
+  void eachLoggerWritesToItsComponentsFile() throws IOException {
     Logs logs = logs(false, false);
     logs.apply(config(files("")));
     for (String name :
@@ -166,7 +166,7 @@ class LogsTest {
   }
 
   @Test
-  void aReloadThatCannotBeLeavesTheLogsAsTheyAre() throws IOException {
+  void failedReloadKeepsTheCurrentLogs() throws IOException {
     Logs logs = logs(false, false);
     logs.apply(config(files("")));
     Files.createDirectory(dir.resolve("d"));
@@ -180,7 +180,7 @@ class LogsTest {
   }
 
   @Test
-  void everyLogFileThatWasRenamedIsOpenedAgainByItsName() throws IOException {
+  void reopenRecreatesRenamedLogFiles() throws IOException {
     Logs logs = logs(false, false);
     logs.apply(config(files("comm_log_file = raled1.log")));
     for (String file : new String[] {"raled1.log", "dstore1.log"}) {
@@ -197,7 +197,7 @@ class LogsTest {
   }
 
   @Test
-  void aLogFileThatCantBeOpenedAgainIsWrittenOn() throws IOException {
+  void failedReopenKeepsWritingToTheOldFile() throws IOException {
     Logs logs = logs(false, false);
     logs.apply(config(files("")));
     Files.move(dir.resolve("raled1.log"), dir.resolve("old"));
@@ -211,7 +211,7 @@ class LogsTest {
   }
 
   @Test
-  void aLogFileThatWasCopiedAndCutIsWrittenFromItsStart() throws Exception {
+  void truncatedLogFileIsWrittenFromItsStart() throws Exception {
     Logs logs = logs(false, false);
     logs.apply(config(files("")));
     context.getLogger("a").info("1");
@@ -237,7 +237,7 @@ class LogsTest {
   }
 
   @Test
-  void aFileThatIsFullIsKeptUnderAnotherName() throws IOException {
+  void fileIsRotatedAtItsSizeLimit() throws IOException {
     Logs logs = logs(false, false);
     logs.apply(config(files("raled_log_rotation_size = 1")));
     String line = "x".repeat(100_000);
@@ -253,7 +253,7 @@ class LogsTest {
   }
 
   @Test
-  void S_17_nobodyWritesALineOfHisOwn() throws IOException {
+  void S_17_loggedTextCannotForgeALogLine() throws IOException {
     Logs logs = logs(false, false);
     logs.apply(config(files("")));
     context.getLogger("a").warn("peer said {}", "x\r\n2026 ERROR\u001b[2J\u0085");
@@ -299,7 +299,7 @@ class LogsTest {
   }
 
   @Test
-  void aRotationThatCantOpenTheNextFileLosesNoMoreThanTheLinesOfThatTime() throws IOException {
+  void loggingResumesAfterAFailedRotation() throws IOException {
     Path place = dir.resolve("logs");
     Files.createDirectories(place);
     LogFile file = new LogFile();

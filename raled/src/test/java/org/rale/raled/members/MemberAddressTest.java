@@ -21,7 +21,7 @@ class MemberAddressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "a", "a:", ":1", "a:0", "a:65536", "a:1,", "::1:1", "a:b", "a:1:2"})
-  void whatIsNoServer(String text) {
+  void invalidAddressIsRefused(String text) {
     assertThatThrownBy(() -> MemberAddress.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("expected HOST:PORT");

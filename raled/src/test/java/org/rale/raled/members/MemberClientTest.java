@@ -72,7 +72,7 @@ class MemberClientTest {
   }
 
   @Test
-  void aNodeWithoutLayersIsReachedOnlyWithAllowPlain() throws Exception {
+  void unsecuredNodeIsReachedOnlyWithAllowPlain() throws Exception {
     try (TestNode node = node(SecuritySettings.OFF)) {
       assertThatThrownBy(() -> node.ping(HOST, tlsAndSecret(false)))
           .hasMessageContaining("enable_tls = true");

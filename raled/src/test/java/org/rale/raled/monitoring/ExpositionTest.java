@@ -76,7 +76,7 @@ class ExpositionTest {
   }
 
   @Test
-  void theFiguresOfTheNodeHaveTheirNames() {
+  void exportsNodeMetricsUnderTheirNames() {
     assertThat(write(null))
         .contains(
             "rale_build_info{version=\"1.2.3\"} 1",
@@ -96,7 +96,7 @@ class ExpositionTest {
   }
 
   @Test
-  void theFormatIsWhatTheClientAccepts() {
+  void formatFollowsTheAcceptHeader() {
     assertThat(exposition.write(node.metrics(), true, "text/plain").type())
         .startsWith("text/plain; version=0.0.4");
     assertThat(exposition.write(node.metrics(), true, "application/openmetrics-text").type())
@@ -111,7 +111,7 @@ class ExpositionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"alerts.yml", "dashboard.json"})
-  void whatIsShippedForMonitoringAsksOnlyForSeriesThatExist(String file) throws Exception {
+  void shippedMonitoringFilesUseOnlyExistingSeries(String file) throws Exception {
     assertThat(series()).containsAll(named(Path.of("../conf/monitoring", file)));
   }
 
@@ -132,7 +132,7 @@ class ExpositionTest {
   }
 
   @Test
-  void aPostgresClusterHasItsFigures() throws Exception {
+  void exportsPostgresClusterMetrics() throws Exception {
     table
         .put("pg/main/server/pg3", "")
         .put("pg/main/node/pg1", "state=primary tl=3 lsn=5000 warn0=x warn1=archive_command~fails");
@@ -175,7 +175,7 @@ class ExpositionTest {
   }
 
   @Test
-  void aCallerWithoutTheRightLearnsNothingEvenAfterAnotherScrape() {
+  void unauthorizedScrapeGetsNoCachedPostgresMetrics() {
     assertThat(postgres(true)).contains("has_primary{} 1.0");
     assertThat(postgres(false)).containsExactly("view{state=\"forbidden\"} 1.0");
   }
@@ -198,7 +198,7 @@ class ExpositionTest {
   }
 
   @Test
-  void oddNamesNeitherFailTheScrapeNorGrowIt() throws Exception {
+  void unusualClusterNamesAreEscapedOrOmitted() throws Exception {
     for (String directory :
         List.of("/service/a/", "/a/", "/service/\"\n\\/", "/service/" + "x".repeat(101) + "/")) {
       table.put(directory + "members/m", "{\"state\":\"running\"}");

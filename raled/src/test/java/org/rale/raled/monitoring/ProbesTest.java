@@ -96,7 +96,7 @@ class ProbesTest {
   }
 
   @Test
-  void aReadThatAnotherLeaderHasServedProvesNothing() {
+  void leaderCheckFailsIfTheTermChangesMeanwhile() {
     node.answers =
         request -> {
           node.term = 5;
@@ -106,7 +106,7 @@ class ProbesTest {
   }
 
   @Test
-  void aNodeThatStandsStillIsToldInTime() {
+  void hungNodeGives503AfterTheTimeout() {
     node.answers = null;
     for (String path : List.of("/ready", "/leader", "/api/v1/status")) {
       EmbeddedChannel connection = send(port, "GET " + path);
@@ -168,7 +168,7 @@ class ProbesTest {
   }
 
   @Test
-  void aStartIsToldToLoadBalancersAndClientsOfEtcd() {
+  void startingNodeAnswersProbesWith503() {
     boolean[] over = new boolean[1];
     HttpPort starting =
         StartupRoutes.port(

@@ -82,14 +82,14 @@ class MembersTest {
   }
 
   @Test
-  void withoutALeaderTheShortestTimeCounts() {
+  void timeWithoutLeaderIsTheShortestThatAnyNodeReports() {
     NodeReport cutOff = report(-1, 5, "leader_known_ms", "3600000");
     assertThat(cluster(cutOff, Map.of(3, report(-1, 5, "leader_known_ms", "200"))).leaderKnownMs())
         .isEqualTo(200);
   }
 
   @Test
-  void thePageOfANodeThatIsGoneIsRemembered() {
+  void pageUrlOfOfflineNodeIsRemembered() {
     cluster(report(1, 1), Map.of(2, report(1, 1, "http_port", "2379")));
     assertThat(cluster(report(1, 1), Map.of()).members().get(1).page())
         .isEqualTo("//10.0.0.2:2379/");

@@ -54,7 +54,7 @@ class OverviewHtmlTest {
   }
 
   @Test
-  void textOfOthersStaysText() {
+  void untrustedTextIsEscaped() {
     String html = render(List.of(cluster(EVIL, 2)), EVIL);
     assertThat(html)
         .contains("&quot;&#39;&gt;&lt;img src=x onerror=alert(1)&gt;&amp;{}")

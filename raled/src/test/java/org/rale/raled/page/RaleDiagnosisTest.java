@@ -37,12 +37,12 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void nothingIsSaidWhileAllIsWell() {
+  void healthyClusterHasNoFindings() {
     assertThat(findings(1, 9_000, "ok", "ok", "ok")).isEmpty();
   }
 
   @Test
-  void aMissingNodeIsNamedWithWhatTheNextFailureMeans() {
+  void offlineNodeIsReportedWithTheRemainingFaultTolerance() {
     Finding three = findings(1, 9_000, "ok", "ok", "").get(0);
     assertThat(three.level()).isEqualTo(Level.WARNING);
     assertThat(three.what()).isEqualTo("node3 is offline");
@@ -52,7 +52,7 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void whenAMajorityIsAwayNoMoreMayFail() {
+  void lossOfMajorityIsReportedAsBlockingWrites() {
     assertThat(findings(1, 9_000, "ok", "", "").get(0).advice())
         .startsWith(
             "The remaining nodes are not a majority. Unless that changes, nothing can be written.");
@@ -81,12 +81,12 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void aNodeInNoClusterIsToldTheCommand() {
+  void nodeWithoutClusterShowsTheAddCommand() {
     assertThat(findings(-1, 9_000, "no_cluster").get(0).command()).isEqualTo(ADD);
   }
 
   @Test
-  void aStateThatIsNotKnownIsNotCalledWell() {
+  void unknownNodeStateIsReported() {
     assertThat(findings(1, 9_000, "ok", "out_of_paper", "ok").get(0).what())
         .isEqualTo("node2 is out of paper");
   }
@@ -127,7 +127,7 @@ class RaleDiagnosisTest {
   }
 
   @Test
-  void eachNodesOwnProblemIsTold() {
+  void problemOfAnotherNodeIsShownWithItsReason() {
     Finding finding = findings(1, 9_000, "ok", "disk_full", "ok").get(0);
     assertThat(finding.what()).isEqualTo("node2 can't write to its disk");
     assertThat(finding.advice()).isEqualTo("The reason.");

@@ -22,7 +22,7 @@ class StoreDiagnosisTest {
   }
 
   @Test
-  void allIsNotWellWhenClustersMayBeMissing() {
+  void incompleteClusterSearchIsReported() {
     assertThat(StoreDiagnosis.of(0, 0, Extent.PART))
         .extracting(Finding::level)
         .containsExactly(Level.WARNING);

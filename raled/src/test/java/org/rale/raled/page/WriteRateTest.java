@@ -10,14 +10,14 @@ class WriteRateTest {
   private final WriteRate rate = new WriteRate();
 
   @Test
-  void itIsThatOfTheLastTenSeconds() {
+  void rateCoversTheLastTenSeconds() {
     assertThat(rate.at(0, 1_000)).isEqualTo(-1);
     assertThat(rate.at(2 * SECOND, 3_000)).isEqualTo(1_000);
     assertThat(rate.at(11 * SECOND, 3_000)).isZero();
   }
 
   @Test
-  void aLeaderThatKnowsLessMakesNoNegativeRate() {
+  void decreasingIndexRestartsTheMeasurement() {
     rate.at(0, 1_000);
     assertThat(rate.at(2 * SECOND, 900)).isEqualTo(-1);
     assertThat(rate.at(3 * SECOND, 1_000)).isEqualTo(100);

@@ -9,7 +9,7 @@ final class BackoffTest {
   private final Backoff backoff = new Backoff(new Random(1));
 
   @Test
-  void waitsDoubleUpToASecondAndAreDrawnFromTheUpperHalf() {
+  void delayDoublesUpToOneSecondWithJitter() {
     long step = Backoff.FIRST_MS;
     for (int i = 0; i < 20; i++) {
       assertThat(backoff.nextMs()).isBetween(step / 2, step);
@@ -19,7 +19,7 @@ final class BackoffTest {
   }
 
   @Test
-  void aSuccessStartsAnewAndARefusalGoesToTheLongestWait() {
+  void successResetsTheDelayAndRefusalMaximizesIt() {
     backoff.slowest();
     assertThat(backoff.nextMs()).isBetween(500L, 1_000L);
     backoff.reset();

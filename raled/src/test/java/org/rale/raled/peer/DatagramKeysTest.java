@@ -51,7 +51,7 @@ final class DatagramKeysTest {
   }
 
   @Test
-  void theKeysOfALinkThatStandsOutliveAnyNumberOfOthers() {
+  void keysOfAnOpenLinkAreNeverEvicted() {
     DatagramSealer used = link(true);
     DatagramSealer gone = link(false);
     for (int i = 0; i < 10; i++) {
@@ -62,7 +62,7 @@ final class DatagramKeysTest {
   }
 
   @Test
-  void withoutASecretThePeersThatStillSealAreHeard() {
+  void keysSurviveRemovalOfTheSecretButNotItsReplacement() {
     DatagramSealer used = link(true);
     keys.keepOnly(Secrets.of(List.of()));
     assertThat(keys.opener(idOf(used))).isNotNull();

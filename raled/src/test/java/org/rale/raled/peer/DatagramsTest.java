@@ -143,7 +143,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void bothSidesMeasureThePathAndTellNothingOfOneThatIsNotInUse() {
+  void bothSidesReportUdpMeasurementsOnlyWhileUdpIsInUse() {
     udp(true);
     TestNode.until(
         "both have measured the round trip",
@@ -271,7 +271,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void S_06_whileAProcessIsLinkedDatagramsOfATwinOfItAreDropped() throws Exception {
+  void S_06_datagramsFromADuplicateOfALinkedNodeAreDropped() throws Exception {
     long before = two.transport.dropped(Drop.FOREIGN_DATAGRAM);
     long twin = one.transport.peers.process + 2;
     toTwo.send(
@@ -307,7 +307,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void S_16_datagramsUnderEverNewNodeIdsTakeABoundedMemory() throws Exception {
+  void S_16_datagramsFromManyNodeIdsUseBoundedMemory() throws Exception {
     int senders = 2 * PeerTable.MAX_KNOWN;
     for (int i = 0; i < senders; i++) {
       Identity sender = new Identity(CLUSTER, 1_000 + i, 5);

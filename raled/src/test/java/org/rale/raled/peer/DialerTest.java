@@ -34,7 +34,7 @@ final class DialerTest {
       new Dialer(MEMBER, List.of(MEMBER.location()), environment, new Random(1));
 
   @Test
-  void resolvesConnectsAndTellsTheAddress() {
+  void resolvesConnectsAndReportsTheAddress() {
     dialer.wake();
     environment.answers.remove(0).accept(LOOPBACK);
     assertThat(environment.connects)
@@ -43,7 +43,7 @@ final class DialerTest {
   }
 
   @Test
-  void aNameThatIsNotKnownIsAFailureAndIsAskedAgain() {
+  void failedLookupIsReportedAndRetried() {
     dialer.wake();
     environment.answers.remove(0).accept(new HostResolver.Answer.Unknown("no such name"));
     assertThat(environment.failures).containsExactly("no such name");
@@ -52,7 +52,7 @@ final class DialerTest {
   }
 
   @Test
-  void aHostWithoutARouteIsTold() {
+  void unreachableHostIsReported() {
     dialer.wake();
     environment.answers.remove(0).accept(LOOPBACK);
     // As Netty throws it.
@@ -97,7 +97,7 @@ final class DialerTest {
   }
 
   @Test
-  void aMemberIsFoundAtItsNewAddressAndAtItsOldOneWhileNoNameServerAnswers() throws IOException {
+  void followsDnsChangesAndKeepsTheLastAddressIfLookupFails() throws IOException {
     InetAddress old = InetAddress.getByName("192.0.2.1");
     InetAddress moved = InetAddress.getByName("192.0.2.2");
     dialer.wake();
@@ -142,7 +142,7 @@ final class DialerTest {
   }
 
   @Test
-  void whoIsHeardAgainIsDialledAnewWhereTheAttemptHangs() {
+  void hungConnectIsRestartedWhenThePeerReappears() {
     environment.channel = new Connecting();
     dialer.wake();
     environment.answers.remove(0).accept(LOOPBACK);
@@ -166,7 +166,7 @@ final class DialerTest {
   }
 
   @Test
-  void anAttemptThatGotThroughGoesOnWhenItsPeerIsHeardAgain() {
+  void establishedConnectionIsKeptWhenThePeerReappears() {
     dialer.wake();
     environment.answers.remove(0).accept(LOOPBACK);
     dialer.heardAgain();
@@ -186,7 +186,7 @@ final class DialerTest {
   }
 
   @Test
-  void aLinkThatStoodLongIsRedialledSoonAndAShortOneIsNot() {
+  void onlyALongLivedLinkResetsTheBackoff() {
     dialer.wake();
     for (int i = 0; i < 6; i++) {
       connectFails();
@@ -210,7 +210,7 @@ final class DialerTest {
   }
 
   @Test
-  void aStoppedOneDialsNoMore() {
+  void stoppedDialerDoesNotConnect() {
     dialer.wake();
     dialer.stop();
     environment.answers.remove(0).accept(LOOPBACK);

@@ -48,7 +48,7 @@ final class ForeignAuthorityTest {
   }
 
   @Test
-  void aNodeWithPeersIgnoresSuchCalls() {
+  void nodeWithPeersDoesNotWarnOfRejectedHandshakes() {
     assertThat(warnsOfCalls(TestNode.view(FOUNDER, member(1), member(2)), REJECTED, 1_000))
         .isFalse();
   }

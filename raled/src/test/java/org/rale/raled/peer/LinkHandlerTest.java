@@ -56,7 +56,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void whateverComesIsAContact() {
+  void partialMessageCountsAsContact() {
     acceptAndStand();
     assertThat(contact.silentMs()).isEqualTo(PathInfo.UNKNOWN);
     // A piece of a message that is not whole yet.
@@ -114,7 +114,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void whoDialsSpeaksFirst() throws Exception {
+  void dialerSendsHelloFirst() throws Exception {
     dial();
     byte[] bytes = written();
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length)).isEqualTo(HELLO);
@@ -143,7 +143,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void theTimeForTheHandshakeBeginsWhenTheLayersStand() {
+  void handshakeTimeoutStartsAfterTheSecurityHandshake() {
     List<Runnable> heldBack = new ArrayList<>();
     channel = new EmbeddedChannel();
     channel.freezeTime();
@@ -170,14 +170,14 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aConnectionThatIsClosedInTheHandshakeIsAFailureOnce() {
+  void closeDuringHandshakeIsReportedOnce() {
     dial();
     channel.close();
     assertThat(owner.failures).hasSize(1);
   }
 
   @Test
-  void whoIsDialledAndHearsNothingClosesWithoutAWord() {
+  void silentInboundConnectionIsClosedQuietly() {
     accept();
     pass(2_000);
     assertThat(channel.isOpen()).isFalse();
@@ -195,7 +195,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aWelcomeToWhomNobodyDialledClosesTheLink() {
+  void welcomeOnInboundConnectionClosesTheLink() {
     accept();
     hear(new Handshake.Welcome(OTHER, 9, 1));
     assertThat(channel.isOpen()).isFalse();
@@ -223,7 +223,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aSilentPeerIsAskedAndThenTakenForDead() {
+  void silentPeerIsProbedAndThenDisconnected() {
     acceptAndStand();
     pass(INTERVAL_MS);
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
@@ -234,7 +234,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aLookThatComesLateIsNoSilence() {
+  void lateTimerProbesThePeerBeforeDisconnecting() {
     acceptAndStand();
     pass(3 * TIMEOUT_MS);
     assertThat(channel.isOpen()).isTrue();
@@ -244,7 +244,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aPeerThatAnswersStaysHoweverLong() {
+  void linkStaysOpenWhileKeepAlivesAreAnswered() {
     acceptAndStand();
     for (int i = 0; i < 20; i++) {
       pass(INTERVAL_MS);
@@ -256,7 +256,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aPeerThatSpeaksAnywayIsNotAsked() {
+  void activePeerIsNotProbed() {
     acceptAndStand();
     for (int i = 0; i < 20; i++) {
       pass(INTERVAL_MS / 2);
@@ -266,7 +266,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void whoIsAskedAnswers() {
+  void keepAliveProbeIsAnswered() {
     acceptAndStand();
     hear(new KeepAlive(false));
     assertThat(written()).isEqualTo(frame(new KeepAlive(true)));
@@ -275,7 +275,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void anOlderLinkThatDoesNotShowThatItLivesIsClosed() {
+  void unansweredProbeClosesTheLink() {
     acceptAndStand();
     owner.handler.probe();
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
@@ -301,7 +301,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void anOlderLinkThatAnswersStays() {
+  void answeredProbeKeepsTheLinkOpen() {
     acceptAndStand();
     owner.handler.probe();
     pass(LinkTiming.PROBE_TIMEOUT_MS / 2);
@@ -311,7 +311,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void aRefusalIsSaidBeforeTheEnd() throws Exception {
+  void refusalIsSentBeforeClosing() throws Exception {
     accept();
     hear(new Handshake.Hello(OTHER, 9, 1, 1));
     Handshake.Refused refused =
@@ -323,7 +323,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void whatIsSentBeforeTheWelcomeLeavesBehindIt() throws Exception {
+  void messagesQueuedDuringHandshakeFollowTheWelcome() throws Exception {
     accept();
     hear(new Handshake.Hello(OTHER, 9, 1, 1));
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
@@ -341,7 +341,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void whatIsSentBeforeARefusalIsForgotten() {
+  void messagesQueuedDuringHandshakeAreDiscardedOnClose() {
     accept();
     hear(new Handshake.Hello(OTHER, 9, 1, 1));
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);

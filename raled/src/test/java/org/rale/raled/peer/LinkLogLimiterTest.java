@@ -10,7 +10,7 @@ class LinkLogLimiterTest {
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
 
   @Test
-  void theSameRefusalIsNewsOnceAMinute() {
+  void repeatedRefusalWarnsOnceAMinute() {
     LinkLogLimiter limiter = new LinkLogLimiter();
     assertThat(limiter.levelOfRefusal(2, "another disk", 0)).isEqualTo(Level.WARN);
     assertThat(limiter.levelOfRefusal(2, "another disk", MINUTE / 2)).isEqualTo(Level.DEBUG);
@@ -20,7 +20,7 @@ class LinkLogLimiterTest {
   }
 
   @Test
-  void linksOfWhoHasJustPartedAreNoNews() {
+  void linkChangesOfRecentlyRejectedPeerAreLoggedAtDebug() {
     LinkLogLimiter limiter = new LinkLogLimiter();
     assertThat(limiter.levelOfLinkChange(2, 0)).isEqualTo(Level.INFO);
     limiter.noteRejection(2, 0);

@@ -102,7 +102,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_gettingIntoAClusterGreetsAnewThoseThatWereInNone() throws Exception {
+  void S_06_joiningAClusterRepeatsTheHandshakeWithClusterlessPeers() throws Exception {
     TestNode one = node(new Identity(0, 1, 11));
     TestNode two = node(new Identity(0, 2, 12));
     two.start();
@@ -137,7 +137,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_aKnownNodeIdWithAnEmptiedDiskIsRefusedByWhoeverIsDialled() throws Exception {
+  void S_06_inboundLinkFromWipedMemberIsRefused() throws Exception {
     TestNode one = node(1);
     TestNode two = node(new Identity(0, 2, 77));
     one.start(one.member(), two.member(two.ralePort(), 666));
@@ -148,7 +148,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_aKnownNodeIdWithAnEmptiedDiskIsRefusedByWhoeverDialsAndIsTold() throws Exception {
+  void S_06_outboundLinkToWipedMemberIsRefusedWithTheReason() throws Exception {
     TestNode one = node(1);
     TestNode two = node(new Identity(0, 2, 77));
     two.start();
@@ -200,7 +200,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_16_linksFromStrangersAreBoundedAndAMemberAlwaysGetsIn() throws Exception {
+  void S_16_linksFromNonMembersAreLimitedButMembersAreAdmitted() throws Exception {
     TestNode one = node(1);
     Member two = new Member(2, "n2", "127.0.0.1", 1, 1, 1_002, true);
     one.start(one.member(), two);
@@ -222,7 +222,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_16_aRequestThatFoundNoRoomOnItsLinkIsToldToBeDropped() throws Exception {
+  void S_16_requestIsReportedAsDroppedIfTheLinkQueueIsFull() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer slow = RawPeer.linked(one, identity(2))) {
       assertThat(slow.socket.isConnected()).isTrue();
@@ -256,7 +256,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_aCopiedDataDirectoryIsRefusedWhileTheOtherProcessOfItLives(@TempDir Path elsewhere)
+  void S_06_copiedDataDirectoryIsRefusedWhileTheOriginalRuns(@TempDir Path elsewhere)
       throws Exception {
     TestNode one = node(1);
     TestNode two = node(2);
@@ -278,7 +278,7 @@ final class LinksTest {
   }
 
   @Test
-  void aNewProcessIsLetInWhenTheLinkOfTheFormerOneIsSilent() throws Exception {
+  void restartedPeerReplacesItsSilentOldLink() throws Exception {
     TestNode one = node(1).start();
     // It reads nothing and answers nothing, like a machine without power.
     try (RawPeer dead = RawPeer.linked(one, identity(2), 5);
@@ -296,7 +296,7 @@ final class LinksTest {
   }
 
   @Test
-  void anotherIncarnationIsAnotherNode() throws Exception {
+  void newIncarnationIsReportedAsDownThenUp() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer older = RawPeer.linked(one, new Identity(CLUSTER, 2, 5));
         RawPeer newer = RawPeer.linked(one, new Identity(CLUSTER, 2, 6))) {
@@ -313,7 +313,7 @@ final class LinksTest {
   }
 
   @Test
-  void aNodeThatJoinedIsToldAgain() throws Exception {
+  void peerIsReportedUpAgainAfterJoiningTheCluster() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer before = RawPeer.linked(one, new Identity(0, 2, 5));
         RawPeer after = RawPeer.linked(one, new Identity(CLUSTER, 2, 5))) {
@@ -351,7 +351,7 @@ final class LinksTest {
   }
 
   @Test
-  void whatCanNotBeReachedIsSaid() throws Exception {
+  void refusedConnectionAndUnknownHostAreReported() throws Exception {
     TestNode one = node(1);
     // Bound, so that nobody else has the port, and not listening.
     try (Socket closedPort = new Socket()) {
@@ -370,7 +370,7 @@ final class LinksTest {
 
   @Test
   @Tag("release")
-  void aNodeThatAcceptsAndSaysNothingIsAFailure() throws Exception {
+  void handshakeWithSilentNodeTimesOut() throws Exception {
     TestNode one = node(1);
     try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       one.start(one.member(), new Member(2, "n2", "127.0.0.1", 1, mute.getLocalPort(), 5, true));
@@ -379,7 +379,7 @@ final class LinksTest {
   }
 
   @Test
-  void aNodeThatIsNoPeerAnyMoreIsHungUpOn() throws Exception {
+  void removedPeerIsDisconnected() throws Exception {
     TestNode one = node(1);
     TestNode two = node(2);
     two.start(two.member());
@@ -393,7 +393,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_aLeaderClosesTheLinkOfANodeThatItsMembershipKnowsByAnotherDisk() throws Exception {
+  void S_06_leaderDisconnectsMemberWithWrongIncarnation() throws Exception {
     TestNode one = node(1).start();
     try (RawPeer peer = RawPeer.linked(one, new Identity(CLUSTER, 2, 5))) {
       Membership known =
@@ -409,7 +409,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_aMemberWithAnUnknownDiskMaySayWhoItIsAndIsLinkedOnceItIsKnown() throws Exception {
+  void S_06_unknownIncarnationMaySendOnlyMembershipUntilItIsKnown() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 5));
     Identity renewed = new Identity(CLUSTER, 2, 6);
@@ -429,7 +429,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_aDiskThatWasReplacedIsToldSoWhenItDidNotConvince() throws Exception {
+  void S_06_replacedIncarnationIsRefusedWithTheReason() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 6));
     TestNode two = node(new Identity(CLUSTER, 2, 5));
@@ -442,7 +442,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_ofTwoThatDoNotKnowEachOthersDiskTheOneWhoCalledIsTheStranger() throws Exception {
+  void S_06_dialerIsRefusedIfNeitherKnowsTheOthersIncarnation() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 6));
     TestNode retired = node(new Identity(CLUSTER, 2, 5));
@@ -453,7 +453,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_whatARetiredDiskSaysAsItLeavesIsNotTakenForTheMembersWord() throws Exception {
+  void S_06_refusalFromReplacedIncarnationIsIgnored() throws Exception {
     TestNode one = node(1);
     one.start(knowing(one, 6));
     try (RawPeer retired = RawPeer.linked(one, new Identity(CLUSTER, 2, 5))) {
@@ -469,7 +469,7 @@ final class LinksTest {
   }
 
   @Test
-  void S_06_twoCopiesOfADiskThatWasUnknownAreToldApartOnceItIsKnown() throws Exception {
+  void S_06_duplicateOfNewIncarnationIsDisconnectedOnceItIsKnown() throws Exception {
     TestNode one = node(1);
     Identity renewed = new Identity(CLUSTER, 2, 6);
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -80,7 +80,7 @@ final class PeerTest {
   }
 
   @Test
-  void anotherAddressIsMeasuredAnew() {
+  void addressChangeResetsMeasurements() {
     peer.datagramAddress(address(1));
     assertThat(path().lossPermille()).isZero();
     peer.datagramAddress(address(2));
@@ -89,7 +89,7 @@ final class PeerTest {
   }
 
   @Test
-  void anotherProcessIsMeasuredAnew() {
+  void peerRestartResetsMeasurements() {
     peer.process(7);
     assertThat(path().lossPermille()).isZero();
     peer.process(8);
@@ -98,7 +98,7 @@ final class PeerTest {
   }
 
   @Test
-  void whoIsHeardAgainIsDialledAtOnceAndNotWithEachDatagram() {
+  void firstDatagramAfterSilenceTriggersOneRedial() {
     AtomicInteger attempts = new AtomicInteger();
     Dialer dialer =
         new Dialer(MEMBER, List.of(MEMBER.location()), new UnknownName(attempts), new Random(1));
@@ -140,7 +140,7 @@ final class PeerTest {
   }
 
   @Test
-  void aPathThatWasSilentIsNotToldAndMeasuredAnew() {
+  void silenceResetsMeasurements() {
     micros += TimeUnit.MILLISECONDS.toMicros(UdpPath.SILENT_HEARTBEATS * HEARTBEAT_MS);
     assertThat(path()).isEqualTo(PathInfo.of(Use.NONE, UdpPath.SILENT_HEARTBEATS * HEARTBEAT_MS));
     // What it echoes is from before the silence.

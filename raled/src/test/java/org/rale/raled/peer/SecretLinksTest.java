@@ -118,7 +118,7 @@ final class SecretLinksTest {
   }
 
   @Test
-  void whatANodeSaidToOneThatHasEndedIsNoNewsToItsSuccessor() throws Exception {
+  void datagramReplayedAfterReceiverRestartsIsDropped() throws Exception {
     start(security(false, SECRET), security(false, SECRET));
     awaitLinks();
     awaitDatagrams();
@@ -153,17 +153,17 @@ final class SecretLinksTest {
   }
 
   @Test
-  void whoHasNoSecretIsRefused() throws Exception {
+  void peerWithoutTheSecretIsRefused() throws Exception {
     refused(SecuritySettings.OFF, security(false, SECRET), "links need the shared secret");
   }
 
   @Test
-  void whoHasOneTooManyIsRefused() throws Exception {
+  void nodeWithSecretCannotLinkToNodeWithoutOne() throws Exception {
     refused(security(false, SECRET), SecuritySettings.OFF, "it has no shared_secret");
   }
 
   @Test
-  void wherePlainTextIsAllowedANodeWithoutTheSecretIsLinkedUntilItHasIt() throws Exception {
+  void allowPlainLinksPeerWithoutSecretAndSealsTheLinkLater() throws Exception {
     start(security(true, SECRET), SecuritySettings.OFF);
     awaitLinks();
     awaitDatagrams();
@@ -178,7 +178,7 @@ final class SecretLinksTest {
   }
 
   @Test
-  void theSecretChangesOnOneNodeAfterTheOther() throws Exception {
+  void rollingSecretChangeKeepsLinksUp() throws Exception {
     start(security(false, SECRET), security(false, SECRET));
     awaitLinks();
     protectionOne.configure(security(false, NEXT, SECRET));
@@ -219,7 +219,7 @@ final class SecretLinksTest {
   }
 
   @Test
-  void aNodeAsksAnotherOneThroughASealedChannelAndMayEverything() throws Exception {
+  void clientWithTheSecretIsAuthenticatedAsANode() throws Exception {
     start(security(false, SECRET), security(false, SECRET));
     assertThat(two.ping("127.0.0.1", protectionOne)).isEqualTo(new Response.Pong());
     assertThat(two.ping("127.0.0.1", new SecurityContext(SecuritySettings.OFF)))

@@ -82,8 +82,8 @@ class TlsLinksTest {
         "127.0.0.1 | 20990101 | 20990301 | its certificate is not valid yet",
         "127.0.0.2 | 20200101 | 20990301 | its certificate is not for this address",
       })
-  void aBadCertificateIsNamedByWhoeverSeesIt(String address, String from, String to, String reason)
-      throws Exception {
+  void dialerReportsWhyThePeersCertificateIsInvalid(
+      String address, String from, String to, String reason) throws Exception {
     certificates.replace("n2", address, from, to);
     assertThat(refusal(certificates.security("n1"), certificates.unchecked("n2")))
         .startsWith(reason);
@@ -99,7 +99,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void theOwnerOfABadCertificateIsSentToTheOthersLog() throws Exception {
+  void nodeWithRejectedCertificatePointsToThePeersLog() throws Exception {
     certificates.replace("n1", "127.0.0.1", "20200101", "20200301");
     assertThat(refusal(certificates.unchecked("n1"), certificates.security("n2")))
         .startsWith("it refuses this side's certificate (")
@@ -107,14 +107,14 @@ class TlsLinksTest {
   }
 
   @Test
-  void anAuthorityThatIsNotKnownIsNamedSo() throws Exception {
+  void certificateFromUnknownCaIsReported() throws Exception {
     TestCertificates others = TestCertificates.make(directory.resolve("other"), "n2=127.0.0.1");
     assertThat(refusal(certificates.security("n1"), others.security("n2")))
         .isEqualTo("its certificate was issued by a CA that is not in this node's tls_ca_file");
   }
 
   @Test
-  void aClientsCertificateMakesNoNode() throws Exception {
+  void clientCertificateIsRefusedForLinks() throws Exception {
     certificates.user("anna");
     assertThat(refusal(certificates.unchecked("anna"), certificates.security("n2")))
         .isEqualTo(
@@ -163,7 +163,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void whoeverHasTheSecretButNoTlsIsLinkedByTheSecretAlone() throws Exception {
+  void allowPlainLinksPeerWithoutTlsByTheSecretAlone() throws Exception {
     String secret = "a secret of the cluster";
     SecuritySettings onlySecret =
         new SecuritySettings(

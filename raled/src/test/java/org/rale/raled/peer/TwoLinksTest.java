@@ -66,7 +66,7 @@ final class TwoLinksTest {
   }
 
   @Test
-  void theOneInUseStaysInUseWhileItStands() throws Exception {
+  void activeLinkStaysInUseUntilItCloses() throws Exception {
     one.start(one.member());
     accepted = RawPeer.linked(one, identity(2));
     one.await(Up.class);
@@ -86,7 +86,7 @@ final class TwoLinksTest {
   }
 
   @Test
-  void S_16_thatOneOfThemBrokeIsToldSinceWhatPassedOverItMayBeLost() throws Exception {
+  void S_16_lossOfOneLinkIsReportedWhileThePeerStaysUp() throws Exception {
     dialledFirst();
     dialled.socket.close();
     assertThat(one.await(Broke.class)).isEqualTo(new Broke(2));

@@ -127,7 +127,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void otherKeysAreNoClustersAndCostLittle() throws Exception {
+  void unrelatedKeysAreSkippedWithFewReads() throws Exception {
     for (int key = 0; key < 20_000; key++) {
       put("/registry/pods/" + key, "x");
     }
@@ -140,7 +140,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void aSearchThatDoesNotGetThroughSaysSo() throws Exception {
+  void incompleteSearchIsReported() throws Exception {
     for (int key = 0; key < 1_000; key++) {
       put("/registry/" + key + "/x", "x");
     }
@@ -163,7 +163,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void thePageTakesOnlySoManyBytes() throws Exception {
+  void searchStopsAtItsByteLimit() throws Exception {
     for (int cluster = 0; cluster < 50; cluster++) {
       for (int server = 0; server < 4; server++) {
         put("pg/" + cluster + "/node/" + server, "state=dead x=" + "x".repeat(60_000));
@@ -182,7 +182,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void valuesThatNobodyExpectedAreNoFailure() throws Exception {
+  void malformedValuesAreTolerated() throws Exception {
     put("pg/x/system", "").put("pg/x/primary", "").put("pg/x/node/a", "=== state").put("pg//", "");
     put("/service/y/members/a", "[".repeat(60_000)).put("/service/y/status", "[1]");
     put("/service/y/members/b", "{\"state\":{},\"role\":null,\"xlog_location\":1e999}");
@@ -262,7 +262,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void theNewestPromotionsAreFoundWhereverTheRingHasThem() throws Exception {
+  void newestPromotionsAreFoundAfterTheHistoryWrapsAround() throws Exception {
     ralePg("main");
     for (int timeline = 1; timeline <= 104; timeline++) {
       put("pg/main/history/" + timeline % 100, "tl=" + timeline);
@@ -275,7 +275,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void aServerThatWasLeftOutIsNotCalledMissing() throws Exception {
+  void serverWithOversizedReportIsNotListedAsMissing() throws Exception {
     table.healthy().put("pg/main/server/pg3", "");
     assertThat(table.cluster().missing()).containsExactly("pg3");
     put("pg/main/node/pg3", "x".repeat(65 << 10));

@@ -29,7 +29,7 @@ class HeapHeadroomTest {
   }
 
   @Test
-  void theHeapHasRoomFromFiveCollectionsInARowUntilTheyStop() {
+  void headroomGrowsAfterFiveQuickCollectionsAndShrinksWhenIdle() {
     set(IDLE);
 
     List<FreeHeap> seen = afterCollections(100, 100, 100, 100, 100, 9_000, 11_000);
@@ -38,14 +38,14 @@ class HeapHeadroomTest {
   }
 
   @Test
-  void aLoadThatComesInBurstsIsBusy() {
+  void burstyLoadCountsAsBusy() {
     set(IDLE);
 
     assertThat(afterCollections(700, 700, 3_100, 700, 3_100)).endsWith(BUSY);
   }
 
   @Test
-  void thePeriodicCollectionsOfAnIdleNodeAreNot() {
+  void periodicIdleCollectionsDoNotCountAsBusy() {
     set(IDLE);
 
     assertThat(afterCollections(15_000, 50, 15_000, 50, 15_000, 50, 15_000, 50)).containsOnly(IDLE);

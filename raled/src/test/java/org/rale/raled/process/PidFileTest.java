@@ -43,7 +43,7 @@ class PidFileTest {
   }
 
   @Test
-  void whatAFullDiskOrAPowerLossLeftOfTheFileIsReplaced() throws Exception {
+  void emptyOrZeroFilledFileIsReplaced() throws Exception {
     for (String content : new String[] {"", "\0\0\0\0\0"}) {
       Files.writeString(path, content);
       PidFile.create(path, PID);
@@ -73,7 +73,7 @@ class PidFileTest {
   }
 
   @Test
-  void whoWasKilledAndIsStillListedRunsNoMore() throws Exception {
+  void fileOfAZombieProcessIsReplaced() throws Exception {
     String script = "exec 3<&0; (read line <&3) & echo $!; exec tail -f /dev/null";
     Process careless = new ProcessBuilder("sh", "-c", script).start();
     try {
@@ -98,7 +98,7 @@ class PidFileTest {
   }
 
   @Test
-  void theProcessIdMayHaveGoneToAnotherProgram() throws Exception {
+  void fileIsReplacedIfAnotherProgramReusedThePid() throws Exception {
     // An editor of raled's configuration, or one who reads its log.
     Process other = new ProcessBuilder("sh", "-c", "read line", "/etc/rale/raled.conf").start();
     try {
@@ -111,7 +111,7 @@ class PidFileTest {
   }
 
   @Test
-  void theOwnProcessIdIsThatOfTheLastRunInAContainer() throws Exception {
+  void staleFileWithOwnPidIsAccepted() throws Exception {
     Files.writeString(path, PID + "\n");
     PidFile.create(path, PID);
     assertThat(path).hasContent(PID + "\n");
@@ -130,7 +130,7 @@ class PidFileTest {
   }
 
   @Test
-  void whatIsNotOursIsNotReplaced() throws IOException {
+  void fileWithoutAPidIsNotReplaced() throws IOException {
     for (String content : new String[] {"\n", "hello", "-1\n", "0\n", "1 2\n", "9".repeat(100)}) {
       Files.writeString(path, content);
       refused("does not contain a process id");
@@ -142,7 +142,7 @@ class PidFileTest {
   }
 
   @Test
-  void aFileOfAnotherIsNotRemoved() throws Exception {
+  void fileRewrittenByAnotherProcessIsNotRemoved() throws Exception {
     PidFile file = PidFile.create(path, PID);
     Files.writeString(path, "1\n");
     file.remove();

@@ -83,7 +83,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void onlyANodeThatMakesProgressGivesASignOfLife() {
+  void watchdogIsNotifiedOnlyIfTheNodeMakesProgress() {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       ServiceManager manager =
@@ -100,7 +100,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void theWatchdogIsServedAsOftenAsItAsks() {
+  void watchdogIsNotifiedPeriodically() {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       Map<String, String> environment =
@@ -135,7 +135,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void anAddressOfAnotherKindIsNotUsed() {
+  void relativeNotifySocketIsIgnored() {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       String relative = Path.of("").toAbsolutePath().relativize(Path.of(path)).toString();

@@ -30,7 +30,8 @@ class CertificateNamesTest {
         "DNS:db_1.test,DNS:db2.test. | db_1.test db_1.test. db2.test db2.test. | db-1.test",
         "DNS:10.0.0.1,DNS:*.0.0.2 | x.0.0.2 | 10.0.0.1 10.0.0.2",
       })
-  void aCertificateNamesTheseHosts(String names, String named, String others) throws Exception {
+  void certificateMatchesOnlyTheHostsItNames(String names, String named, String others)
+      throws Exception {
     X509Certificate certificate =
         files
             .issue("n1", "ca", "/O=x/CN=common.test", "subjectAltName=" + names)

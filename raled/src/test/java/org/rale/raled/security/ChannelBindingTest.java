@@ -59,7 +59,7 @@ class ChannelBindingTest {
   }
 
   @Test
-  void bothEndsSeeTheSameAlsoInAResumedSession() throws IOException {
+  void bothEndsGetTheSameBindingEvenAfterResumption() throws IOException {
     Tls one = tls("n1");
     Tls two = tls("n2");
     Views first = connect(one, two, "TLSv1.3");
@@ -71,7 +71,7 @@ class ChannelBindingTest {
   }
 
   @Test
-  void eachCertificateAndTheDirectionCount() throws IOException {
+  void bindingDependsOnBothCertificatesAndTheDirection() throws IOException {
     Tls one = tls("n1");
     Tls two = tls("n2");
     Tls three = tls("n3");
@@ -85,13 +85,13 @@ class ChannelBindingTest {
   }
 
   @Test
-  void oneKeyAtBothEndsGivesNone() throws IOException {
+  void sameKeyAtBothEndsGivesNoBinding() throws IOException {
     assertThat(connect(tls("n1"), tls("n1"), "TLSv1.3"))
         .isEqualTo(new Views(Bytes.EMPTY, Bytes.EMPTY));
   }
 
   @Test
-  void plainTextAndOlderTlsHaveNone() throws IOException {
+  void plainTextAndTls12GiveNoBinding() throws IOException {
     assertThat(ChannelBinding.of(new EmbeddedChannel())).isEqualTo(Bytes.EMPTY);
     assertThat(connect(tls("n1"), tls("n2"), "TLSv1.2"))
         .isEqualTo(new Views(Bytes.EMPTY, Bytes.EMPTY));

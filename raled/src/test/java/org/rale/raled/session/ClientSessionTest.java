@@ -58,7 +58,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_aFloodWaitsInItsOwnSessionAndNeitherRenewalsNorOtherClientsWaitBehindIt() {
+  void S_16_floodDelaysNeitherLeaseRenewalsNorOtherClients() {
     submit(session, GET, FairShare.SIZE);
     assertThat(atNode).hasSize(FairShare.SIZE / 2);
     submit(session, new Request.LeaseKeepAlive(7), 1);
@@ -123,7 +123,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_anOverdraftEndsWithTheLargestReader() {
+  void S_16_memoryOverdraftDisconnectsTheClientWithMostUnreadReplies() {
     ClientSession other = TestSessions.http(sessions, new EmbeddedChannel());
     other.replyMemory().add(500_000);
     session.replyMemory().add(5 << 20);
@@ -150,7 +150,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_aReplyThatCanNeverFitFailsAtOnceAndBlamesNobody() {
+  void S_16_replyAboveTheMemoryLimitFailsWithoutEvictingOthers() {
     sessions.limitTo(512 << 10);
     ClientSession other = TestSessions.http(sessions, new EmbeddedChannel());
     other.replyMemory().add(100_000);

@@ -186,7 +186,7 @@ class FreshStartTest {
   }
 
   @Test
-  void forcedWhereTheIdIsTyped() throws Exception {
+  void forceNewClusterProceedsIfTheClusterIdIsTyped() throws Exception {
     aNodeOfThree();
     assertThat(run(OLD_ID.toUpperCase(Locale.ROOT) + " \n", "--force-new-cluster")).isZero();
     assertThat(started()).isTrue();
@@ -203,7 +203,7 @@ class FreshStartTest {
   }
 
   @Test
-  void notForcedWhereSomethingElseIsTyped() throws Exception {
+  void forceNewClusterAbortsOnAnyOtherAnswer() throws Exception {
     aNodeOfThree();
     byte[] before = bytes();
     for (String typed : new String[] {"", "\n", "yes\n", "0c1c2c3c4c5c6c7d\n"}) {
@@ -215,7 +215,7 @@ class FreshStartTest {
   }
 
   @Test
-  void withoutATerminalAConfirmationIsNeeded() throws Exception {
+  void forceNewClusterNeedsConfirmOptionWithoutATerminal() throws Exception {
     aNodeOfThree();
     byte[] before = bytes();
     assertThat(run(null, "--force-new-cluster")).isEqualTo(ExitCode.USAGE);
@@ -229,7 +229,7 @@ class FreshStartTest {
   }
 
   @Test
-  void leftInAUnitFileItIsNotDoneAgain() throws Exception {
+  void repeatedForceNewClusterIsRefused() throws Exception {
     aNodeOfThree();
     assertThat(run(null, "--force-new-cluster", "--confirm", OLD_ID)).isZero();
     byte[] once = bytes();
@@ -286,7 +286,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aBackupIsRestoredOnce() throws Exception {
+  void secondRestoreIntoTheSameDirectoryIsRefused() throws Exception {
     String backup = backup().toString();
     assertThat(run(null, "--restore", backup)).isZero();
     assertThat(started()).isTrue();
@@ -302,7 +302,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aBackupIsRestoredByOneNodeAlone() throws Exception {
+  void restoreIsRefusedIfClusterMembersListsOtherNodes() throws Exception {
     String backup = backup().toString();
     configure("cluster_members = 1:one:127.0.0.1:7400:7401, 2:two:127.0.0.1:7410:7411\n");
     assertThat(run(null, "--restore", backup)).isEqualTo(ExitCode.USAGE);
@@ -355,7 +355,7 @@ class FreshStartTest {
   }
 
   @Test
-  void eachClusterOfRalePgIsToldOfTheRestore() throws Exception {
+  void restoreMarksEachRalePgClusterAsRestored() throws Exception {
     Path backup = backup("pg/a/system", "pg/b/system", "pg/c/node/system", "pg/d/other");
     assertThat(run(null, "--restore", backup.toString())).isZero();
     DStore table = newCluster().table();

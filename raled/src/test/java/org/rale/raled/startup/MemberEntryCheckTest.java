@@ -13,7 +13,7 @@ class MemberEntryCheckTest {
       new Membership(List.of(new Member(1, "node1", "db1.example", 7400, 7401, 11, true)));
 
   @Test
-  void anotherNameOfTheHostIsNoDifference() {
+  void differentHostNameGivesNoWarning() {
     assertThat(
             MemberListCheck.warningOfOwnEntry(
                 new Founder(1, "node1", "10.0.0.1", 7400, 7401), KNOWN))
@@ -21,7 +21,7 @@ class MemberEntryCheckTest {
   }
 
   @Test
-  void whoIsNoMemberHasNothingToCompare() {
+  void nonMemberGetsNoWarning() {
     assertThat(MemberListCheck.warningOfOwnEntry(new Founder(2, "x", "10.0.0.2", 1, 2), KNOWN))
         .isEmpty();
     assertThat(

@@ -21,18 +21,18 @@ class MemberListCheckTest {
   private static final Founder THREE = new Founder(3, "node3", "::1", 7400, 7401);
 
   @Test
-  void theSameMembersInAnotherOrderAreNoDifference() {
+  void differentOrderGivesNoWarning() {
     assertThat(MemberListCheck.warning(List.of(THREE, ONE, TWO), KNOWN)).isEmpty();
   }
 
   @Test
-  void withoutAListOrAClusterThereIsNothingToCompare() {
+  void emptyListOrMembershipGivesNoWarning() {
     assertThat(MemberListCheck.warning(List.of(), KNOWN)).isEmpty();
     assertThat(MemberListCheck.warning(List.of(ONE), new Membership(List.of()))).isEmpty();
   }
 
   @Test
-  void everyDifferenceIsToldAndWhichOfTheTwoCounts() {
+  void warningListsEveryDifferenceAndSaysThatClusterDbWins() {
     Founder moved = new Founder(2, "node2", "10.0.0.2", 7400, 7409);
     Founder renamed = new Founder(1, "one", "10.0.0.1", 7400, 7401);
     Founder fourth = new Founder(4, "node4", "10.0.0.4", 7400, 7401);

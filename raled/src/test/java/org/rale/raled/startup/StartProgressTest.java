@@ -26,7 +26,7 @@ class StartProgressTest {
   }
 
   @Test
-  void statusSaysHowFarTheStartIsAndMinusOneForWhatOnlyTheFileKnows() {
+  void statusShowsStartupProgressAndMinusOneForUnknownFields() {
     assertThat(status())
         .startsWith(
             "STATUS: node_id=3, role=follower, cluster_size=-1, leader_id=-1, term=-1,"
@@ -37,7 +37,7 @@ class StartProgressTest {
   }
 
   @Test
-  void theLogIsToldEveryTwoSecondsHowFarItIsAndNothingOfAShortStart() {
+  void progressIsLoggedEveryTwoSeconds() {
     Logger logger = (Logger) LoggerFactory.getLogger(StartProgress.class);
     Level before = logger.getLevel();
     ListAppender<ILoggingEvent> told = new ListAppender<>();

@@ -28,13 +28,13 @@ final class TextConnectionTest {
   private final TestClient client = new TestClient(server);
 
   @Test
-  void aLineGetsALine() {
+  void requestLineGetsOneReplyLine() {
     client.say("PING\n");
     assertThat(client.replies()).containsExactly("OK: PONG");
   }
 
   @Test
-  void S_16_longRepliesLeaveOneBurstARoundAndNothingIsReadInBetween() {
+  void S_16_longRepliesAreSentInBurstsWhileReadingPauses() {
     client.say("GET a\nGET b\n");
     String value = "x".repeat(2 * ClientLimits.MAX_UNREAD_BYTES);
     client.node.pending.forEach(each -> each.value(value));
@@ -61,7 +61,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aWrongLoginInTheLineRefusesItOnlyIfOneIsNeeded() {
+  void wrongInlineLoginFailsOnlyIfAuthIsRequired() {
     String line = "{\"auth\":\"" + AccessRequest.NODE + ":wrong\",\"command\":\"PING\"}\n";
     client.say(line);
     assertThat(client.replies()).singleElement().asString().startsWith("{\"status\":\"ok\"");
@@ -80,13 +80,13 @@ final class TextConnectionTest {
   }
 
   @Test
-  void manyLinesMayComeAtOnceWithEitherEnd() {
+  void pipelinedLinesMayEndWithLfOrCrLf() {
     client.say("PING\r\nping\nPiNg\r\n");
     assertThat(client.replies()).containsExactly("OK: PONG", "OK: PONG", "OK: PONG");
   }
 
   @Test
-  void repliesLeaveInTheOrderOfTheRequestsHoweverTheyCome() {
+  void repliesAreSentInRequestOrder() {
     client.say("GET a\nGET b\nGET c\n");
     client.node.pending.get(2).value("3");
     client.node.pending.get(1).value("2");
@@ -96,13 +96,13 @@ final class TextConnectionTest {
   }
 
   @Test
-  void changesAndReadsOfAKeyRunSideBySideForTheNodeKeepsTheirOrder() {
+  void writesAndLinearizableGetsArePipelined() {
     client.say("PUT k 1\nGET k\nPUT k 2\nGET k\n");
     assertThat(client.node.pending).hasSize(4);
   }
 
   @Test
-  void otherReadsWaitForThoseRequestsAndTheyForOtherReads() {
+  void localReadsDoNotOverlapWritesOrLinearizableGets() {
     client.say("PUT k 1\nGET k\nGET k LOCAL\nLIST\nPUT k 2\n");
     assertThat(client.node.pending).hasSize(2);
     client.node.pending.get(1).value("1");
@@ -118,7 +118,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whatAltersTheMembershipRunsAlone() {
+  void membershipChangesRunOneAtATime() {
     client.say("REMOVE 2\nREMOVE 3\nLIST\n");
     assertThat(client.node.requests()).containsExactly(new Request.Remove(2));
     client.node.pending.get(0).reply().accept(new Response.Removed(2));
@@ -131,7 +131,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void nothingOvertakesTheEndOfALease() {
+  void laterRequestsWaitForLeaseRevoke() {
     server.access.require(true);
     TestClient client = new TestClient(server, Caller.NODE, null);
     client.say("LEASE REVOKE 17\nGET k\n");
@@ -160,7 +160,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aWatchDoesNotDelayTheEnd() {
+  void shutdownCancelsPendingWatchLeader() {
     client.say("WATCH-LEADER 2 5 60000\nGET a LOCAL\n");
     assertThat(client.node.requests()).hasSize(2).contains(new Request.WatchLeader(2, 5));
     TextConnection.finish(client.channel);
@@ -177,7 +177,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void soItIsWithThoseThatWaitForKeys() {
+  void shutdownCancelsPendingWatchAndWait() {
     client.say("WATCH a FROM 5 60000\nWAIT a 5 60000\n");
     assertThat(client.node.requests()).hasSize(2);
     TextConnection.finish(client.channel);
@@ -197,7 +197,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void theClientsTimeCountsAndElseTheConfiguredOne() {
+  void requestTimeoutOverridesTheConfiguredOne() {
     client.say("GET a\n{\"command\":\"GET\",\"key\":\"a\",\"timeout_ms\":70}\n");
     assertThat(client.node.pending)
         .extracting(PendingRequests.Pending::timeoutMs)
@@ -205,7 +205,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whatIsNoRequestIsSaidSoInItsTurnAndTheNextLineIsRead() {
+  void invalidLineGetsItsErrorInOrderAndTheConnectionContinues() {
     client.say("GET a\nFROBNICATE\nPING\n");
     client.node.pending.get(0).value("1");
     assertThat(client.replies())
@@ -226,7 +226,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void stopIsTakenOverTheControlSocket() {
+  void stopIsAcceptedOverTheControlSocket() {
     TestClient local = new TestClient(server, Caller.OWNER, null);
     local.say("STOP\n");
     assertThat(local.node.requests()).containsExactly(new Request.Stop());
@@ -235,7 +235,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_atTheBoundOfRequestsTheLinesOfAConnectionWaitAndNoneIsLost() {
+  void S_16_readingPausesAtTheRequestLimitWithoutLosingLines() {
     int more = 100;
     client.say("GET a\n".repeat(FairShare.SIZE / 2 + more));
     assertThat(client.node.submitted).isEqualTo(FairShare.SIZE / 2);
@@ -263,7 +263,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_requestsThatWaitForNewsAndAnswersBehindAMissingOneAreBounded() {
+  void S_16_repliesQueuedBehindAPendingWatchAreBounded() {
     client.say("WATCH-LEADER 2 5 60000\n");
     for (int i = 1; i < ClientLimits.MAX_OUTSTANDING; i++) {
       client.say("GET a LOCAL\n");
@@ -304,7 +304,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aHalfClosedClientGetsTheRepliesUnderWayAndThenTheEnd() {
+  void halfClosedClientGetsPendingRepliesBeforeTheClose() {
     client.say("GET a\nGET b\n");
     client.halfCloses();
     assertThat(client.channel.isOpen()).isTrue();
@@ -317,7 +317,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aHalfClosedClientGetsTheRepliesOfLinesThatStillWaited() {
+  void halfClosedClientGetsRepliesToQueuedLines() {
     client.say("GET a\n".repeat(FairShare.SIZE / 2 + 1));
     client.halfCloses();
     List.copyOf(client.node.pending).forEach(each -> each.value("v"));
@@ -329,7 +329,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoeverSendsQuitGetsTheRepliesUnderWayAndThenTheEnd() {
+  void quitSendsPendingRepliesAndCloses() {
     client.say("GET a\nquit\nGET b\n");
     assertThat(client.channel.isOpen()).isTrue();
     client.node.pending.get(0).value("1");
@@ -339,7 +339,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void aLineWithoutItsEndIsNotCarriedOut() {
+  void unterminatedLineIsNotExecuted() {
     client.say("PUT a half of wh");
     client.halfCloses();
     assertThat(client.node.requests()).isEmpty();
@@ -355,7 +355,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_17_anEndlessLineGetsItsErrorAfterTheRepliesBeforeItThenTheEnd() {
+  void S_17_oversizedLineGetsItsErrorInOrderAndClosesTheConnection() {
     client.say("GET a\n");
     String piece = "x".repeat(1 << 16);
     for (int i = 0; i <= Limits.MAX_LINE_BYTES >> 16; i++) {
@@ -371,7 +371,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void theLongestLineIsTaken() {
+  void lineOfMaximumLengthIsAccepted() {
     client.say(" ".repeat(Limits.MAX_LINE_BYTES - 4) + "PING\n");
     assertThat(client.replies()).hasSize(1);
     assertThat(client.channel.isOpen()).isTrue();
@@ -465,7 +465,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoIsRefusedIsToldWhyWithoutAsking() {
+  void refusedClientGetsTheReasonWithoutSendingARequest() {
     TestClient refused =
         new TestClient(server, Caller.NOBODY, TextConnection.tooManyConnections(3, false));
     assertThat(refused.replies()).singleElement().asString().contains("max_connections");
@@ -473,7 +473,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoNeverSaysALineIsClosed() {
+  void clientThatNeverSendsALineTimesOut() {
     client.pass(ClientLimits.STALL_CHECK_MS);
     assertThat(client.channel.isOpen()).isTrue();
     client.pass(ClientLimits.STALL_CHECK_MS);
@@ -481,7 +481,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoStandsStillWithinALineIsClosed() {
+  void clientThatStallsMidLineTimesOut() {
     client.say("PING\nGET ");
     client.pass(ClientLimits.STALL_CHECK_MS);
     assertThat(client.channel.isOpen()).isTrue();
@@ -490,7 +490,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoIsSilentAfterALineMayStay() {
+  void idleClientStaysConnectedAfterItsFirstRequest() {
     client.say("PING\n");
     for (int i = 0; i < 100; i++) {
       client.pass(ClientLimits.STALL_CHECK_MS);
@@ -501,7 +501,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoWaitsForALongAnswerMayStay() {
+  void clientWaitingForASlowReplyStaysConnected() {
     client.say("GET a\n");
     for (int i = 0; i < 10; i++) {
       client.pass(ClientLimits.STALL_CHECK_MS);
@@ -511,7 +511,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whoReadsNothingForLongIsClosed() {
+  void clientThatStopsReadingTimesOut() {
     client.stopsReading();
     client.say("PING\n");
     client.pass(ClientLimits.STALL_CHECK_MS);
@@ -520,7 +520,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void whenTheDaemonStopsAnswersUnderWayLeaveAndNothingNewIsTaken() {
+  void shutdownSendsPendingRepliesAndAcceptsNoNewRequests() {
     client.say("GET a\n");
     TextConnection.finish(client.channel);
     client.channel.runPendingTasks();
@@ -532,7 +532,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void anAnswerAfterTheEndIsForgotten() {
+  void replyAfterCloseIsDiscarded() {
     client.say("GET a\n");
     client.channel.close();
     client.node.pending.get(0).value("1");

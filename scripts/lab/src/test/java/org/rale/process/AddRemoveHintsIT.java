@@ -92,13 +92,13 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void theNoteOfAnAccidentalFoundingLeadsIntoTheCluster() throws Exception {
+  void hintAfterAccidentalFoundingJoinsTheIntendedCluster() throws Exception {
     restartGuest(advice(done(guest, add(guest)), "with the options (.* HOST:PORT)"));
     hasJoined(guest);
   }
 
   @Test
-  void soDoesTheRefusalOfThatNode() throws Exception {
+  void hintOnRefusedAddOfAccidentalFounderJoinsTheCluster() throws Exception {
     done(guest, add(guest));
     assertThat(cluster.leader().ask(add(guest))).contains("--rejoin --replace --server HOST:PORT");
     String refusal = refused(cluster.follower(), add(guest));
@@ -108,7 +108,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void aMemberOfALargerClusterIsRemovedThereAndEmptied() throws Exception {
+  void memberOfAnotherClusterJoinsAfterRemovalAndWipe() throws Exception {
     try (Daemon other = new Daemon(home, 5).start()) {
       done(other, add(other));
       done(other, add(guest));
@@ -123,14 +123,14 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void aFileThatWasSentToItsOwnNodeGoesToAMember() throws Exception {
+  void hintRedirectsAddFromTheNewNodeToAMember() throws Exception {
     String refusal = refused(guest, "ADD " + guest.config());
     done(cluster.follower(), advice(refusal, "--server HOST:PORT (ADD .*)"));
     hasJoined(guest);
   }
 
   @Test
-  void theLastMemberEndsItsClusterWithItsData() throws Exception {
+  void hintOnRemovingTheLastMemberDissolvesTheCluster() throws Exception {
     String option = advice(refused(guest, "ADD " + guest.config()), "add (--new-cluster)");
     done(guest, "ADD " + option + " " + guest.config());
     assertThat(refused(guest, "REMOVE 4")).contains("stop the node and delete its data directory");
@@ -161,7 +161,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void aReplacementAtAnotherAddressFollowsARemoval() throws Exception {
+  void replacementAtAnotherAddressIsAddedAfterRemove() throws Exception {
     Daemon leader = cluster.leader();
     try (Daemon former = new Daemon(home.resolve("former"), 4).start()) {
       done(leader, add(former));
@@ -183,7 +183,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void anOfflineMemberCanBeRemovedWhereAnotherCannot() throws Exception {
+  void removalThatWouldLoseQuorumSuggestsTheOfflineMember() throws Exception {
     Daemon leader = cluster.leader();
     Daemon dead = cluster.follower();
     dead.kill9();

@@ -69,7 +69,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void aWitnessShowsChecksAndPauses() throws Exception {
+  void statusCheckAndPauseWorkOnAWitness() throws Exception {
     assertThat(run("status").out()).startsWith("cluster " + cluster + ": primary pg1, token ");
     assertThat(run("check").exitCode()).isZero();
     assertThat(run("pause")).isEqualTo(new Cli.Ended(0, "", ""));

@@ -48,7 +48,7 @@ class AgentInputIT {
   }
 
   @Test
-  void namesAndValuesAreNotRunAndHideNothing() throws Exception {
+  void specialCharactersInKeysAreNotExecutedAndDoNotCorruptStatus() throws Exception {
     String cluster = "odd";
     String[] texts = {
       "a,pg/" + cluster + "/$(>ran)",
@@ -82,7 +82,7 @@ class AgentInputIT {
   }
 
   @Test
-  void longValuesAndManyKeysHideNothing() throws Exception {
+  void statusIsCorrectDespiteLongValuesAndManyKeys() throws Exception {
     put("large", "last", "x".repeat(1 << 20));
     put("large", "primary", "pg1 0123456789abcdef 7");
     put("large", "sync", "pg1 pg2");

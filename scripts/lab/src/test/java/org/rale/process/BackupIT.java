@@ -52,7 +52,7 @@ class BackupIT {
   }
 
   @Test
-  void aBackupOfAFollowerUnderLoadIsOneMomentsStateAndRestoredAsItWas() throws Exception {
+  void backupOfFollowerUnderLoadRestoresAConsistentState() throws Exception {
     Path backup = home.resolve("backup");
     ExecutorService thread = Executors.newSingleThreadExecutor();
     AtomicBoolean enough = new AtomicBoolean();
@@ -136,7 +136,7 @@ class BackupIT {
 
   @Test
   @Tag("release")
-  void aBackupHasTheNodesStateHashIsRestoredOnceAndTheClusterGrowsAgain() throws Exception {
+  void restoredBackupHasTheSameStateHashAndAcceptsNewMembers() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1);
         Daemon other = new Daemon(Files.createDirectories(home.resolve("r")), 1);
@@ -224,7 +224,7 @@ class BackupIT {
 
   @Test
   @Tag("release")
-  void aBackupThatIsKilledLeavesNoFileOfThatNameAndTheNextOneIsWhole() throws Exception {
+  void killedBackupLeavesOnlyAPartialFileAndTheNextOneSucceeds() throws Exception {
     Path backup = home.resolve("backup");
     Path partial = home.resolve("backup.partial");
     try (Daemon node = new Daemon(home, 1)) {
@@ -243,7 +243,7 @@ class BackupIT {
 
   @Test
   @Tag("release")
-  void aBackupThatIsInterruptedTakesItsPartialFileAway() throws Exception {
+  void interruptedBackupDeletesItsPartialFile() throws Exception {
     Path backup = home.resolve("backup");
     try (Daemon node = new Daemon(home, 1)) {
       fill(node);
@@ -257,7 +257,7 @@ class BackupIT {
 
   @Test
   @Tag("release")
-  void S_06_oneOfThreeGoesOnAloneWhereThatIsConfirmedAndTheOldMembersStayOut() throws Exception {
+  void S_06_forceNewClusterRevivesOneSurvivorAndExcludesOldMembers() throws Exception {
     try (Cluster cluster = Cluster.formed(home)) {
       cluster.put("k", "v");
       Daemon left = cluster.node(1);

@@ -73,7 +73,7 @@ class BenchIT {
   }
 
   @Test
-  void allOperationsAtAllNodes() throws Exception {
+  void everyOperationRunsWithoutErrorsOnEveryNode() throws Exception {
     for (Daemon node : cluster.nodes) {
       for (String operation : List.of("put", "get", "local", "mix")) {
         String prefix = operation + node.id + "/";
@@ -90,7 +90,7 @@ class BenchIT {
   }
 
   @Test
-  void aNodeThatDiesLosesWhatIsUnderWayAndNoMore() throws Exception {
+  void nodeCrashLosesOnlyRequestsInFlight() throws Exception {
     Daemon leader = cluster.leader();
     Daemon dying = cluster.follower();
     String servers = address(dying) + "," + address(leader);
@@ -158,7 +158,7 @@ class BenchIT {
 
   /** The other commands are in shell loops: what BENCH needs costs them nothing. */
   @Test
-  void noOtherCommandLoadsWhatBenchNeeds() throws Exception {
+  void putDoesNotLoadBenchmarkClasses() throws Exception {
     Path classes = home.resolve("classes");
     ProcessBuilder builder =
         new ProcessBuilder(RALECTRL, "-s", address(cluster.leader()), "PUT", "k", "v");

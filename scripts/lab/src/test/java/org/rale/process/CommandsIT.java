@@ -119,7 +119,7 @@ class CommandsIT {
   }
 
   @Test
-  void deleteRemovesTheKeyAndSaysHowManyWent() throws Exception {
+  void deleteRemovesTheKeyAndReturnsTheCount() throws Exception {
     assertThat(ask("PUT gone x")).isEqualTo("OK: x");
     assertThat(ask("DELETE gone")).isEqualTo("OK: deleted 1");
     assertThat(ask("DELETE gone")).isEqualTo("OK: deleted 0");
@@ -147,7 +147,7 @@ class CommandsIT {
   }
 
   @Test
-  void watchTellsTheChangesUnderAPrefixSinceARevision() throws Exception {
+  void watchReturnsChangesUnderAPrefixSinceARevision() throws Exception {
     assertThat(ask("PUT watch/a 1")).isEqualTo("OK: 1");
     JsonNode begin = json("{\"command\":\"WATCH\",\"prefix\":\"watch/\"}");
     assertThat(begin.get("events")).isEmpty();
@@ -173,7 +173,7 @@ class CommandsIT {
   }
 
   @Test
-  void statusTellsRoleLeaderAndLogInTextAndJson() throws Exception {
+  void statusShowsRoleLeaderAndLogInTextAndJson() throws Exception {
     Daemon follower = cluster.follower();
     int leader = cluster.leader().id;
     assertThat(follower.ask("STATUS"))
@@ -190,7 +190,7 @@ class CommandsIT {
   }
 
   @Test
-  void listTellsAddressRoleAndStateOfEveryMember() throws Exception {
+  void listShowsAddressRoleAndStateOfEveryMember() throws Exception {
     Daemon leader = cluster.leader();
     StringBuilder nodes = new StringBuilder();
     for (Daemon node : cluster.nodes) {
@@ -218,7 +218,7 @@ class CommandsIT {
   }
 
   @Test
-  void theWayToEachFollowerIsMeasuredByBothSides() throws Exception {
+  void leaderAndFollowerBothReportNetworkMeasurements() throws Exception {
     Daemon leader = cluster.leader();
     Daemon follower = cluster.follower();
     for (Daemon[] pair : new Daemon[][] {{leader, follower}, {follower, leader}}) {
@@ -271,14 +271,14 @@ class CommandsIT {
   }
 
   @Test
-  void stopIsForLocalUsers() throws Exception {
+  void stopIsRefusedOverTcp() throws Exception {
     assertThat(ask("STOP")).startsWith("ERROR: STOP is accepted only over the control socket");
     assertThat(json("{\"command\":\"STOP\"}").get("code").textValue()).isEqualTo("FORBIDDEN");
     assertThat(ask("PING")).isEqualTo("OK: PONG");
   }
 
   @Test
-  void helpKeepAliveAndMistakes() throws Exception {
+  void helpKeepAliveAndInvalidRequestsGetTheirReplies() throws Exception {
     assertThat(ask("HELP")).startsWith("OK: GET key [LOCAL] [AT revision], PUT key value, ");
     assertThat(ask("KEEP_ALIVE")).isEqualTo("OK");
     assertThat(ask("{\"command\":\"KEEP_ALIVE\"}")).isEqualTo("{\"status\":\"ok\"}");

@@ -45,7 +45,7 @@ class CompareIT {
   }
 
   @Test
-  void measuresOpenAndProtectedNodesAndLeavesNothing() throws Exception {
+  void benchmarksPlainAndTlsNodesAndLeavesNoProcess() throws Exception {
     Ended ended = run("--quick", "--tls", "--case", "idle,put-1", "--output", "json");
     assertThat(ended.exitCode()).as(ended.err()).isZero();
 
@@ -72,7 +72,7 @@ class CompareIT {
     "--seconds 0, '--seconds needs a number from 1 to 9999999, not \"0\"'",
     "--tls --case nonsense, 'there is no case \"nonsense\"; they are:'"
   })
-  void wrongUsageIsTwo(String options, String message) throws Exception {
+  void usageErrorExitsWith2(String options, String message) throws Exception {
     Ended ended = run(options.split(" "));
     assertThat(ended.exitCode()).isEqualTo(2);
     assertThat(ended.err()).startsWith("compare: " + message);

@@ -92,7 +92,7 @@ class CrashIT {
   }
 
   @Test
-  void S_12_aLeaderThatStoodStillGivesNoStaleAnswerAndAcknowledgesNothingMore() throws Exception {
+  void S_12_resumedFormerLeaderServesNoStaleReadAndLosesNoWrite() throws Exception {
     Daemon old = cluster.leader();
     assertThat(old.ask("PUT still old")).isEqualTo("OK: old");
     Map<String, String> before = old.status();

@@ -55,7 +55,7 @@ class DbIT {
   }
 
   @Test
-  void theDaemonThatHasTheFileOpenIsNamedAndNoneForACopyOrAFileAtRest() throws Exception {
+  void checkNamesTheDaemonOnlyWhileItHasTheFileOpen() throws Exception {
     String open =
         "open in         raled, process " + node.pid() + ": the contents may still change\n";
     Cli.Ended check = db("check", node.clusterDb());
@@ -80,7 +80,7 @@ class DbIT {
   }
 
   @Test
-  void whileTheDaemonWritesAsFastAsItCanItsFileIsSoundAtEachLook() throws Exception {
+  void fileCanBeInspectedUnderHeavyWrites() throws Exception {
     AtomicBoolean enough = new AtomicBoolean();
     ExecutorService thread = Executors.newSingleThreadExecutor();
     try {
@@ -141,7 +141,7 @@ class DbIT {
   }
 
   @Test
-  void anotherUserReadsTheFileWithoutWritingOrIsToldThatItIsNotAllowed() throws Exception {
+  void anotherUserNeedsOnlyReadPermission() throws Exception {
     assumeTrue(
         Cli.runAsNobody("--version").exitCode() == 0,
         "the user nobody may not read this checkout, so ralectrl can't be tried as another user");

@@ -18,7 +18,7 @@ class DoctorIT {
   }
 
   @Test
-  void itFindsAProtectedClusterWellAndThenItsFaults() throws Exception {
+  void passesHealthySecuredClusterAndReportsInjectedFaults() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       cluster.secure(home.resolve("ca"));
       cluster.form();

@@ -35,7 +35,7 @@ class ExitCodesIT {
   }
 
   @Test
-  void doneIsZero() throws Exception {
+  void successExitsWith0() throws Exception {
     Daemon node = cluster.node(2);
     assertThat(Cli.to(node, "PUT", "color", "dark  blue ")).isEqualTo(ok("OK\n"));
     assertThat(Cli.to(node, "get", "color")).isEqualTo(ok("dark  blue \n"));
@@ -48,7 +48,7 @@ class ExitCodesIT {
   }
 
   @Test
-  void refusedIsOneAndUsageIsTwo() throws Exception {
+  void refusalExitsWith1AndUsageErrorWith2() throws Exception {
     Cli.Ended refused = Cli.to(cluster.node(1), "REMOVE", "9");
     assertThat(refused.exitCode()).isEqualTo(1);
     assertThat(refused.err()).contains("ralectrl: error: node 9 is not a member");
@@ -56,7 +56,7 @@ class ExitCodesIT {
   }
 
   @Test
-  void noKeyIsFourAndMismatchIsFive() throws Exception {
+  void missingKeyExitsWith4AndRevisionMismatchWith5() throws Exception {
     Cli.Ended none = Cli.to(cluster.node(1), "GET", "no/such/key");
     assertThat(none.exitCode()).isEqualTo(4);
     assertThat(none.out()).isEmpty();
@@ -67,7 +67,7 @@ class ExitCodesIT {
   }
 
   @Test
-  void nobodyThereOrNoLeaderIsThree() throws Exception {
+  void unreachableServerOrNoLeaderExitsWith3() throws Exception {
     assertThat(Cli.run("--server", "127.0.0.1:" + Ports.free(), "PING").exitCode()).isEqualTo(3);
     Daemon leader = cluster.leader();
     for (Daemon node : cluster.nodes) {
@@ -91,7 +91,7 @@ class ExitCodesIT {
 
   /** A node that stands still takes the connection and the request, as its kernel does that. */
   @Test
-  void unknownOutcomeIsSix() throws Exception {
+  void unknownOutcomeExitsWith6() throws Exception {
     Daemon silent = cluster.follower();
     silent.signal("STOP");
     Cli.Ended unknown;

@@ -113,8 +113,7 @@ class FloodIT {
   }
 
   @Test
-  void S_16_aFloodOfLongValuesStopsNoSmallWriteDeposesNobodyAndTakesBoundedMemory()
-      throws Exception {
+  void S_16_floodOfLargeValuesKeepsWritesLeaderAndMemoryStable() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         // That a starved process misses heartbeats is not what is looked for.

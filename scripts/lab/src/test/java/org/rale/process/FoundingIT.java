@@ -26,7 +26,7 @@ class FoundingIT {
       "{\"command\":\"PUT\",\"key\":\"k\",\"value\":\"v\",\"timeout_ms\":200}";
 
   @Test
-  void theListedMembersFoundTheClusterInAnyOrderAsSoonAsTheLastIsThere() throws Exception {
+  void listedMembersFoundTheClusterOnceAllHaveStarted() throws Exception {
     try (Cluster cluster = withMembers(home)) {
       cluster.node(3).launch();
       cluster.node(1).launch();
@@ -56,7 +56,7 @@ class FoundingIT {
   }
 
   @Test
-  void laterStartsGoByClusterDbWithAWarningWhereTheListDiffers() throws Exception {
+  void clusterDbOverridesClusterMembersWithAWarning() throws Exception {
     try (Cluster cluster = withMembers(home)) {
       cluster.whole();
       Daemon node = cluster.node(2);
@@ -96,7 +96,7 @@ class FoundingIT {
   }
 
   @Test
-  void anAddOfTheNodeItselfMustEqualItsConfigurationAndEachDifferenceIsTold() throws Exception {
+  void addOfSelfReportsEachMismatchWithTheConfiguration() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       node.start();
       assertThat(node.ask("ADD 1 other 127.0.0.2 1 2"))

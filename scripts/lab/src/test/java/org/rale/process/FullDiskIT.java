@@ -50,7 +50,7 @@ class FullDiskIT {
   }
 
   @Test
-  void aNodeWithAFullDiskAcknowledgesNothingSaysWhyAndNeedsOnlyRoom() throws Exception {
+  void fullDiskRefusesWritesUntilSpaceIsFreed() throws Exception {
     try (Daemon node = new Daemon(home, 1).shortTimeouts()) {
       node.start();
       node.ask("ADD " + node.words());
@@ -65,7 +65,7 @@ class FullDiskIT {
 
   @Test
   @Tag("release")
-  void S_03_onBtrfsZerosWrittenAheadReserveNothingAndTheNodeWaitsForRoomToo() throws Exception {
+  void S_03_fullBtrfsDiskRefusesWritesUntilSpaceIsFreed() throws Exception {
     Path image = home.resolve("image");
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(120 << 20);
@@ -88,7 +88,7 @@ class FullDiskIT {
   }
 
   @Test
-  void aFullDiskIsToldByCheckAndKeepsNoNodeFromStarting() throws Exception {
+  void fullDiskFailsTheCheckButDoesNotPreventTheStart() throws Exception {
     try (Daemon node = new Daemon(home, 1).shortTimeouts()) {
       node.start();
       node.ask("ADD " + node.words());
@@ -113,7 +113,7 @@ class FullDiskIT {
 
   @Test
   @Tag("release")
-  void S_11_aLeaderWhoseDiskIsFullLeadsNoMoreAndIsBackWhenItHasRoom() throws Exception {
+  void S_11_leaderWithFullDiskStepsDownAndRecoversWhenSpaceIsFreed() throws Exception {
     try (Cluster cluster = Cluster.of(home).shortTimeouts().form().whole()) {
       Daemon full = cluster.node(1);
       Until.holds(

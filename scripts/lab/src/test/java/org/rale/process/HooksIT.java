@@ -32,7 +32,7 @@ class HooksIT {
   }
 
   @Test
-  void theyFollowTheClusterOverAFailover() throws Exception {
+  void hooksReportRoleChangesDuringFailover() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         set(node);
@@ -67,7 +67,7 @@ class HooksIT {
 
   @Test
   @Tag("release")
-  void oneThatHangsOrFailsHurtsNobody() throws Exception {
+  void hangingOrFailingHookDoesNotAffectTheNode() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       node.set("on_role_change", "\"trap '' TERM; echo it hangs; sleep 1000\"");
       node.set("on_membership_change", "'echo it fails >&2; exit 3'").set("hook_timeout", "3");
@@ -92,7 +92,7 @@ class HooksIT {
 
   @Test
   @Tag("release")
-  void aReloadSetsThemAndAStopIsNotHeldUp() throws Exception {
+  void reloadInstallsHookAndShutdownKillsIt() throws Exception {
     try (Daemon node = new Daemon(home, 1).start()) {
       assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
       node.set("on_role_change", "\"trap '' TERM; echo $$ $RALE_ROLE >up; sleep 1000\"");

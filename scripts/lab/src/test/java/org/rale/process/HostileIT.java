@@ -66,7 +66,7 @@ class HostileIT {
   }
 
   @RepeatedTest(5)
-  void S_17_garbageOnTheDstorePortHurtsNobody(RepetitionInfo repetition) throws Exception {
+  void S_17_keepsServingAfterGarbageOnTheDstorePort(RepetitionInfo repetition) throws Exception {
     Random random = new Random(repetition.getCurrentRepetition());
     for (int i = 0; i < 20; i++) {
       byte[] bytes = new byte[1 + random.nextInt(3000)];
@@ -97,7 +97,7 @@ class HostileIT {
   }
 
   @Test
-  void S_16_manySlowConnectionsKeepNobodyFromBeingServed() throws Exception {
+  void S_16_slowConnectionsDoNotBlockOtherClients() throws Exception {
     List<Client> slow = new ArrayList<>();
     try {
       for (int i = 0; i < 300; i++) {
@@ -117,7 +117,7 @@ class HostileIT {
   }
 
   @Test
-  void S_17_randomDatagramsOnTheRalePortMoveNoTerm() throws Exception {
+  void S_17_randomDatagramsDoNotCorruptTheTerm() throws Exception {
     String term = leader.status().get("term");
     Random random = new Random(18);
     try (DatagramSocket socket = new DatagramSocket()) {

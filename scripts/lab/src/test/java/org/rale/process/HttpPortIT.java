@@ -69,7 +69,7 @@ class HttpPortIT {
 
   @Test
   @Tag("release")
-  void everyNodeTellsTheAddressAndPortOfEachThoughTheyDiffer() throws Exception {
+  void everyNodeListsTheClientUrlOfEachMember() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.http();
@@ -112,7 +112,7 @@ class HttpPortIT {
 
   @Test
   @Tag("release")
-  void aLeaseIsKeptAliveWhileTheLeaderDiesAndNoErrorIsFinal() throws Exception {
+  void leaseKeepAliveSurvivesLeaderCrashWithOnlyRetryableErrors() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon asked = cluster.follower();
       Daemon leader = cluster.leader();
@@ -158,7 +158,7 @@ class HttpPortIT {
 
   @Test
   @Tag("release")
-  void aNodeThatIsAloneIsNotHealthyStillTellsTheMembersAndGrantsNothing() throws Exception {
+  void nodeWithoutQuorumIsUnhealthyAndListsMembersButGrantsNoLease() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon left = cluster.follower();
       assertThat(health(left)).isEqualTo(200);
@@ -175,7 +175,7 @@ class HttpPortIT {
   }
 
   @Test
-  void aPortThatIsTakenIsToldLikeTheOthersByAStartAndByCheck() throws Exception {
+  void httpPortInUseFailsStartAndCheck() throws Exception {
     try (Daemon one = new Daemon(home, 1).http().start();
         Daemon other = new Daemon(home, 2).set("http_port", "" + one.httpPort)) {
       assertThat(other.launch().exitCode()).isEqualTo(1);
@@ -187,7 +187,7 @@ class HttpPortIT {
   }
 
   @Test
-  void clientsBeyondMaxConnectionsAreClosedAndThoseOfDstorePortDoNotNotice() throws Exception {
+  void httpConnectionLimitDoesNotAffectTheDstorePort() throws Exception {
     try (Daemon node = new Daemon(home, 1).http().set("max_connections", "2").start();
         Socket first = new Socket(InetAddress.getLoopbackAddress(), node.httpPort);
         Socket second = new Socket(InetAddress.getLoopbackAddress(), node.httpPort);
@@ -202,7 +202,7 @@ class HttpPortIT {
   }
 
   @Test
-  void withoutThePortNothingOfGRPCIsLoaded() throws Exception {
+  void grpcIsNotLoadedWithoutHttpPort() throws Exception {
     Path classes = home.resolve("classes");
     try (Daemon node = new Daemon(home, 1).option("-Xlog:class+load:file=" + classes).start()) {
       assertThat(node.ask("PING")).isEqualTo("OK: PONG");

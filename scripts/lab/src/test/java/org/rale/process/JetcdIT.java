@@ -123,7 +123,7 @@ class JetcdIT {
   }
 
   @Test
-  void aLockAndAnElectionHaveOneOwnerAtATimeAndThenTheNext() throws Exception {
+  void lockAndElectionPassFromOneOwnerToTheNext() throws Exception {
     try (Cluster cluster = oneNode();
         Client client = client(cluster.node(1))) {
       long[] leases = new long[2];

@@ -159,7 +159,7 @@ class JoinIT {
 
   @Test
   @Tag("release")
-  void aRemovedMachineReturnsAsTheRefusalOfItsAddAdvises() throws Exception {
+  void removedMachineRejoinsByFollowingTheHint() throws Exception {
     List<String> tokens = done("a", "INIT", "--address=127.0.0.1", "--name=a").texts("tokens");
     done("b", "JOIN", tokens.get(0), "--name=b");
     done("a", "REMOVE", "b");

@@ -76,7 +76,7 @@ class LockIT {
   }
 
   @Test
-  void theCommandHasStreamsAndItsOwnExitCode() throws Exception {
+  void standardStreamsAndExitCodeArePassedThrough() throws Exception {
     byte[] input = "by way of stdin".getBytes(UTF_8);
     String server = "127.0.0.1:" + node.dstorePort;
     Cli.Ended ended =
@@ -120,7 +120,7 @@ class LockIT {
   }
 
   @Test
-  void theNextOneHasItWhenTheHolderIsKilledAndNothingOfThatRunsThen() throws Exception {
+  void commandOfKilledHolderEndsBeforeTheNextOneGetsTheLock() throws Exception {
     Process holder = lock("--ttl 6", "echo $$ >pid; sleep 1000 & echo $! >child; wait");
     awaitFile("child");
     Signal.send("KILL", holder.pid());
@@ -152,7 +152,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void aCommandThatEndsByTermIsNotKilled() throws Exception {
+  void commandThatExitsOnSigtermIsNotKilled() throws Exception {
     Process holder =
         lock(
             "--ttl 8",
@@ -167,7 +167,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void oneWhoStoodStillKillsWhenHeGoesOn() throws Exception {
+  void suspendedHolderKillsItsCommandOnResume() throws Exception {
     Process holder = lock("--ttl 6", "trap '' TERM; echo $$ >pid; while :; do sleep 0.1; done");
     awaitFile("pid");
     Signal.send("STOP", holder.pid());
@@ -181,7 +181,7 @@ class LockIT {
   /** The exit code would say that all of it ran under the lock. */
   @Test
   @Tag("release")
-  void anEndThatIsSeenTooLateIsNoSuccess() throws Exception {
+  void commandThatExitsAfterTheLeaseExpiredReportsLostLock() throws Exception {
     Process holder = lock("--ttl 6", "echo $$ >pid; while [ ! -e go ]; do sleep 0.05; done");
     awaitFile("pid");
     Signal.send("STOP", holder.pid());
@@ -196,7 +196,7 @@ class LockIT {
   }
 
   @Test
-  void aLeaseThatSomebodyRevokesIsTheEnd() throws Exception {
+  void revokedLeaseKillsTheCommand() throws Exception {
     Process holder = lock("--ttl 6", "trap '' TERM; echo $RALE_LOCK_LEASE >lease; exec sleep 1000");
     awaitFile("lease");
     assertThat(node.ask("LEASE REVOKE " + read("lease").strip())).isEqualTo("OK: deleted 1");
@@ -206,7 +206,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void signalsArePassedOnAndTheLockIsGivenBack() throws Exception {
+  void signalsAreForwardedAndTheLockIsReleased() throws Exception {
     for (String name : List.of("TERM", "HUP", "INT")) {
       Process holder =
           lock(
@@ -221,7 +221,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void whoWaitsCanBeInterrupted() throws Exception {
+  void waitingForTheLockCanBeInterrupted() throws Exception {
     Process holder = lock(LONG_TTL, "echo >up; exec sleep 1000");
     awaitFile("up");
     Process waiting = lock("--wait 1000", "echo never >never");
@@ -244,7 +244,7 @@ class LockIT {
 
   @Test
   @Tag("release")
-  void theLockIsHeldUntilNothingOfTheCommandIsLeft() throws Exception {
+  void lockIsHeldUntilAllChildProcessesExit() throws Exception {
     Process holder =
         lock(LONG_TTL, "(while [ ! -e go ]; do sleep 0.05; done; echo >done) & echo >up; exit 3");
     awaitFile("up");
@@ -258,7 +258,7 @@ class LockIT {
   /** The leader goes, and within the ttl there is another one: the command notices nothing. */
   @Test
   @Tag("release")
-  void itOutlivesTheLeader() throws Exception {
+  void lockSurvivesLeaderFailover() throws Exception {
     try (Cluster cluster = Cluster.of(home.resolve("c")).shortTimeouts().form().whole()) {
       Daemon leader = cluster.leader();
       List<String> servers = new ArrayList<>(List.of("127.0.0.1:" + leader.dstorePort));

@@ -50,7 +50,7 @@ class LongStartIT {
   }
 
   @Test
-  void statusSaysHowFarTheStartIsAndOtherRequestsAreRefusedWithTheReason() throws Exception {
+  void statusShowsStartupProgressAndOtherRequestsAreRefused() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       write(node.heap(256).data());
       node.launch();

@@ -50,7 +50,8 @@ class ManualIT {
 
   @ParameterizedTest
   @CsvSource({"raled,raled", "rale-pg,postgresql/rale-pg", "rale-restart,rale-restart"})
-  void thePagesOfTheOthersHaveEachOptionOfTheirHelp(String name, String script) throws Exception {
+  void manPagesOfOtherProgramsListEveryOptionOfTheirHelp(String name, String script)
+      throws Exception {
     String help = run(SCRIPTS.resolve(script).toString(), "--help");
     List<String> options =
         Pattern.compile("--[a-z-]+").matcher(help).results().map(each -> each.group()).toList();
@@ -78,7 +79,7 @@ class ManualIT {
   }
 
   @Test
-  void bashOffersWhatFitsTheWordsBefore() throws Exception {
+  void bashCompletionDependsOnThePrecedingWords() throws Exception {
     assertThat(completed("ralectrl", "sta")).containsExactlyInAnyOrder("start", "status");
     assertThat(completed("ralectrl", "--output", "=", "j")).containsExactly("json");
     assertThat(completed("ralectrl", "-s", "a", ":", "1", "DB", "")).contains("check", "dump");

@@ -56,7 +56,7 @@ class MembershipIT {
   }
 
   @Test
-  void aNewLeaderDoesNotTakeADeadMemberForOnlineAndKeepsItsQuorum() throws Exception {
+  void newLeaderRefusesRemovalThatReliesOnTheDeadLeader() throws Exception {
     Daemon dead = cluster.leader();
     Daemon asked = cluster.follower();
     dead.kill9();

@@ -132,7 +132,7 @@ class MonitoringIT {
   }
 
   @Test
-  void whenTheLeaderDiesAnotherNodeSaysThatItLeadsAndTheMetricsTellOfIt() throws Exception {
+  void leaderProbeAndMetricsFollowAFailover() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon first = cluster.leader();
       Until.holds("the leader says so", () -> leads(first));
@@ -161,7 +161,7 @@ class MonitoringIT {
 
   @Test
   @Tag("release")
-  void aLeaderThatWasFrozenDoesNotSayThatItLeadsWhenItGoesOn() throws Exception {
+  void resumedFormerLeaderFailsTheLeaderProbe() throws Exception {
     try (Cluster cluster = formed()) {
       Daemon first = cluster.leader();
       Until.holds("the leader says so", () -> leads(first));

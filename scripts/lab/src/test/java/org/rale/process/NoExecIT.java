@@ -56,7 +56,7 @@ class NoExecIT {
   }
 
   @Test
-  void whereNoDirectoryPermitsItTheStartFailsAndSaysWhatToDo() throws Exception {
+  void startFailsWithAHintIfEveryDirectoryIsNoexec() throws Exception {
     try (Daemon node = new Daemon(home, 1, hardened("true"))) {
       assertThat(node.launch().exitCode()).isEqualTo(1);
       assertThat(node.log())

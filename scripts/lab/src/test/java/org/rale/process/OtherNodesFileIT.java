@@ -63,7 +63,7 @@ class OtherNodesFileIT {
 
   @Test
   @Tag("release")
-  void theSameIdInAnotherClusterIsAnotherNode() throws Exception {
+  void commandRefusesNodeWithSameIdButOtherSettings() throws Exception {
     Path copied = Files.createDirectory(home.resolve("copied"));
     Files.copy(node.data().resolve("cluster.lock"), copied.resolve("cluster.lock"));
 
@@ -87,7 +87,7 @@ class OtherNodesFileIT {
   }
 
   @Test
-  void variablesOfTheNodeOrTheCallerDoNotHideTheNode() throws Exception {
+  void nodeIsRecognizedDespiteEnvironmentOverrides() throws Exception {
     assertThat(NodeConfiguration.read(node.config(), Map.of("RALE_NODE_ID", "2")).socket().path())
         .isEqualTo(node.socket());
     node.set("node_id", "7").set("path", home.resolve("unused").toString());

@@ -56,7 +56,7 @@ class RootIT {
   }
 
   @Test
-  void onlyRootsLinksChooseTheOwner() throws Exception {
+  void ownerLookupFollowsOnlySymlinksOwnedByRoot() throws Exception {
     Path trusted = Files.createSymbolicLink(home.resolve("trusted"), Path.of("service"));
 
     assertThat(Owner.of(home.resolve("missing"))).isEmpty();
@@ -106,7 +106,7 @@ class RootIT {
   }
 
   @Test
-  void rootsNodeRunsWithTheServicesFileButLendsItNoPrivileges() throws Exception {
+  void configurationOwnedByServiceUserGainsNoRootPrivileges() throws Exception {
     Path atStart = service.resolve("at start");
     Path atReload = service.resolve("at reload");
     try (Daemon raled = new Daemon(home, 1).set("on_role_change", "touch '" + atStart + "'")) {
@@ -161,7 +161,7 @@ class RootIT {
   }
 
   @Test
-  void aNodeIsNotSetUpThroughTheLink() throws Exception {
+  void nodeIsNotSetUpThroughAnUntrustedSymlink() throws Exception {
     try (Daemon raled = new Daemon(home, 1).set("path", link + "/data")) {
       assertThat(raled.launch().exitCode()).isOne();
       assertThat(
@@ -184,7 +184,7 @@ class RootIT {
   }
 
   @Test
-  void rootsFilesAreNotReadThroughTheLink() throws Exception {
+  void rootsFilesAreNotReadThroughAnUntrustedSymlink() throws Exception {
     Path secret = Files.writeString(forbidden.resolve("secret"), "root:password\n");
     Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
     String settings = "rale = unix:%s/none\nrale_login_file = %s/secret\n".formatted(home, link);

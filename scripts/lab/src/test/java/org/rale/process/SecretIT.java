@@ -63,7 +63,7 @@ class SecretIT {
 
   @Test
   @Tag("release")
-  void comesAndChangesWhileClientsWrite() throws Exception {
+  void secretIsIntroducedAndRotatedWhileClientsWrite() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         // Long enough for any pause of a busy machine: an election here has another reason.
@@ -102,7 +102,7 @@ class SecretIT {
   }
 
   @Test
-  void aDatagramOfAStrangerIsCounted() throws Exception {
+  void unauthenticatedDatagramIsCountedAsRejected() throws Exception {
     try (Daemon node = new Daemon(home, 1);
         DatagramSocket stranger = new DatagramSocket()) {
       node.secrets(FIRST);
@@ -116,7 +116,7 @@ class SecretIT {
 
   /** Both logs say who and why, and name the key of the configuration. */
   @Test
-  void whoHasAnotherOneIsRefusedUntilItIsCorrected() throws Exception {
+  void nodeWithWrongSecretIsRefusedUntilItIsCorrected() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.secrets(FIRST);

@@ -42,7 +42,7 @@ class ShellIT {
   }
 
   @Test
-  void speaksToANode() throws Exception {
+  void shellFunctionWorksOverTcpAndTheControlSocket() throws Exception {
     assumeTrue(sh("nc -h 2>&1 | grep -q OpenBSD").exitCode() == 0, "nc of OpenBSD is here");
     String function = function();
     try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1).start()) {
@@ -62,7 +62,7 @@ class ShellIT {
   }
 
   @Test
-  void speaksTlsAndSaysWhyAHandshakeFails() throws Exception {
+  void shellFunctionUsesTlsAndReportsHandshakeFailures() throws Exception {
     Path ca = Certificates.ofThreeNodes(home.resolve("ca"));
     Path other = Certificates.ofThreeNodes(home.resolve("other"));
     Path login = Files.writeString(home.resolve("login"), "bob:no:line-end");
@@ -91,7 +91,7 @@ class ShellIT {
   }
 
   @Test
-  void asksWhereANodeSendsIt() throws Exception {
+  void shellFunctionFollowsRedirects() throws Exception {
     assumeTrue(sh("nc -h 2>&1 | grep -q OpenBSD").exitCode() == 0, "nc of OpenBSD is here");
     try (ServerSocket serving = new ServerSocket(0);
         ServerSocket cutOff = new ServerSocket(0)) {

@@ -60,7 +60,7 @@ class SmallHeapIT {
   }
 
   @Test
-  void S_16_anOverfullNodeRefusesLongRequestsAndDeletes() throws Exception {
+  void S_16_overfullNodeRefusesLargeRequestsButAllowsDeletes() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       found(node, 256);
       fill(node, 440);

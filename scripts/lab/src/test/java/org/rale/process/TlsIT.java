@@ -101,7 +101,7 @@ class TlsIT {
 
   @Test
   @Tag("release")
-  void handshakesThatNeverEndAreClosedAndHurtNobody() throws Exception {
+  void stalledHandshakesTimeOutWithoutBlockingOtherClients() throws Exception {
     try (Daemon node = new Daemon(home, 1).tls(ca).set("max_connections", "50").start()) {
       List<Socket> slow = new ArrayList<>();
       for (int i = 0; i < 45; i++) {
@@ -121,7 +121,7 @@ class TlsIT {
   }
 
   @Test
-  void aClientWithTheCertificateOfAnotherAuthorityIsToldSo() throws Exception {
+  void clientCertificateFromAnotherCaIsRejectedWithTheReason() throws Exception {
     Path other = Certificates.ofThreeNodes(home.resolve("other"));
     try (Daemon node = new Daemon(home, 1).tls(ca).start()) {
       Cli.Ended ended =

@@ -43,7 +43,7 @@ class UsersIT {
   }
 
   @Test
-  void requireAuthIsTurnedOnWhileTheClusterRunsAndCountsOnEveryNode() throws Exception {
+  void requireAuthCanBeEnabledAtRuntimeOnEveryNode() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
         node.http().fastHashes();

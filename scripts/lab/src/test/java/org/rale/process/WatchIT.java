@@ -39,7 +39,7 @@ class WatchIT {
   }
 
   @Test
-  void eachChangeIsToldOnceThoughItsServerIsKilled() throws Exception {
+  void eachChangeIsPrintedOnceDespiteServerCrash() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon first = cluster.leader();
       cluster.put("app/before", "0");
@@ -65,7 +65,7 @@ class WatchIT {
   }
 
   @Test
-  void whoWaitsForAKeyGetsItsValue() throws Exception {
+  void waitPrintsTheValueOnceTheKeyIsWritten() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon node = cluster.follower();
       Process wait = start(cluster, node, "WAIT", "done");

@@ -23,7 +23,7 @@ class DefaultNodeTest {
           List.of());
 
   @Test
-  void aNodeAtTheUsualAddressIsAskedBeforeThatOfAConfiguration() throws IOException {
+  void defaultAddressIsPreferredIfANodeListensThere() throws IOException {
     ServerAddress.Tcp defaultAddress;
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       defaultAddress = new ServerAddress.Tcp("127.0.0.1", other.getLocalPort());
@@ -33,8 +33,7 @@ class DefaultNodeTest {
   }
 
   @Test
-  void aMachineWithThePackagesTemplateIsToldToSetItselfUp(@TempDir Path directory)
-      throws IOException {
+  void uneditedPackageTemplateGivesHintToRunInit(@TempDir Path directory) throws IOException {
     Failure failure =
         Failure.of(3, ErrorCode.NODE_UNREACHABLE, "unreached", List.of(), "Check raled.");
     Path template = Path.of("../../conf/package/raled.conf");

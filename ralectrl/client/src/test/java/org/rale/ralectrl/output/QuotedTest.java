@@ -28,7 +28,7 @@ class QuotedTest {
         "\u00c2\u0085\u00e2\u0080\u00a8|\"\\xc2\\x85\\xe2\\x80\\xa8\"",
         "`x\n\t\u0001y`|\"x\\x0a\\x09\\x01y\"",
       })
-  void standsOnOneLineAndCanBeReadBack(String bytes, String quoted) {
+  void bytesAreEscapedOntoOneLine(String bytes, String quoted) {
     assertThat(Quoted.of(Bytes.wrap(bytes.getBytes(StandardCharsets.ISO_8859_1))))
         .isEqualTo(quoted);
   }

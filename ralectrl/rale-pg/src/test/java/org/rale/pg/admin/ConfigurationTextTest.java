@@ -20,14 +20,14 @@ class ConfigurationTextTest {
   }
 
   @Test
-  void whatIsShownCanBeApplied() throws Failure {
+  void formattedConfigurationParsesBackUnchanged() throws Failure {
     assertThat(
             ConfigurationText.parse("f", ConfigurationText.format(BASE), SharedConfiguration.NONE))
         .isEqualTo(BASE);
   }
 
   @Test
-  void aPlainFileAsPeopleSaveItReplacesOnlyTheSettings() throws Failure {
+  void fileWithOneSectionReplacesOnlyThatSection() throws Failure {
     assertThat(parse("\uFEFFWork_Mem=8MB # more\r\n\r\n  timezone 'Europe/Rome'\r\n"))
         .isEqualTo(BASE.with(Map.of("work_mem", "8MB", "timezone", "Europe/Rome"), BASE.rules()));
     assertThat(parse("[PG_HBA.CONF]\r\nlocal all \\\r\nall trust\r\n"))
@@ -41,7 +41,7 @@ class ConfigurationTextTest {
   }
 
   @Test
-  void aChangeOfOrderIsADifference() {
+  void differenceShowsChangedSettingsAndReorderedRules() {
     assertThat(ConfigurationText.difference(BASE, BASE)).isEmpty();
     SharedConfiguration changed =
         BASE.with(

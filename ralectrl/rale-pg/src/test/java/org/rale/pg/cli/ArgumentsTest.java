@@ -60,7 +60,7 @@ class ArgumentsTest {
   }
 
   @Test
-  void aUsageErrorStaysOnTheScreen() {
+  void usageErrorTakesOnlyThreeLines() {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Terminal terminal =
         new Terminal(InputStream.nullInputStream(), System.out, new PrintStream(err, true, UTF_8));
@@ -71,7 +71,7 @@ class ArgumentsTest {
   }
 
   @Test
-  void spellingsAreThoseOfRalectrl() throws Exception {
+  void acceptsShortOptionsAndUpperCaseCommandsLikeRalectrl() throws Exception {
     assertThat(parse("-c a STATUS --output=json"))
         .isEqualTo(parse("--config a status --output json"));
   }

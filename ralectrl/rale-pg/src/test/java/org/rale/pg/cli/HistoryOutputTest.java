@@ -43,7 +43,7 @@ class HistoryOutputTest {
   }
 
   @Test
-  void theJsonKeepsThemApart() {
+  void jsonListsIncidentsSeparatelyFromPromotions() {
     assertThat(HISTORY.json("main"))
         .contains(
             "\"cause\":\"switchover\",\"code\":\"switchover\"}],\"incidents\":[{\"kind\":\"outage\"",

@@ -75,7 +75,7 @@ class StatusTest {
   }
 
   @Test
-  void aQuorumIsShownAndAFailoverNeedsEnoughOfIt() {
+  void quorumStandbysAreShownAndFailoverNeedsEnoughOfThem() {
     String sync = "sync=pg1 any1(pg2,pg3) term=7";
     StatusOutput both = status(healthy(sync, "node/pg3=state=replica streaming=1 lead=off"));
     ClusterState one = healthy(sync);
@@ -300,7 +300,7 @@ class StatusTest {
   }
 
   @Test
-  void aSecretOfRelease04DoesNotDifferFromAHash() {
+  void plainSecretOfRelease04IsNotReportedAsDifferingFromAHash() {
     Map<String, String> older = Map.of("a.key", "hunter2", "b.key", "off", "c.name", "x");
     Map<String, String> newer = Map.of("a.key", "#1", "b.key", "#2", "c.name", "#3", "d.key", "#4");
     assertThat(StatusOutput.differences(Map.of("pg1", older, "pg2", newer)))

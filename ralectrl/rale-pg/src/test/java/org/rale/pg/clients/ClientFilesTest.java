@@ -111,7 +111,7 @@ class ClientFilesTest {
   }
 
   @Test
-  void localProxyNeedsNoTimeoutThatCouldEndWork() throws Exception {
+  void filesForLocalProxyOmitTcpTimeoutsAndKeepalives() throws Exception {
     Connection connection = new Connection(servers(Map.of()), HAPROXY, null);
     assertThat(connection.serviceFile("app"))
         .contains("host=127.0.0.1\nport=5000\n")

@@ -68,7 +68,7 @@ class SettingsTest {
   }
 
   @Test
-  void onlyWarningsThatCanBeIntendedAreAccepted() {
+  void acceptedWarningsRefusesCodesOfRealFaults() {
     assertThatThrownBy(() -> Settings.read(file("accepted_warnings = no_primary")))
         .hasMessageContaining("accepted_warnings");
     assertThatThrownBy(() -> Settings.read(file("accepted_warnings = standby_lagging:pg2")))
@@ -130,7 +130,7 @@ class SettingsTest {
   }
 
   @Test
-  void membersOnFileFollowTheEndpoints() throws Exception {
+  void membersFileAddsEndpointsAfterTheConfiguredOnes() throws Exception {
     Path members = home.resolve("members");
     Path conf = file("rale = b:1\nrale_members_file = " + members + "\n");
     assertThat(ClientSettings.read(conf).store().endpoints()).containsExactly("b:1");

@@ -52,7 +52,7 @@ class ChecksTest {
           /liveness /patroni | primary sync quorum async detached down
           /standby-leader /replica?tag_a=b /switchover | ''
           """)
-  void onlyTheseServersPass(String paths, String passing) {
+  void eachPathReturns200OnlyForMatchingServers(String paths, String passing) {
     for (String path : paths.split(" ", -1)) {
       for (String server : SERVERS.keySet()) {
         int code = List.of(passing.split(" ", -1)).contains(server) ? 200 : 503;

@@ -154,7 +154,7 @@ class HealthPortTest {
   }
 
   @Test
-  void zeroFreesThePort() throws Exception {
+  void portZeroClosesTheListener() throws Exception {
     listen();
     health.configure(settings("http_port = 0"));
     try (ServerSocket again = new ServerSocket(port, 1, LOOPBACK)) {

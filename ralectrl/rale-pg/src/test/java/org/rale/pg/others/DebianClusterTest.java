@@ -36,7 +36,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void aNoticeReplacesTheDirectory() throws Exception {
+  void configurationDirectoryIsReplacedByANoticeFile() throws Exception {
     withdraw("#hba_file = '" + etc + "/pg_hba.conf'");
 
     assertThat(etc).content().contains(cluster.data().toString());
@@ -46,7 +46,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void filesInUseStayAndOtherEditsAreNoticed() throws Exception {
+  void withdrawalKeepsFilesInUseAndDetectsIgnoredEdits() throws Exception {
     withdraw("ssl_key_file = '" + etc + "/server.key'");
 
     assertThat(cluster.isKnown()).isFalse();
@@ -61,7 +61,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void theAgentsFilesStay() throws Exception {
+  void withdrawalKeepsFilesThatTheAgentUses() throws Exception {
     Path passfile = Files.createFile(etc.resolve("pgpass"));
     Files.writeString(settings, "passfile = " + passfile);
     withdraw("");
@@ -76,7 +76,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void anIncludedMainFileStays() throws Exception {
+  void withdrawalWarnsIfPostgresqlConfIsStillIncluded() throws Exception {
     withdraw("include '" + etc + "/postgresql.conf'");
 
     assertThat(cluster.warning(settings).orElseThrow()).contains("pg_dropcluster 15 main");

@@ -138,7 +138,7 @@ class ConfigurationKeeperTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"work_mem = typo", "work_memtypo = '9MB'", "\u00ef\u00bbwork_mem typo"})
-  void aLineThatWasSpoiledGetsItsEarlierValue(String line) throws Exception {
+  void lineMadeInvalidGetsItsEarlierValueBack(String line) throws Exception {
     Path file = host.data().file("postgresql.auto.conf");
     Files.writeString(file, line + "\njit = off\n", StandardCharsets.ISO_8859_1);
     keeper.ensureLoadable();

@@ -199,7 +199,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void needsTheTermFromEnoughOfTheCurrentGrantors() throws Exception {
+  void shortLeaseNeedsGrantsFromEnoughCurrentStandbys() throws Exception {
     fakePsql();
     write("answer.a", 7);
     write("answer.b", 7);
@@ -224,7 +224,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void countsAGrantFromItsQuestion() throws Exception {
+  void grantIsTimedFromTheRequestNotTheReply() throws Exception {
     fakePsql();
     write("answer.a", 7);
     write("delay", 0.5);
@@ -251,7 +251,8 @@ class GuardScriptTest {
 
   @ParameterizedTest
   @CsvSource({"true, 2", "false, 3"})
-  void asksQuietlyIfTheStandbyAllowsIt(boolean allowed, int connections) throws Exception {
+  void suppressesLoggingOfItsQueriesIfTheStandbyAllowsIt(boolean allowed, int connections)
+      throws Exception {
     write("logs", allowed);
     startWithGrantor();
 
@@ -273,7 +274,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void meetsTheLeaseAndStopsCallingWhileItsHelpersHang() throws Exception {
+  void enforcesTheLeaseEvenIfItsHelperProcessesHang() throws Exception {
     List<Long> family = startWithGrantor();
     long caller = descendant("guard-caller");
     Processes.signal("STOP", List.of(descendant("guard-helper"), descendant("cat")));
@@ -363,7 +364,7 @@ class GuardScriptTest {
 
   @ParameterizedTest
   @CsvSource({"4, 4", "5, 5", "6, refused", "'', refused"})
-  void acceptsNoLongerTimeoutThanItAskedFor(String actual, String expected) throws Exception {
+  void refusesWatchdogTimeoutLongerThanRequested(String actual, String expected) throws Exception {
     program(
         "wdctl", "echo 'Pre-timeout:    1 seconds'; echo 'Timeout:       " + actual + " seconds'");
     String script =

@@ -34,7 +34,7 @@ class RebootTest {
   }
 
   @Test
-  void theInstanceIsNotInheritedByAnotherMachineOrACopy() throws Exception {
+  void instanceIdIsNotInheritedByAnotherMachineOrACopy() throws Exception {
     new InstanceFile(host, "here").write("ab12");
     assertThat(new InstanceFile(host, "here").read()).isEqualTo("ab12");
     assertThat(new InstanceFile(host, "there").read()).isEmpty();

@@ -34,7 +34,7 @@ class RestoreScriptTest {
   }
 
   @Test
-  void hidesHistoriesAboveTheLimit() throws Exception {
+  void hidesHistoryFilesAboveTheTimelineLimit() throws Exception {
     write("archive/0000000A.history", "ours");
     write("archive/0000000B.history", "foreign");
     assertThat(restore("0000000A.history")).isZero();
@@ -46,7 +46,7 @@ class RestoreScriptTest {
   }
 
   @Test
-  void hidesALowerHistoryUntilTheClustersOwnCanBeFound() throws Exception {
+  void hidesOlderHistoryFilesUntilTheCurrentOneIsArchived() throws Exception {
     write("archive/00000009.history", "lower");
     assertThat(restore("00000009.history")).isEqualTo(1);
 

@@ -12,12 +12,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SessionPriorityTest {
   @ParameterizedTest
   @CsvSource({"0, 1, 0", "128, 8, 0", "256, 8, 7", "500, 2, 19"})
-  void dependsOnTheProcessesPerProcessor(int processes, int processors, int niceness) {
+  void nicenessDependsOnProcessesPerProcessor(int processes, int processors, int niceness) {
     assertThat(SessionPriority.niceness(processes, processors)).isEqualTo(niceness);
   }
 
   @Test
-  void sessionsThatCompeteWithALoweredOneGetItsValue() {
+  void sessionsCompetingWithARenicedOneGetTheSameNiceness() {
     Map<Long, Integer> lowered = Map.of(1L, 12);
     assertThat(SessionPriority.niceness(Set.of(1L, 2L), lowered, 1)).isEqualTo(12);
     assertThat(SessionPriority.niceness(Set.of(1L, 2L), lowered, 2)).isZero();

@@ -62,7 +62,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void followsARunningStandbyAsFarAsTheLocalWal() {
+  void slotAdvancesWithItsStandbyUpToTheEndOfLocalWal() {
     assertThat(plan(STANDBY, idle(100), peer("replica", 2, 4900)))
         .containsExactly(new Advance("a", 4900));
     assertThat(plan(STANDBY, idle(100), peer("replica", 2, 6000)))
@@ -98,7 +98,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void staysPutForAnyOtherServer() {
+  void slotDoesNotAdvanceIfServerIsAbsentCloningOrOnOlderTimeline() {
     for (Peer peer : List.of(AWAY, peer("clone", 2, 5000), peer("replica", 1, 5000))) {
       assertThat(plan(PRIMARY, idle(4000), peer)).isEmpty();
     }
@@ -167,7 +167,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void dropsWhatIsForgottenOrTurnedOff() {
+  void dropsSlotIfServerIsForgottenOrSlotsAreDisabled() {
     List<Slot> slots = List.of(idle(5000));
     assertOnlyDropped(SlotPlan.plan(PRIMARY, slots, List.of(), LIMITS), "forgotten");
     List<Peer> peers = List.of(peer("replica", 2, 5000));

@@ -26,7 +26,7 @@ class CommitGuaranteeTest {
           First 2(*) | STRICT | 1
           any 12 (*) | ON | 2
           """)
-  void onlyModeStrictKeepsFixedNamesAndOnlyForOneStandby(
+  void onlyStrictModePreservesTheGuaranteeOfOneNamedSynchronousStandby(
       String names, Policy.Mode mode, int losses) {
     assertThat(CommitGuarantee.ofNames(names).weakenedBy(mode, List.of())).hasSize(losses);
   }
@@ -53,13 +53,14 @@ class CommitGuaranteeTest {
     "archive_command, cp, '', true",
     "work_mem, 2, 1, false"
   })
-  void someChangesNeedConsent(String name, String before, String after, boolean weakens) {
+  void detectsSettingChangesThatWeakenDurability(
+      String name, String before, String after, boolean weakens) {
     assertThat(CommitGuarantee.weakens(new EffectiveSettings.Change(name, before, after)))
         .isEqualTo(weakens);
   }
 
   @Test
-  void theCommandLineOfAStoppedServerCounts() {
+  void readsSettingsFromTheCommandLineOfAStoppedServer() {
     assertThat(
             EffectiveSettings.options(
                 "postgres \"-D\" \"/d\" \"-c\" \"Fsync=on\" \"--synchronous-standby-names=\"a"
@@ -87,7 +88,7 @@ class CommitGuaranteeTest {
         "pg2 | STRICT",
         "ANY 1 (a, b) | STRICT"
       })
-  void anAgentsNamesInABackupAreNotTheAdministrators(String names, Policy.Mode mode) {
+  void standbyNamesWrittenByAnAgentDoNotImplyStrictMode(String names, Policy.Mode mode) {
     assertThat(CommitGuarantee.ofNamesAfterAgent(names).mode()).isEqualTo(mode);
   }
 }

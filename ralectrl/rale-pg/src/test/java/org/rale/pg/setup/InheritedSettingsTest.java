@@ -43,7 +43,7 @@ class InheritedSettingsTest {
   }
 
   @Test
-  void aFurtherServerEndsUpWithTheSameSettings() throws Failure {
+  void additionalServerInheritsThePrimarysSettings() throws Failure {
     Map<String, String> primary =
         reportOf(
             Map.of(
@@ -62,7 +62,7 @@ class InheritedSettingsTest {
   }
 
   @Test
-  void nothingThatRunsAProgramOrDescribesOneMachineIsTaken() throws Failure {
+  void hooksAndMachineSpecificSettingsAreNotInherited() throws Failure {
     InheritedSettings inherited =
         inherit(
             Map.of(
@@ -86,7 +86,7 @@ class InheritedSettingsTest {
   }
 
   @Test
-  void anAgentOfRelease04ReportsNone() throws Failure {
+  void nothingIsInheritedFromAnAgentOfRelease04() throws Failure {
     assertThat(InheritedSettings.applyTo(draft, States.healthy(), Map.of())).isNull();
   }
 }

@@ -61,7 +61,7 @@ class PatroniSettingsTest {
           {synchronous_mode: quorum} | on
           {synchronous_mode: on, synchronous_mode_strict: yes} | strict
           """)
-  void theGuaranteeIsKept(String dynamic, String mode) throws Failure {
+  void synchronousModeIsImported(String dynamic, String mode) throws Failure {
     assertThat(of(FILE, dynamic).settings()).containsEntry("synchronous_mode", mode);
   }
 
@@ -84,7 +84,8 @@ class PatroniSettingsTest {
           .               |
           @abstract       |
           """)
-  void aRelativeSocketDirectoryBeginsAtTheData(String named, String expected) throws Failure {
+  void relativeSocketDirectoryIsResolvedAgainstTheDataDirectory(String named, String expected)
+      throws Failure {
     String dynamic = "{postgresql: {parameters: {unix_socket_directories: '" + named + "'}}}";
     assertThat(of(FILE, dynamic).settings().get("socket_directory")).isEqualTo(expected);
   }

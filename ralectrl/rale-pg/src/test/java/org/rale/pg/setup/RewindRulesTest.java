@@ -13,7 +13,7 @@ class RewindRulesTest {
   private static final String ADMIT = "host replication rep all md5\n";
 
   @Test
-  void theRejectionOfARoleBarsOnlyItsMembers() throws Failure {
+  void rejectRuleForAGroupIsCopiedOnlyIfTheUserIsAMember() throws Failure {
     String file = "host replication +contractors 10.0.0.0/8 reject\n" + ADMIT;
     assertThat(RewindRules.of(file, "rep", List.of("rep")).lines().skip(1))
         .containsExactly("host postgres rep all md5");
@@ -23,7 +23,7 @@ class RewindRulesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"@barred", "/^guest", "+contractors"})
-  void anUnresolvedRejectionIsRefusedIfItMatters(String users) throws Failure {
+  void unresolvableRejectRuleIsAnErrorOnlyBeforeTheAdmittingRule(String users) throws Failure {
     String reject = "host replication " + users + " all reject\n";
     assertThatThrownBy(() -> RewindRules.of(reject + ADMIT, "rep", List.of()))
         .isInstanceOf(Failure.class);

@@ -96,7 +96,7 @@ class SetupTest {
   }
 
   @Test
-  void writesThroughNoLink() throws Exception {
+  void writingAFileDoesNotFollowSymlinks() throws Exception {
     Path other = Files.writeString(home.resolve("other"), "kept");
     Files.createSymbolicLink(home.resolve("file"), other);
     Files.createSymbolicLink(home.resolve("file.new"), other);
@@ -199,7 +199,7 @@ class SetupTest {
   }
 
   @Test
-  void anAdoptedConfigurationNamesNoOtherPlace() {
+  void adoptionCommentsOutFileLocationSettings() {
     String text =
         DatabaseAdoption.withoutPlaces(
             "  HBA_file='/etc/x'\r\ndata_directory_mode = 1\n#ident_file\n");

@@ -43,7 +43,7 @@ class StoreChannelTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"NO_LEADER", "TIMEOUT", "SHUTTING_DOWN", "NOT_MEMBER", "OVERLOADED", "FORBIDDEN"})
-  void aChangeThatWasNotMadeGoesToTheNextEndpointWhichIsKept(String code) throws Exception {
+  void unappliedWriteGoesToTheNextEndpointWhichStaysInUse(String code) throws Exception {
     try (FakeServer first = FakeServer.tcp(failing(code, "no"));
         FakeServer second = FakeServer.tcp(replying(LEASE), silent());
         StoreChannel channel =
@@ -127,7 +127,7 @@ class StoreChannelTest {
   }
 
   @Test
-  void theCheckWantsASpareOnlyIfRaledHasAnotherMember() throws Exception {
+  void singleEndpointIsReportedOnlyIfRaledHasMoreMembers() throws Exception {
     String node =
         "{\"id\":1,\"name\":\"n\",\"ip\":\"h\",\"rale_port\":1,\"dstore_port\":2,\"role\":\"leader\",\"state\":\"online\"}";
     String list = "{\"status\":\"ok\",\"nodes\":[%s]}";

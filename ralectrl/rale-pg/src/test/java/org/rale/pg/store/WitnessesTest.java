@@ -51,7 +51,7 @@ class WitnessesTest {
   }
 
   @Test
-  void localOldAndSilentNodesHaveNoOpinion() throws Exception {
+  void localOutdatedAndSilentNodesDoNotCountAsWitnesses() throws Exception {
     try (FakeServer local = FakeServer.tcp(seeing("'a'", "'b'", ""));
         FakeServer old = remote(FakeServer.failing("UNKNOWN_COMMAND", "no"));
         FakeServer silent = remote(FakeServer.silent())) {

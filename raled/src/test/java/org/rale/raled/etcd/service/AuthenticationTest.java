@@ -139,7 +139,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aLoginCountsMoreThanTheCertificateOfAUserOrANode() throws Exception {
+  void tokenOverridesTheCertificate() throws Exception {
     Caller.User bob = bob();
     String token = access.token(bob);
     assertThat(outcome(KVGrpc.getRangeMethod(), HOST, token)).isEqualTo(bob);
@@ -148,7 +148,7 @@ class AuthenticationTest {
 
   /** Patroni logs in again when another call is refused, but not after this one. */
   @Test
-  void aLeaseIsKeptAliveWithATokenThatHasJustEnded() throws Exception {
+  void onlyLeaseKeepAliveBrieflyToleratesAnInvalidToken() throws Exception {
     bob();
     assertThat(outcome(LeaseGrpc.getLeaseKeepAliveMethod(), Caller.NOBODY, "a.b.c"))
         .isEqualTo(Caller.NOBODY);
@@ -157,7 +157,7 @@ class AuthenticationTest {
   }
 
   @Test
-  void aNodeThatKnowsNoUsersCallsNoTokenWrong() {
+  void tokenGetsUnavailableWhileUsersCannotBeLoaded() {
     access.close();
     access = access(Failed.of(ErrorCode.NOT_MEMBER, "in no cluster"));
     assertThat(outcome(KVGrpc.getRangeMethod(), Caller.NOBODY, "a.b.c"))

@@ -25,7 +25,7 @@ class EtcdErrorTest {
     "NOT_SUPPORTED, 9, etcdserver: not capable",
     "MEMBERSHIP_REFUSED, 9, why; what to do"
   })
-  void aFailureOfTheNodeHasTheCodeAndTextThatClientsKnow(ErrorCode code, int grpc, String text) {
+  void nodeErrorsMapToEtcdCodesAndMessages(ErrorCode code, int grpc, String text) {
     Status status = EtcdError.of(Failed.of(code, "why", "what to do"));
     assertThat(status.getCode().value()).isEqualTo(grpc);
     assertThat(status.getDescription()).isEqualTo(text);

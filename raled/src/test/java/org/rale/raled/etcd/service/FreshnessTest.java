@@ -10,7 +10,7 @@ class FreshnessTest {
   private final Freshness freshness = new Freshness(() -> nanos, () -> term);
 
   @Test
-  void aReadCountsForTwoSecondsFromItsStart() {
+  void confirmationIsFreshForTwoSecondsFromTheStartOfTheRead() {
     Freshness.Moment began = freshness.now();
     assertThat(freshness.isFresh()).isFalse();
 
@@ -24,7 +24,7 @@ class FreshnessTest {
   }
 
   @Test
-  void S_08_aReadThatBeganInAFormerTermDoesNotCount() {
+  void S_08_readBegunInAnEarlierTermConfirmsNothing() {
     Freshness.Moment asFollower = freshness.now();
     term++;
     nanos++;

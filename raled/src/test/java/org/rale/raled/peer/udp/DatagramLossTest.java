@@ -17,7 +17,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void ofAFewNothingIsSaid() {
+  void lossIsUnknownWithTooFewDatagrams() {
     arrive(1, DatagramLoss.MIN_DATAGRAMS - 1);
     assertThat(losses.permille()).isEqualTo(PathQuality.UNKNOWN);
     arrive(DatagramLoss.MIN_DATAGRAMS, DatagramLoss.MIN_DATAGRAMS);
@@ -25,7 +25,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void gapsCountAndLateOnesFillThem() {
+  void gapsCountAsLossUntilLateDatagramsFillThem() {
     arrive(1, 30);
     arrive(41, 100);
     assertThat(losses.permille()).isEqualTo(100);
@@ -36,7 +36,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void onlyTheLastOnesCount() {
+  void onlyDatagramsInTheWindowCount() {
     arrive(1, 20);
     arrive(101, 100 + DatagramLoss.WINDOW - 1);
     assertThat(losses.permille()).isEqualTo(Math.round(1000.0 / DatagramLoss.WINDOW));
@@ -54,7 +54,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void whatCameBeforeTheFirstOneCountsForNothing() {
+  void sequenceNumbersBelowTheFirstAreIgnored() {
     arrive(50, 100);
     arrive(1, 40);
     assertThat(losses.permille()).isZero();
@@ -65,7 +65,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void itIsWhatASetOfNumbersSays() {
+  void lossMatchesAReferenceModel() {
     Random random = new Random(5);
     TreeSet<Long> came = new TreeSet<>();
     long next = BEGIN;

@@ -8,13 +8,13 @@ final class JitterTest {
   private final Jitter jitter = new Jitter();
 
   @Test
-  void oneDatagramSaysNothing() {
+  void jitterIsUnknownAfterOneDatagram() {
     jitter.arrived(5, 1_000);
     assertThat(jitter.micros()).isEqualTo(PathQuality.UNKNOWN);
   }
 
   @Test
-  void anEvenPaceIsNoJitterWhateverTheClocksShow() {
+  void constantDelayGivesZeroJitterDespiteClockOffset() {
     for (int i = 0; i < 100; i++) {
       jitter.arrived(777_000 + i * 50_000L, i * 50_000L);
     }
@@ -22,14 +22,14 @@ final class JitterTest {
   }
 
   @Test
-  void whatTheSenderTookItsTimeForIsNoJitter() {
+  void pauseOfTheSenderIsNotJitter() {
     jitter.arrived(1, 101);
     jitter.arrived(900_001, 900_101);
     assertThat(jitter.micros()).isZero();
   }
 
   @Test
-  void theWeightIsThatOfRfc3550() {
+  void smoothingFollowsRfc3550() {
     jitter.arrived(0, 0);
     jitter.arrived(50_000, 51_600);
     assertThat(jitter.micros()).isEqualTo(100);
@@ -38,14 +38,14 @@ final class JitterTest {
   }
 
   @Test
-  void oneThatOvertookAnotherCountsByWhenItCame() {
+  void reorderedDatagramsCountInArrivalOrder() {
     jitter.arrived(2_000, 3_000);
     jitter.arrived(1_000, 3_000);
     assertThat(jitter.micros()).isEqualTo(Math.round(1_000 / 16.0));
   }
 
   @Test
-  void aClockThatJumpsIsPassedOver() {
+  void clockJumpIsIgnored() {
     jitter.arrived(1, 1);
     jitter.arrived(Long.MAX_VALUE, 2);
     jitter.arrived(1, 3);
@@ -55,7 +55,7 @@ final class JitterTest {
   }
 
   @Test
-  void afterALongTimeItBeginsAnewFromWhatItKnows() {
+  void longSilenceLeavesTheEstimateUnchanged() {
     jitter.arrived(1, 1);
     jitter.arrived(2, 18);
     long before = jitter.micros();

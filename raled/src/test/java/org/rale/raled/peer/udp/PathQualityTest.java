@@ -25,7 +25,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void bothSidesMeasureTheRoundTripWhateverTheyHeldBack() {
+  void roundTripExcludesThePeersHoldTime() {
     send(one, two);
     assertThat(two.measured(0).rttMicros()).isEqualTo(PathQuality.UNKNOWN);
     pass(40_000);
@@ -50,7 +50,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void onlyWhatEchoesARecentClockIsFreshHoweverLongThePeerHeldIt() {
+  void datagramIsFreshOnlyIfItsRoundTripIsShort() {
     Stamps first = one.stampsToSend();
     assertThat(two.isFresh(first)).as("nothing to echo").isFalse();
     two.arrived(++sequence, first);
@@ -63,7 +63,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void whatIsAMinuteOldIsNotEchoed() {
+  void timestampOlderThanAMinuteIsNotEchoed() {
     send(one, two);
     pass(Stamps.MAX_HELD);
     assertThat(two.stampsToSend().held()).isEqualTo(Stamps.MAX_HELD);
@@ -73,7 +73,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void nonsenseOfTheOtherSideGivesNoRoundTrip() {
+  void invalidTimestampsGiveNoRoundTrip() {
     one.arrived(1, Stamps.NONE);
     one.arrived(2, new Stamps(Long.MAX_VALUE, Long.MAX_VALUE, Stamps.MAX_HELD));
     one.arrived(3, new Stamps(5, now + 1, 0));
@@ -84,7 +84,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void whatWentAnotherWayIsNotMeasured() {
+  void echoFromBeforeAResetIsNotMeasured() {
     send(one, two);
     pass(100);
     Stamps answer = two.stampsToSend();
@@ -99,7 +99,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void allIsForgottenAtOnce() {
+  void resetClearsAllMeasurements() {
     for (int i = 0; i < DatagramLoss.MIN_DATAGRAMS; i++) {
       send(one, two);
       send(two, one);

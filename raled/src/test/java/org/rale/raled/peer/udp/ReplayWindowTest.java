@@ -11,7 +11,7 @@ final class ReplayWindowTest {
   private final ReplayWindow window = new ReplayWindow();
 
   @Test
-  void eachNumberIsNewOnce() {
+  void duplicateSequenceNumberIsRejected() {
     assertThat(window.accept(5)).isTrue();
     assertThat(window.accept(5)).isFalse();
     assertThat(window.accept(6)).isTrue();
@@ -19,7 +19,7 @@ final class ReplayWindowTest {
   }
 
   @Test
-  void numbersMayOvertakeEachOtherWithinTheWindow() {
+  void reorderingIsAcceptedWithinTheWindow() {
     window.accept(1_000);
     assertThat(window.accept(1_000 - ReplayWindow.SIZE + 1)).isTrue();
     assertThat(window.accept(1_000 - ReplayWindow.SIZE + 1)).isFalse();
@@ -27,7 +27,7 @@ final class ReplayWindowTest {
   }
 
   @Test
-  void aJumpForgetsWhatFellOutOfTheWindowAndNothingElse() {
+  void jumpAheadStillDetectsDuplicatesWithinTheWindow() {
     window.accept(10);
     window.accept(10 + ReplayWindow.SIZE - 1);
     assertThat(window.accept(10)).isFalse();
@@ -38,21 +38,21 @@ final class ReplayWindowTest {
   }
 
   @Test
-  void numbersBelowOneAreNone() {
+  void nonPositiveSequenceNumbersAreRejected() {
     assertThat(window.accept(0)).isFalse();
     assertThat(window.accept(-1)).isFalse();
     assertThat(window.accept(Long.MIN_VALUE)).isFalse();
   }
 
   @Test
-  void anotherProcessStartsAnew() {
+  void resetAcceptsLowSequenceNumbersAgain() {
     window.accept(1_000);
     window.reset();
     assertThat(window.accept(3)).isTrue();
   }
 
   @Test
-  void noNumberIsEverTakenTwice() {
+  void noSequenceNumberIsAcceptedTwiceInRandomOrder() {
     Random random = new Random(3);
     Set<Long> taken = new HashSet<>();
     long top = 1;

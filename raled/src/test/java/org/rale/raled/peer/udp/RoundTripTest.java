@@ -24,7 +24,7 @@ final class RoundTripTest {
   }
 
   @Test
-  void nonsenseIsPassedOver() {
+  void outOfRangeSamplesAreIgnored() {
     roundTrip.sample(-1);
     roundTrip.sample(Long.MIN_VALUE);
     roundTrip.sample(RoundTrip.MAX_MICROS + 1);
@@ -35,7 +35,7 @@ final class RoundTripTest {
   }
 
   @Test
-  void whatWasForgottenHasNoWeight() {
+  void resetDiscardsEarlierSamples() {
     roundTrip.sample(1_000_000);
     roundTrip.forget();
     assertThat(roundTrip.smoothedMicros()).isEqualTo(PathQuality.UNKNOWN);

@@ -12,7 +12,7 @@ final class UdpPathTest {
   private final UdpPath path = new UdpPath(() -> now, HEARTBEAT_MS);
 
   @Test
-  void aPathIsNotTrustedBeforeItHasShownItself() {
+  void pathIsDownUntilADatagramArrives() {
     assertThat(path.works()).isFalse();
     path.datagramReceived(true);
     assertThat(path.works()).isTrue();
@@ -30,7 +30,7 @@ final class UdpPathTest {
   }
 
   @Test
-  void aPathThatTheOtherSideDoesNotHearDoesNotWork() {
+  void oneWayPathCountsAsDown() {
     path.datagramReceived(false);
     assertThat(path.hears()).isTrue();
     assertThat(path.works()).isFalse();
@@ -41,7 +41,7 @@ final class UdpPathTest {
   }
 
   @Test
-  void eachChangeIsToldOnce() {
+  void eachStateChangeIsReportedOnce() {
     assertThat(path.hasChanged()).as("none works at first").isFalse();
     path.datagramReceived(true);
     assertThat(path.hasChanged()).isTrue();

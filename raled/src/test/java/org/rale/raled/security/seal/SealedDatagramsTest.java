@@ -24,7 +24,7 @@ final class SealedDatagramsTest {
   }
 
   @Test
-  void onlyTheOtherSideOpensThem() throws SealException {
+  void onlyThePeerCanDecryptADatagram() throws SealException {
     Pair pair = shakeHands();
     byte[] sealed = pair.dialling().datagramsOut().seal(DATAGRAM, DATAGRAM.length);
     assertThat(sealed).hasSize(DATAGRAM.length + SealedDatagrams.EXTRA_BYTES);
@@ -38,7 +38,7 @@ final class SealedDatagramsTest {
   }
 
   @Test
-  void noNumberIsUsedTwiceAndNoByteCanBeChanged() throws SealException {
+  void noncesAreUniqueAndTamperingIsDetected() throws SealException {
     Pair pair = shakeHands();
     DatagramSealer sealer = pair.accepting().datagramsOut();
     DatagramOpener opener = pair.dialling().datagramsIn();
@@ -54,7 +54,7 @@ final class SealedDatagramsTest {
   }
 
   @Test
-  void whatIsTooShortOrOfAnotherVersionIsNotSealed() throws SealException {
+  void shortOrUnsealedDatagramIsNotRecognizedAsSealed() throws SealException {
     byte[] sealed = shakeHands().dialling().datagramsOut().seal(DATAGRAM, 1);
     assertThat(SealedDatagrams.isSealed(sealed, sealed.length)).isTrue();
     assertThat(SealedDatagrams.isSealed(sealed, sealed.length - 1)).isFalse();

@@ -111,7 +111,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void carriesBothDirectionsAndWaitsWithWhatWasSaidTooEarly() {
+  void queuesWritesUntilTheHandshakeEndsThenCarriesBothDirections() {
     connect(secrets(SECRET), secrets(SECRET));
     ChannelFuture early =
         dialling.writeOneOutbound(Unpooled.copiedBuffer("hello", StandardCharsets.UTF_8));
@@ -137,7 +137,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void withinOneTlsNothingIsEncryptedAgain() {
+  void dataIsNotEncryptedTwiceInsideEndToEndTls() {
     connectWithin(TLS, TLS);
     say(dialling, "too ");
     say(dialling, "early");
@@ -150,7 +150,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void whatArrivesWithTheEndOfABoundHandshakeIsPassedOn() {
+  void dataArrivingWithTheLastHandshakeMessageIsDelivered() {
     connectWithin(TLS, TLS);
     pass(dialling, accepting);
     pass(accepting, dialling);
@@ -162,7 +162,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void whoeverEndsTheTlsInBetweenSeesOnlyFrames() {
+  void dataStaysEncryptedIfAProxyTerminatesTls() {
     Bytes[][] views = {
       {TLS, OTHER_TLS}, {TLS, Bytes.EMPTY}, {Bytes.EMPTY, TLS}, {Bytes.EMPTY, Bytes.EMPTY}
     };
@@ -175,7 +175,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void whoeverStandsInBetweenCannotPutInTheOtherSidesBinding() {
+  void substitutedChannelBindingFailsTheHandshake() {
     connectWithin(TLS, OTHER_TLS);
     say(dialling, "a request");
     pass(dialling, accepting);
@@ -191,7 +191,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void cutsWhatIsLongerThanAFrame() {
+  void longMessageIsSplitIntoFrames() {
     connect(secrets(SECRET), secrets(SECRET));
     talk();
     byte[] text = new byte[3 * Frames.MAX_CONTENT_BYTES + 7];
@@ -212,7 +212,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void findsTheSecretThatBothHaveAndPrefersTheFirstOfTheDiallingSide() {
+  void negotiatesACommonSecretInTheDialersOrder() {
     connect(secrets(NEXT, SECRET), secrets(SECRET));
     talk();
     assertThat(session(dialling).usesFirstOf(secrets(SECRET))).isTrue();
@@ -248,13 +248,13 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void refusesASecretWhereThereIsNone() {
+  void handshakeFailsIfTheAcceptorHasNoSecret() {
     connect(secrets(SECRET), Secrets.NONE);
     refused("it has no shared_secret", "this node has none");
   }
 
   @Test
-  void knowsAProgramThatTakesTheGreetingForText() {
+  void textReplyToTheGreetingSuggestsAnOlderVersion() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
     assertThat(greeting.getByte(greeting.writerIndex() - 1)).isEqualTo((byte) '\n');
@@ -335,7 +335,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void whatWasRecordedOpensNothingLater() {
+  void replayedHandshakeIsRefused() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
     accepting.writeInbound(greeting.copy());
@@ -350,7 +350,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void doesNotTalkToItself() {
+  void reflectedHandshakeIsRefused() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
     ByteBuf echo = Unpooled.buffer().writeBytes(greeting, 0, 4).writeByte(0);
@@ -367,7 +367,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void aKeyThatNobodyHonestHasIsRefused() {
+  void allZeroPublicKeyIsRefused() {
     connect(secrets(SECRET), secrets(SECRET));
     byte[] greeting = new byte[SealHandshake.GREETING_BYTES];
     SealHandshake.writeHead(greeting, SealHandshake.VERSION);
@@ -376,7 +376,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void whoSpeaksOutOfTurnIsClosed() {
+  void dataSentOutOfTurnClosesTheConnection() {
     connect(secrets(SECRET), secrets(SECRET));
     ByteBuf greeting = dialling.readOutbound();
     accepting.writeInbound(Unpooled.wrappedBuffer(greeting, Unpooled.wrappedBuffer(new byte[1])));
@@ -385,7 +385,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void whoNeverEndsTheHandshakeIsClosed() {
+  void unfinishedHandshakeTimesOut() {
     connect(secrets(SECRET), secrets(SECRET));
     accepting.advanceTimeBy(15, TimeUnit.SECONDS);
     accepting.runScheduledPendingTasks();
@@ -397,7 +397,7 @@ final class SealedHandlerTest {
   }
 
   @Test
-  void noSecretShowsInTexts() {
+  void toStringHidesTheSecrets() {
     assertThat(secrets(SECRET)).hasToString("1 secrets");
   }
 }

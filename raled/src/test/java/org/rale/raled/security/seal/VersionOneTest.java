@@ -37,7 +37,7 @@ final class VersionOneTest {
   }
 
   @Test
-  void itDials() throws Exception {
+  void acceptsHandshakeFromVersionOnePeer() throws Exception {
     AcceptorHandshake accepting = new AcceptorHandshake(SECRETS, TLS);
     byte[] greeting = join(hex("8f525301"), older.publicKey(), hex("0a"));
     byte[] answer = accepting.take(greeting).answer().toByteArray();
@@ -53,7 +53,7 @@ final class VersionOneTest {
   }
 
   @Test
-  void itIsDialled() throws Exception {
+  void completesHandshakeWhenDialingVersionOnePeer() throws Exception {
     DialerHandshake dialling = new DialerHandshake(SECRETS, () -> TLS);
     byte[] greeting = dialling.begin();
     assertThat(greeting).hasSize(37).startsWith(hex("8f5253"));

@@ -152,7 +152,7 @@ class RejoinTest {
   }
 
   @Test
-  void aDamagedFileGoesWhenItsRemovalIsCommitted() throws Exception {
+  void damagedFileIsDeletedAfterTheMemberIsRemoved() throws Exception {
     long incarnation = makeMember();
     damage();
     Rejoin rejoin = rejoin();
@@ -188,7 +188,7 @@ class RejoinTest {
   }
 
   @Test
-  void S_06_aNodeThatForgotItsClusterTakesNoOtherNodeOfItsIdOut() throws Exception {
+  void S_06_wipedNodeDoesNotRemoveAnotherMemberWithItsId() throws Exception {
     NodeInfo own = new NodeInfo(3, "n3", "127.0.0.1", 3, 4, "unknown", false, 77, false);
     for (NodeInfo other :
         List.of(
@@ -215,7 +215,7 @@ class RejoinTest {
   }
 
   @Test
-  void aFollowerLeadsToTheLeader() throws Exception {
+  void leaderIsFoundThroughAFollower() throws Exception {
     makeMember();
     damage();
     try (FakeMember follower = new FakeMember(2)) {
@@ -227,7 +227,7 @@ class RejoinTest {
   }
 
   @Test
-  void aWholeFileThatTheClusterKnowsStays() throws Exception {
+  void intactFileOfCurrentMemberIsKept() throws Exception {
     long incarnation = makeMember();
     byte[] before = Files.readAllBytes(file());
     assertThat(rejoin().prepare()).isFalse();
@@ -241,7 +241,7 @@ class RejoinTest {
   }
 
   @Test
-  void aWholeFileStartsWhenNobodyAnswers() throws Exception {
+  void nodeWithIntactFileStartsIfNoMemberAnswers() throws Exception {
     makeMember();
     leader.close();
     assertThat(rejoin().prepare()).isFalse();
@@ -259,7 +259,7 @@ class RejoinTest {
   }
 
   @Test
-  void aWholeFileThatTheLeaderCallsAnOldCopyGoes() throws Exception {
+  void intactFileIsDeletedIfTheLeaderReportsItAsStale() throws Exception {
     long incarnation = makeMember();
     leader.member(3, incarnation, "unknown", false, true);
     assertThat(rejoin().prepare()).isTrue();
@@ -331,7 +331,7 @@ class RejoinTest {
   }
 
   @Test
-  void withReplaceAMemberKeepsItsFileButNeverStartsUnasked() throws Exception {
+  void replaceKeepsTheFileOfAMemberAndFailsIfNoServerAnswers() throws Exception {
     makeMember();
     Rejoin rejoin = replacing();
     assertThat(rejoin.prepare()).isFalse();
@@ -341,7 +341,7 @@ class RejoinTest {
   }
 
   @Test
-  void S_06_replaceTakesNoOtherNodeOfItsIdOut() throws Exception {
+  void S_06_replaceDoesNotRemoveAnotherMemberWithTheSameId() throws Exception {
     makeMember();
     leader.clusterId = 0xc2;
     leader.members.put(3, new NodeInfo(3, "other", "127.0.0.1", 3, 4, "unknown", false, 77, false));
@@ -349,7 +349,7 @@ class RejoinTest {
   }
 
   @Test
-  void oneServerOfAnotherClusterDoesNotKeepTheOthersFromBeingAsked() throws Exception {
+  void serverOfAnotherClusterIsSkipped() throws Exception {
     makeMember();
     damage();
     try (FakeMember foreign = new FakeMember(2)) {
@@ -360,7 +360,7 @@ class RejoinTest {
   }
 
   @Test
-  void aNodeWithAWholeFileStartsWhereNobodyOfItsClusterAnswers() throws Exception {
+  void nodeWithIntactFileStartsIfOnlyAnotherClusterAnswers() throws Exception {
     makeMember();
     leader.close();
     try (FakeMember foreign = new FakeMember(2)) {
@@ -370,13 +370,13 @@ class RejoinTest {
   }
 
   @Test
-  void aServerInNoClusterIsNoCluster() throws Exception {
+  void serverWithoutClusterIsRefused() throws Exception {
     leader.clusterId = 0;
     refused(rejoin(leader.server()), ExitCode.FAILED, "it is in no cluster");
   }
 
   @Test
-  void aServerThatTakesUsersAloneSaysSo() throws Exception {
+  void serverThatRequiresLoginGivesHintAboutSharedSecret() throws Exception {
     leader.noStatus =
         Optional.of(Failed.of(ErrorCode.FORBIDDEN, "this request needs a login", "log in first"));
     refused(
@@ -386,7 +386,7 @@ class RejoinTest {
   }
 
   @Test
-  void anotherNodesFileIsLeftToTheStart() throws Exception {
+  void fileOfAnotherNodeIsLeftUntouched() throws Exception {
     make(2, leaderAsMember());
     assertThat(rejoin(leader.server()).prepare()).isFalse();
     assertThat(leader.asked).isEmpty();
@@ -394,7 +394,7 @@ class RejoinTest {
   }
 
   @Test
-  void whatIsNoClusterDbIsNotThrownAway() throws Exception {
+  void fileInForeignFormatIsNotDeleted() throws Exception {
     Files.writeString(file(), "SQLite format 3");
     refused(rejoin(leader.server()), ExitCode.USAGE, "is not a cluster.db, and is not deleted");
     assertThat(leader.asked).isEmpty();
@@ -409,7 +409,7 @@ class RejoinTest {
   }
 
   @Test
-  void aStopEndsTheAsking() throws Exception {
+  void stopAbortsTheSearchForMembers() throws Exception {
     makeMember();
     damage();
     leader.close();
@@ -420,7 +420,7 @@ class RejoinTest {
   }
 
   @Test
-  void aCrashBetweenAnyTwoStepsLeavesWhatTheSameCommandGoesOnFrom() throws Exception {
+  void rejoinResumesAfterACrashAtAnyStep() throws Exception {
     boolean crashed = true;
     int steps = 0;
     for (; crashed; steps++) {
@@ -449,7 +449,7 @@ class RejoinTest {
   }
 
   @Test
-  void aNodeThatStartedAsNewAndWasNotAddedGoesOn() throws Exception {
+  void rejoinResumesIfTheNodeCrashedBeforeItWasAdded() throws Exception {
     makeMember();
     damage();
     rejoin().prepare();
@@ -472,7 +472,7 @@ class RejoinTest {
   }
 
   @Test
-  void aNoteThatIsNoneIsRefused() throws Exception {
+  void malformedRejoinNoteIsRefused() throws Exception {
     Files.writeString(note(), "hello\nworld\n");
     assertThatThrownBy(() -> rejoin().prepare())
         .isInstanceOf(StartException.class)
@@ -480,7 +480,7 @@ class RejoinTest {
   }
 
   @Test
-  void anAddThatIsRefusedIsAskedAgain() throws Exception {
+  void refusedAddIsRetried() throws Exception {
     makeMember();
     damage();
     Rejoin rejoin = rejoin();
@@ -524,7 +524,7 @@ class RejoinTest {
   }
 
   @Test
-  void S_21_aSavedFileBesideAnotherNeedsADecision() throws Exception {
+  void S_21_rejoinIsRefusedIfASavedCopyLiesBesideClusterDb() throws Exception {
     makeMember();
     Files.copy(file(), directory.resolve("cluster.db.saved"));
 

@@ -23,7 +23,7 @@ class AcksTest {
   }
 
   @Test
-  void aWriteThatWasUnderWayIsNotSentAfter() throws Exception {
+  void firstSentAfterSkipsWritesAlreadyInFlight() throws Exception {
     ack(10, 12);
     ack(19, 21);
     ack(22, 340);
@@ -32,7 +32,7 @@ class AcksTest {
   }
 
   @Test
-  void whatStillArrivesIsNoSignOfLife() throws Exception {
+  void acksTricklingInJustAfterTheFaultDoNotEndTheOutage() throws Exception {
     ack(10, 12);
     ack(15, 22);
     ack(16, 40);
@@ -43,7 +43,7 @@ class AcksTest {
   }
 
   @Test
-  void aWriteThatSurvivesIsASignOfLife() throws Exception {
+  void inFlightWriteAcknowledgedAfterThePauseEndsTheOutage() throws Exception {
     ack(10, 12);
     ack(15, 21);
     ack(16, 340);
@@ -57,7 +57,7 @@ class AcksTest {
   }
 
   @Test
-  void aWriteIsWaitedFor() throws Exception {
+  void firstSentAfterWaitsForAnAcknowledgment() throws Exception {
     Thread late = new Thread(() -> ack(30, 31));
     late.start();
     assertThat(acks.firstSentAfter(20 * MS, Duration.ofSeconds(30))).isEqualTo(31 * MS);
@@ -65,13 +65,13 @@ class AcksTest {
   }
 
   @Test
-  void noWriteInTimeFails() {
+  void firstSentAfterFailsOnTimeout() {
     ack(10, 12);
     assertThatThrownBy(() -> firstSentAfter(20)).isInstanceOf(AssertionError.class);
   }
 
   @Test
-  void pausesThatTouchTheTimeCountInFull() {
+  void pausesOverlappingTheIntervalCountInFull() {
     ack(0, 1);
     ack(100, 101);
     ack(102, 103);
@@ -84,7 +84,7 @@ class AcksTest {
   }
 
   @Test
-  void aPauseThatBeganBeforeWhatIsForgottenCountsStill() {
+  void pauseSpanningAResetStillCounts() {
     ack(0, 1);
     ack(10, 11);
     acks.forget();

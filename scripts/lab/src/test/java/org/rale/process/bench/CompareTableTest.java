@@ -9,7 +9,7 @@ class CompareTableTest {
   private static final MachineLimits LIMITS = new MachineLimits(200, 100, 400_000, 400);
 
   @Test
-  void saysHowManyTimesAsManyOperationsRaleTakes() {
+  void tableShowsThroughputRatioToRale() {
     CompareTable table =
         new CompareTable(
             LIMITS,

@@ -92,7 +92,7 @@ class RelayTest {
   }
 
   @Test
-  void aDatagramTakesItsTime() throws Exception {
+  void datagramIsDelayed() throws Exception {
     relay.conditions(SLOW);
     long start = System.nanoTime();
     send("a");
@@ -101,7 +101,7 @@ class RelayTest {
   }
 
   @Test
-  void datagramsOvertakeEachOther() throws Exception {
+  void datagramsAreReordered() throws Exception {
     relay.conditions(new NetworkConditions(0, 0, 0.5, DELAY_MS, 0, 0));
     List<String> sent = new ArrayList<>();
     List<String> received = new ArrayList<>();
@@ -116,7 +116,7 @@ class RelayTest {
   }
 
   @Test
-  void aStreamKeepsItsOrderTakesItsTimeAndEndsOnBothSides() throws Exception {
+  void streamIsDelayedInOrderAndPropagatesClose() throws Exception {
     relay.conditions(new NetworkConditions(1, 0, 0, 0, DELAY_MS, DELAY_MS / 2));
     try (ServerSocket server = new ServerSocket()) {
       server.bind(target);

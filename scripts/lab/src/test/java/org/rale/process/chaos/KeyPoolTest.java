@@ -13,7 +13,7 @@ class KeyPoolTest {
   private final Random random = new Random(1);
 
   @Test
-  void aKeyIsLeftWhenItsHistoryIsLong() {
+  void keyIsRetiredWhenItsHistoryIsLong() {
     Map<String, Integer> uses = new HashMap<>();
     for (int i = 0; i < 10_000; i++) {
       uses.merge(keys.toChange(random), 1, Integer::sum);
@@ -24,7 +24,7 @@ class KeyPoolTest {
   }
 
   @Test
-  void aKeyIsLeftWhenTooMuchOfItIsUnknown() {
+  void keyIsRetiredAfterTooManyUnknownOutcomes() {
     String key = keys.toChange(random);
     for (int i = 0; i < 4; i++) {
       assertThat(keys.all()).hasSize(6);

@@ -14,7 +14,7 @@ class HistoryTest {
   private final History history = new History();
 
   @Test
-  void lateReplyToEarlyRequestIsNoOverlap() {
+  void lateReplyFromOldPrimaryToEarlierRequestIsNotSplitBrain() {
     history.sawWritable(OLD, 0, 1);
     history.sawWritable(NEW, 10, 11);
     history.sawWritable(OLD, 5, 20);
@@ -23,7 +23,7 @@ class HistoryTest {
   }
 
   @Test
-  void oneAnswerAfterSuccessorsFirstIsOverlap() {
+  void oldPrimaryWritableAfterItsSuccessorIsSplitBrain() {
     history.sawWritable(OLD, 0, 1);
     history.sawWritable(NEW, 10, 11);
     history.sawWritable(OLD, 12, 13);

@@ -74,7 +74,7 @@ class ShapesIT {
   /** With failover = lease, these short faults change no role. */
   @ClusterTest
   @WithCluster(failover = "lease")
-  void diskAndMachinePause(PgCluster cluster) {
+  void injectedDiskFaultsAndMachinePauseTakeEffect(PgCluster cluster) {
     Server primary = cluster.primary();
     for (Supplier<Fault> pause : List.<Supplier<Fault>>of(primary.disk()::hang, primary::pause)) {
       Baseline before = cluster.baseline();

@@ -52,7 +52,7 @@ class HiddenRulesTest {
         "host postgres replicator all md5; host all all 10.0.0.0/8 reject",
         "include more.conf; host a b 10.0.0.1; \"; host a b :x:/999 reject"
       })
-  void exceptionsAndUnrelatedRulesAreNot(String rules) {
+  void exceptionsAndUnrelatedRulesAreNotReported(String rules) {
     assertThat(warnings(rules)).isEmpty();
   }
 

@@ -44,7 +44,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void aBlockWithoutItsEndSwallowsNothing() {
+  void missingEndMarkerDoesNotDeleteTheFollowingLines() {
     String broken =
         SharedBlock.withSettings("", setting("1MB")).replace("# END", "#") + "own = 1\n";
     assertThat(
@@ -109,13 +109,13 @@ class SharedBlockTest {
   }
 
   @Test
-  void aRuleForReplicationThatNothingRestrictsStaysTheServersOwn() {
+  void unrestrictedReplicationRuleStaysLocalOnImport() {
     assertThat(SharedBlock.rules(imported("host all all all reject\n" + REPLICATION)))
         .containsExactly(REPLICATION, "host all all all reject");
   }
 
   @Test
-  void anImportOfRelease04DoesNotReorderAServerThatGetsItLater() {
+  void rulesImportedByRelease04KeepTheirOrderOnAnotherServer() {
     String reject = "host all,replication all 10.0.0.0/8 reject";
     assertThat(
             SharedBlock.rules(

@@ -32,7 +32,7 @@ class WalDirectoryTest {
   }
 
   @Test
-  void theEndIgnoresRecycledSegmentsAndPagesBehindAGap() throws IOException {
+  void endOfWalIgnoresRecycledSegmentsAndPagesAfterAGap() throws IOException {
     long start = (1L << 32) + 5 * SEGMENT;
     segment(1, start, start, 0, 1, 2, 4);
     segment(1, start + SEGMENT, 2 * SEGMENT, 0, 1);
@@ -48,7 +48,7 @@ class WalDirectoryTest {
   }
 
   @Test
-  void theTimelineNeedsBothASegmentAndARealHistory() throws IOException {
+  void currentTimelineNeedsASegmentAndARealHistoryFile() throws IOException {
     history(2, SECOND);
     history(3, TimelineHistory.KEPT_FREE);
     history(4, FOURTH);
@@ -66,7 +66,7 @@ class WalDirectoryTest {
   }
 
   @Test
-  void aReservationFillsTheGapsAndFreesItsOwnNumber() throws IOException {
+  void reservingATimelineWritesPlaceholdersOnlyForSkippedOnes() throws IOException {
     history(2, SECOND);
     history(4, TimelineHistory.KEPT_FREE);
     Files.createFile(wal.status("00000004.history.ready"));

@@ -11,7 +11,7 @@ import org.rale.process.lab.Server;
 /** An agent acts on what the disk says, whether or not it was the one that wrote it. */
 class AgentMemoryIT {
   @ClusterTest
-  void settingThatOnlyTheFileHasIsCorrected(PgCluster cluster) {
+  void alterSystemOfSynchronousStandbyNamesIsCorrectedBeforeAnyReload(PgCluster cluster) {
     Server primary = cluster.primary();
     cluster.expectDisruption("the next reload would end synchronous commit");
     primary.sql("alter system set synchronous_standby_names = ''");

@@ -69,7 +69,7 @@ class AgentRestartIT {
   }
 
   @ClusterTest
-  void primaryIsReplacedIfNoAgentFollows(PgCluster cluster) {
+  void primaryIsReplacedIfItsAgentDoesNotComeBack(PgCluster cluster) {
     Server former = cluster.primary();
     former.endAgent("USR1");
     cluster.awaitNewPrimary(former);

@@ -93,7 +93,7 @@ class ApplicationsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lost", "cut off"})
-  void everyClientWritesAgainWhenThePrimaryIs(String fate, PgCluster cluster) {
+  void everyKindOfClientWritesAgainAfterFailover(String fate, PgCluster cluster) {
     Server primary = prepare(cluster);
     Machine client = cluster.client();
     Machine second = cluster.secondClient();

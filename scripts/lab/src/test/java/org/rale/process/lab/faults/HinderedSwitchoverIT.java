@@ -39,7 +39,7 @@ class HinderedSwitchoverIT {
         "restore_command = 'test ! -e " + HANG + " || sleep 1000; exit 1'",
         "max_standby_streaming_delay = -1"
       })
-  void switchoverPassesBlockedReplayAndHangingArchiveAndReceiver(PgCluster cluster) {
+  void switchoverSucceedsDespiteBlockedReplayAndHangingArchiverAndReceiver(PgCluster cluster) {
     Server primary = cluster.primary();
     Server target = cluster.standby();
     primary.sql("create table held ()");

@@ -15,7 +15,7 @@ import org.rale.process.lab.WithCluster;
 class MayLeadIT {
   @ClusterTest
   @WithCluster(servers = 2)
-  void onlyStandbyIsNotPromotedAndSaysWhy(PgCluster cluster) {
+  void standbyThatMayNotLeadIsNotPromotedAndSaysWhy(PgCluster cluster) {
     assumeTrue(cluster.spec().writesWithoutOneServer(), "the reload is refused in mode strict");
     Server primary = cluster.primary();
     Server barred = barStandby(cluster);

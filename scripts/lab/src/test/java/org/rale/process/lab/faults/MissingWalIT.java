@@ -51,7 +51,8 @@ class MissingWalIT {
   }
 
   @ClusterTest
-  void lateWriteDoesNotRecordStandbyThatWasReleased(PgCluster cluster) throws IOException {
+  void delayedStoreWriteDoesNotRecordLostStandbyAsSynchronous(PgCluster cluster)
+      throws IOException {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     standby.reconfigureAgent("may_lead = off");

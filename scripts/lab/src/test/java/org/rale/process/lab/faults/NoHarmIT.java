@@ -98,7 +98,7 @@ class NoHarmIT {
 
   @ClusterTest
   @WithCluster(failover = "fast", servers = 2)
-  void standbyThatCannotBeCalledCausesNoFreeze(PgCluster cluster) {
+  void standbyWithClosedPortDoesNotFreezeThePrimary(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     Fault moved = standby.link().closePort(Server.PORT);
@@ -136,7 +136,7 @@ class NoHarmIT {
   }
 
   @ClusterTest
-  void faultyEditIsNotRevertedWhileItIsInNobodysWay(PgCluster cluster) {
+  void faultyEditIsNotRevertedWhileItBlocksNothing(PgCluster cluster) {
     Server standby = cluster.standby();
     String file = Server.DATA + "/postgresql.conf";
     String settings = standby.read(file);

@@ -26,7 +26,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /** Locks and elections. */
-class ContestTest extends LiveNodeFixture {
+class LockAndElectionTest extends LiveNodeFixture {
   private static final int PATIENCE_S = 20;
   private static final ByteString NAME = ByteString.copyFromUtf8("name");
 

@@ -12,11 +12,11 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage.StateDigest;
 
 /** The parts of the health line that the network gives. */
-final class HealthTest {
+final class TransportHealthTest {
   @TempDir Path directory;
 
   @Test
-  void aWayIsToldInWords() {
+  void describesLinkAndDatagramStateOfAPeer() {
     assertThat(new PeerPath(2, true, "dialled", 0, PathInfo.of(PathInfo.Use.UDP, 3)).describe())
         .isEqualTo("node 2: link dialled, 0 bytes queued, datagrams pass");
     assertThat(new PeerPath(3, false, "none", 0, PathInfo.NOTHING).describe())
@@ -29,7 +29,7 @@ final class HealthTest {
   }
 
   @Test
-  void whatWasDroppedIsToldWhereThereIsSomething() {
+  void describesOnlyNonZeroDropCounters() {
     TransportCounters counters = new TransportCounters();
     assertThat(counters.describe()).isEqualTo("nothing dropped");
     for (int i = 0; i < 3; i++) {
@@ -42,7 +42,7 @@ final class HealthTest {
   }
 
   @Test
-  void aTransportTellsBoth() throws Exception {
+  void transportHealthListsPeersAndDropCounters() throws Exception {
     try (TestNode one = new TestNode(directory, new Identity(0xc1, 1, 11))) {
       one.start(one.member());
       assertThat(one.transport.health()).isEqualTo("no other nodes; nothing dropped");

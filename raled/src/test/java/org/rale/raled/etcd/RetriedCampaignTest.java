@@ -24,7 +24,7 @@ import org.rale.request.Response;
 
 /** Two calls with one lease, as when a client gives up at one node and asks another. */
 @Timeout(60)
-class RepeatedContestTest {
+class RetriedCampaignTest {
   private record Delayed(Request request, Consumer<Response> reply) {}
 
   @TempDir Path directory;
@@ -103,7 +103,7 @@ class RepeatedContestTest {
   }
 
   @Test
-  void aCallWhoseKeyAnotherOneHasWithdrawnPutsItAgain() throws Exception {
+  void retriedCampaignRestoresKeyDeletedByAbandonedCall() throws Exception {
     ListenableFuture<CampaignResponse> retry = campaign(lease, "retry");
     awaitValue("retry");
     ListenableFuture<CampaignResponse> abandoned = campaign(lease, "abandoned");
@@ -117,7 +117,7 @@ class RepeatedContestTest {
   }
 
   @Test
-  void theKeyGoesWhenBothCallsAreAbandoned() throws Exception {
+  void keyIsDeletedWhenBothCampaignsAreCanceled() throws Exception {
     ListenableFuture<CampaignResponse> first = campaign(lease, "first");
     awaitValue("first");
     ListenableFuture<CampaignResponse> second = campaign(lease, "second");
@@ -130,7 +130,7 @@ class RepeatedContestTest {
   }
 
   @Test
-  void aKeyThatSomebodyHasDeletedIsNotPutAgain() throws Exception {
+  void campaignFailsIfAnotherClientDeletesItsKey() throws Exception {
     ListenableFuture<CampaignResponse> waiting = campaign(lease, "waiting");
     awaitValue("waiting");
 
@@ -140,7 +140,7 @@ class RepeatedContestTest {
   }
 
   @Test
-  void aCallThatLagsDoesNotPutAKeyAgainThatHasWonAndWasReleased() throws Exception {
+  void laggingCampaignDoesNotRecreateAReleasedKey() throws Exception {
     CompletableFuture<Delayed> stalled = new CompletableFuture<>();
     node.divert(
         Request.Watch.class::isInstance,

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A data directory that is on two machines. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class CopyIT {
+class CopiedDataDirectoryIT {
   @TempDir Path home;
 
   @Test

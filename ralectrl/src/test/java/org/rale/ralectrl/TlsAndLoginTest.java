@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** TLS and logins: where ralectrl finds them, and what it says of those that fail. */
 @Tag("slow")
-class SecuredTest {
+class TlsAndLoginTest {
   private static final String PONG = "{\"status\":\"ok\",\"message\":\"PONG\"}";
   private static final Path FILES = Path.of("src/test/resources/tls");
   private static final String CA = FILES.resolve("ca.pem").toString();
@@ -87,7 +87,7 @@ class SecuredTest {
 
   @ParameterizedTest
   @CsvSource({"client.pem,client-pkcs8.key", "client.pem,client-sec1.key", "client-rsa.pem,"})
-  void keysOfAllFormsOfOpensslProveWhoTheClientIs(String certificate, String key) throws Exception {
+  void clientKeyMayBeInAnyOpensslFormat(String certificate, String key) throws Exception {
     FakeServer.Conduct naming =
         peer -> {
           peer.read();
@@ -118,8 +118,7 @@ class SecuredTest {
             + " machine's clock shows",
         "of-a-client|the certificate \"CN=app\" is not a server certificate"
       })
-  void aCertificateThatIsNoneForThisServerIsRefused(String certificate, String why)
-      throws Exception {
+  void certificateNotValidForTheServerIsRefused(String certificate, String why) throws Exception {
     try (FakeServer server = tls(certificate, FakeServer.replying(PONG))) {
       Program.Run run =
           new Program().run("PING", "-s", server.address(), "--tls-ca-file", CA, "-t", "3");
@@ -141,7 +140,7 @@ class SecuredTest {
   }
 
   @Test
-  void aServerWithoutTlsGetsNoLogin() throws IOException {
+  void loginIsNotSentToServerThatLacksTls() throws IOException {
     try (FakeServer server = FakeServer.tcp(peer -> peer.write("ERROR: what is this?\n"))) {
       Program.Run run =
           new Program()
@@ -153,7 +152,7 @@ class SecuredTest {
   }
 
   @Test
-  void aServerThatNeverShakesHandsCostsNoMoreThanTheTimeout() throws IOException {
+  void stalledTlsHandshakeTimesOut() throws IOException {
     CountDownLatch over = new CountDownLatch(1);
     try (FakeServer server = FakeServer.tcp(peer -> await(over))) {
       assertThat(
@@ -213,7 +212,7 @@ class SecuredTest {
   }
 
   @Test
-  void aRefusedLoginIsToldAndTheServerDecides() throws IOException {
+  void refusedLoginWarnsButTheRequestIsStillSent() throws IOException {
     FakeServer.Conduct refusing =
         peer -> {
           peer.read();
@@ -234,7 +233,7 @@ class SecuredTest {
   }
 
   @Test
-  void theFileOfTheUserSaysAllOfIt() throws Exception {
+  void userConfigurationFileSuppliesServerLoginAndTls() throws Exception {
     try (FakeServer server = tls("server", FakeServer.replying(PONG))) {
       Path home = directory.resolve("home");
       Path config = home.resolve(".config/rale");
@@ -263,7 +262,7 @@ class SecuredTest {
   }
 
   @Test
-  void theConfigurationOfTheNodeSaysWhetherItHasTls() throws Exception {
+  void tlsSettingsComeFromTheNodeConfiguration() throws Exception {
     try (FakeServer server = tls("server", FakeServer.replying(PONG));
         FakeServer plain = FakeServer.tcp(FakeServer.replying(PONG))) {
       Path config = directory.resolve(".config/rale/raled.conf");
@@ -278,7 +277,7 @@ class SecuredTest {
   }
 
   @Test
-  void aFileThatIsNoCertificateIsToldSo() throws IOException {
+  void missingOrInvalidCaFileIsReported() throws IOException {
     Path none = directory.resolve("none.pem");
     Path text = Files.writeString(directory.resolve("text.pem"), "hello");
     for (List<String> each :

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Order(1)
 @Tag("release")
-class ArchiveIT {
+class ClassArchiveIT {
   private static final List<String> PROGRAMS = List.of("raled", "ralectrl");
 
   @TempDir Path dir;
@@ -99,7 +99,7 @@ class ArchiveIT {
   }
 
   @Test
-  void isUsedWhereItFitsAndNeverSeen() throws Exception {
+  void classArchiveIsUsedIfValidAndNeverChangesTheOutput() throws Exception {
     for (String program : PROGRAMS) {
       assertThat(sourceOfMain(program)).startsWith("file:");
     }
@@ -139,7 +139,7 @@ class ArchiveIT {
 
   /** During an upgrade the old process goes on until the cluster can spare it. */
   @Test
-  void aNodeGoesOnWithoutTheFilesThatItWasStartedFrom() throws Exception {
+  void nodeKeepsRunningWithoutItsInstalledFiles() throws Exception {
     Path socket = dir.resolve("s");
     Path pid = dir.resolve("pid");
     Path config = dir.resolve("raled.conf");
@@ -177,7 +177,7 @@ class ArchiveIT {
   }
 
   @Test
-  void wrongUsageIsTwo() throws Exception {
+  void usageErrorExitsWith2() throws Exception {
     assertThat(run("archive", "", "--nonsense"))
         .matches(e -> e.exitCode() == 2 && e.output().startsWith("Usage: scripts/archive"));
   }

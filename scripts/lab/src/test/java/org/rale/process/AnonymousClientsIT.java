@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients that never log in, beside a user of a real daemon. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("release")
-class StrangersIT {
+class AnonymousClientsIT {
   private static final int PLACES = 10;
   private static final String LOGIN =
       "Authorization: Basic " + Base64.getEncoder().encodeToString(bytes("bob:b1")) + "\r\n";
@@ -125,7 +125,7 @@ class StrangersIT {
   }
 
   @Test
-  void S_17_whatWouldFillTheMemoryIsRefused() throws Exception {
+  void S_17_requestsThatWouldExhaustMemoryAreRefused() throws Exception {
     String body = "{\"compare\":[" + "{},".repeat(900_000) + "{}]}";
     Client json = connect(node.httpPort);
     // Without a login, a slow node may close the connection before so long a body has arrived.

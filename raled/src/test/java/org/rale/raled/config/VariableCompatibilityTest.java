@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Variables that override a key since release 0.4, and that earlier files may use otherwise. */
-class LaterVariablesTest {
+class VariableCompatibilityTest {
   @ParameterizedTest
   @CsvSource({
     "log_directory = ${RALE_LOG_DIR}/node2, /logs/node2, 0",
@@ -24,7 +24,7 @@ class LaterVariablesTest {
   }
 
   @Test
-  void noneOfThemPreventsTheStart() {
+  void conflictingOrInvalidVariableDoesNotPreventTheStart() {
     Loaded loaded =
         ConfigReader.parse(
             "a.conf",

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each way to name the server, and which of them counts. */
-class WhereTest {
+class ServerSelectionTest {
   private static final FakeServer.Conduct PONG =
       FakeServer.replying("{\"status\":\"ok\",\"message\":\"PONG\"}");
 
@@ -39,13 +39,13 @@ class WhereTest {
   }
 
   @Test
-  void theServerOptionSaysWhereTheNodeIs() {
+  void serverOptionSelectsTheNode() {
     new Program().run("--server", tcp.address(), "PING").printed("PONG\n");
     new Program().run("PING", "-s", "localhost:" + tcp.port()).printed("PONG\n");
   }
 
   @Test
-  void byHostAndPort() {
+  void hostAndPortOptionsSelectTheNode() {
     new Program()
         .run("--host", "127.0.0.1", "--port", String.valueOf(tcp.port()), "PING")
         .printed("PONG\n");
@@ -54,13 +54,13 @@ class WhereTest {
   }
 
   @Test
-  void theSocketOptionSaysWhereTheNodeIs() {
+  void socketOptionSelectsTheNode() {
     new Program().run("--socket", socket.toString(), "PING").printed("PONG\n");
     assertThat(unix.requests()).hasSize(1);
   }
 
   @Test
-  void theConfigurationSaysWhereTheSocketIs() throws IOException {
+  void socketPathIsReadFromTheConfiguration() throws IOException {
     Path config = directory.resolve("raled.conf");
     Files.writeString(
         config, "# a node\nrale_port = 1\ncommunication_socket = \"${DIR:/none}/n.sock\" # here\n");
@@ -76,7 +76,7 @@ class WhereTest {
   }
 
   @Test
-  void aConfigurationWithoutASocketHasTheOneOfItsPort() throws IOException {
+  void defaultSocketPathIsDerivedFromRalePort() throws IOException {
     Path config = directory.resolve("raled.conf");
     Files.writeString(config, "rale_port = 65432\n");
     new Program()
@@ -91,12 +91,12 @@ class WhereTest {
   }
 
   @Test
-  void theServerVariableSaysWhereTheNodeIs() {
+  void serverVariableSelectsTheNode() {
     new Program().with("RALE_SERVER", tcp.address()).run("PING").printed("PONG\n");
   }
 
   @Test
-  void theCommandLineCountsOverTheVariable() throws IOException {
+  void optionOverridesEnvironmentVariable() throws IOException {
     new Program()
         .with("RALE_SERVER", FakeServer.closedAddress())
         .run("PING", "--socket", socket.toString())
@@ -104,14 +104,14 @@ class WhereTest {
   }
 
   @Test
-  void whatComesAfterTheCommandCountsOverWhatComesBefore() throws IOException {
+  void optionAfterTheCommandOverridesOneBeforeIt() throws IOException {
     new Program()
         .run("--server", FakeServer.closedAddress(), "PING", "--socket", socket.toString())
         .printed("PONG\n");
   }
 
   @Test
-  void withoutAnythingItIsTheNodeOfTheConfiguration() throws IOException {
+  void defaultsToTheNodeInTheConfigurationFile() throws IOException {
     configure("communication_socket = %s\ndstore_port = 1\n".formatted(socket));
     atHome().run("PING").printed("PONG\n");
     assertThat(unix.requests()).hasSize(1);
@@ -120,7 +120,7 @@ class WhereTest {
   }
 
   @Test
-  void withoutASocketItIsThePortOfTheConfiguration() throws IOException {
+  void fallsBackToTheConfiguredPortWithoutASocket() throws IOException {
     configure("socket_path = /none\nnode_ip =\ndstore_port = %d\n".formatted(tcp.port()));
     atHome().run("PING").printed("PONG\n");
     configure("socket_path = /none\nbind_ip = ::\ndstore_port = %d\n".formatted(tcp.port()));
@@ -129,7 +129,7 @@ class WhereTest {
   }
 
   @Test
-  void allThatWasTriedIsTold() throws IOException {
+  void errorListsEveryAddressTried() throws IOException {
     String closed = FakeServer.closedAddress();
     String port = closed.substring(closed.indexOf(':') + 1);
     Path file =
@@ -149,7 +149,7 @@ class WhereTest {
   }
 
   @Test
-  void aConfigurationThatCannotBeUsedIsNoFailureWhereANodeAnswers() throws IOException {
+  void invalidDefaultConfigurationFallsBackToTheDefaultAddress() throws IOException {
     Path file = configure("nonsense\n");
     // Something may listen there, so it is the failure's address that is looked at, if any.
     Program.Run run = atHome().run("PING", "-t", "0.5");
@@ -170,7 +170,7 @@ class WhereTest {
   }
 
   @Test
-  void withoutAnythingItIsTheFirstNodeOfThisMachine() {
+  void defaultsToLoopbackPort7401() {
     // Something may listen there, so it is the failure's address that is looked at, if any.
     Program.Run run = new Program().with("RALE_SERVER", " ").run("PING", "-t", "0.5");
     if (run.exit() != 0) {
@@ -179,7 +179,7 @@ class WhereTest {
   }
 
   @Test
-  void twoWaysAtOnceAreNone() {
+  void serverAndPortOptionsConflict() {
     new Program()
         .run("PING", "--server", "a", "--port", "1")
         .failed(
@@ -191,7 +191,7 @@ class WhereTest {
   }
 
   @Test
-  void anIpv6AddressStandsInBrackets() throws IOException {
+  void ipv6AddressIsAccepted() throws IOException {
     InetAddress loopback = InetAddress.getAllByName("::1")[0];
     assumeThat(NetworkInterface.getByInetAddress(loopback)).isNotNull();
     try (FakeServer server = FakeServer.tcp(loopback, PONG)) {
@@ -214,7 +214,7 @@ class WhereTest {
         "https://a:7401|use --tls-ca-file instead of https://",
         "http://a:7401/v1|a scheme or path is not allowed"
       })
-  void whatIsNoServerIsToldSo(String server, String why) {
+  void invalidServerAddressIsAUsageError(String server, String why) {
     new Program()
         .run("PING", "--server", server)
         .failed(
@@ -227,14 +227,14 @@ class WhereTest {
   }
 
   @Test
-  void aHostNameThatNobodyKnows() {
+  void unknownHostExitsWith3() {
     Program.Run run = new Program().run("PING", "--host", "no-such-host.invalid");
     assertThat(run.exit()).isEqualTo(3);
     assertThat(run.err()).contains("no-such-host.invalid:7401: unknown host name");
   }
 
   @Test
-  void aConfigurationThatIsNotThere() {
+  void missingConfigurationFileIsAUsageError() {
     Path config = directory.resolve("none.conf");
     new Program()
         .run("STATUS", "--config", config.toString())
@@ -245,7 +245,7 @@ class WhereTest {
   }
 
   @Test
-  void aConfigurationThatIsNone() throws IOException {
+  void malformedConfigurationFileIsAUsageError() throws IOException {
     Path config = Files.writeString(directory.resolve("raled.conf"), "a = 1\nnonsense\n");
     new Program()
         .run("STATUS", "--config", config.toString())
@@ -259,7 +259,7 @@ class WhereTest {
   }
 
   @Test
-  void aUrlNamesTheDstorePort() throws IOException {
+  void urlIsAcceptedAsAddressOfTheDstorePort() throws IOException {
     try (FakeServer server =
         FakeServer.tcp(FakeServer.replying("{\"status\":\"ok\",\"message\":\"PONG\"}"))) {
       new Program().run("-s", "http://" + server.address() + "/", "PING").printed("PONG\n");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nodes that know each other by name. They have an /etc/hosts of their own, which needs root. */
 @Timeout(120)
 @Tag("release")
-class NamesIT {
+class HostNamesIT {
   @TempDir private Path home;
   private Path hosts;
 
@@ -61,7 +61,7 @@ class NamesIT {
   }
 
   @Test
-  void aNodeWhoseNameIsALoopbackAddressIsTold() throws Exception {
+  void warnsIfTheNodesHostNameResolvesToLoopback() throws Exception {
     names("127.0.0.1 localhost", "127.0.1.1 db1.test");
     try (Daemon node = new Daemon(home, 1, at("127.0.1.1")).set("node_ip", "db1.test")) {
       node.start();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Order(1)
 @Tag("release")
-class RenewalIT {
+class NodeReplacementIT {
   /** With so much log behind it, cluster.db is rewritten, and a newcomer gets a snapshot. */
   private static final int LOG_MB = 3;
 
@@ -93,16 +93,16 @@ class RenewalIT {
 
   @Test
   void S_06_everyNodeIsReplacedInTurnByRemoveAnEmptyDirectoryAndAdd() throws Exception {
-    replaceAll(RenewalIT::removeAndAdd);
+    replaceAll(NodeReplacementIT::removeAndAdd);
   }
 
   @Test
   void S_06_everyNodeIsReplacedInTurnByRejoin() throws Exception {
-    replaceAll(RenewalIT::rejoin);
+    replaceAll(NodeReplacementIT::rejoin);
   }
 
   @Test
-  void S_06_aMemberComesBackAndAllOthersThatItKnewWereReplaced() throws Exception {
+  void S_06_absentMemberCatchesUpAfterAllOthersWereReplaced() throws Exception {
     try (Cluster cluster = Cluster.of(home, Collections.nCopies(4, Host.LOOPBACK)).form()) {
       Daemon away = cluster.node(4);
       away.kill9();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Files of a node that are damaged, in use, or another's. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class FileIT {
+class DataFileIT {
   @TempDir Path home;
   private Daemon node;
 
@@ -36,7 +36,7 @@ class FileIT {
 
   /** A flipped byte in the middle: exit code 3 and a sentence; put right, all is there. */
   @Test
-  void S_05_aFlippedByteInTheMiddleGivesExitCode3UntilItIsPutRight() throws Exception {
+  void S_05_flippedByteGivesExitCode3UntilItIsRepaired() throws Exception {
     node.kill9();
     byte[] bytes = Files.readAllBytes(node.clusterDb());
     // Behind the end of the log there is free space: the first of the values is well inside.
@@ -59,7 +59,7 @@ class FileIT {
   }
 
   @Test
-  void S_05_aTornTailIsCutAndWhatWasAcknowledgedBeforeItIsThere() throws Exception {
+  void S_05_tornTailIsTruncatedAndEarlierWritesSurvive() throws Exception {
     node.kill9();
     byte[] bytes = Files.readAllBytes(node.clusterDb());
     int end = new String(bytes, ISO_8859_1).lastIndexOf("vvvv");
@@ -72,7 +72,7 @@ class FileIT {
   }
 
   @Test
-  void S_06_theFileOfAnotherNodeIsRefusedWithExitCode3AndASentence() throws Exception {
+  void S_06_fileOfAnotherNodeIsRefusedWithExitCode3() throws Exception {
     node.kill9();
     try (Daemon other = new Daemon(home, 2)) {
       Files.createDirectories(other.data());
@@ -86,7 +86,7 @@ class FileIT {
   }
 
   @Test
-  void aSecondDaemonOnTheDirectoryAndOneOnThePortsAreRefusedWithExitCode1() throws Exception {
+  void secondDaemonOnTheSameDirectoryOrPortExitsWith1() throws Exception {
     try (Daemon other = new Daemon(home, 2)) {
       other.set("path", node.data().toString()).set("node_id", "1").launch();
       assertThat(other.exitCode()).isEqualTo(1);

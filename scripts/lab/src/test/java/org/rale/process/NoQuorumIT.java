@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node whose peers are gone. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class AloneIT {
+class NoQuorumIT {
   @TempDir Path home;
 
   private static int offline(Daemon node) throws Exception {

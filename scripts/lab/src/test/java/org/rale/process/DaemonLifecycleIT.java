@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The life of one daemon: signals, PID file, --check, --daemon, START and STOP. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class LifeIT {
+class DaemonLifecycleIT {
   @TempDir Path home;
   private Daemon node;
 
@@ -62,7 +62,7 @@ class LifeIT {
   }
 
   @Test
-  void stopOverTheControlSocket() throws Exception {
+  void stopWorksOnlyOverTheControlSocketAndKeepsData() throws Exception {
     node.start();
     assertThat(node.ask("STOP")).startsWith("ERROR: STOP is accepted only over the control socket");
     try (Client client = Client.unix(node.socket())) {
@@ -78,7 +78,7 @@ class LifeIT {
 
   /** 128 and the signal's number: the kernel ends the process, and nothing is tidied up. */
   @Test
-  void quitStopsAtOnceAndLosesNothing() throws Exception {
+  void sigquitStopsImmediatelyAndLosesNoData() throws Exception {
     node.start();
     assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
     assertThat(node.ask("PUT k v")).isEqualTo("OK: v");
@@ -91,7 +91,7 @@ class LifeIT {
   }
 
   @Test
-  void sizesOfTheConfiguration() throws Exception {
+  void maxValueSizeAndMaxSizeAreEnforced() throws Exception {
     node.set("max_value_size", "2000").set("max_size", "3000").start();
     assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
     assertThat(node.ask("PUT large " + "v".repeat(2001)))
@@ -110,7 +110,7 @@ class LifeIT {
 
   /** The same log is short enough for the defaults, and too long for other settings. */
   @Test
-  void whenClusterDbIsRewritten() throws Exception {
+  void rewriteSettingsDecideWhenClusterDbIsRewritten() throws Exception {
     node.start();
     assertThat(node.ask("ADD " + node.words())).isEqualTo("OK: node 1 added");
     String value = "v".repeat(100_000);
@@ -150,7 +150,7 @@ class LifeIT {
   }
 
   @Test
-  void anotherUserIsToldThatHeMayNotStopIt() throws Exception {
+  void stopByAnotherUserReportsPermissionDenied() throws Exception {
     assumeTrue(
         Cli.runAsNobody("--version").exitCode() == 0,
         "the user nobody may not read this checkout, so ralectrl can't be tried as another user");
@@ -163,7 +163,7 @@ class LifeIT {
   }
 
   @Test
-  void startAndStopByRalectrl() throws Exception {
+  void ralectrlStartsAndStopsTheDaemon() throws Exception {
     node.set("log_directory", node.home.toString());
     Path ready = home.resolve("ready");
     String config = node.config().toString();
