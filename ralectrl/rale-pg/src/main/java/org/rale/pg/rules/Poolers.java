@@ -146,15 +146,17 @@ final class Poolers {
       failure = problem;
       failedAt = seen.now();
     }
+    // The end of an attempt to pause says nothing about a pause that a successor has recorded.
+    long attempted = isRecordOfAnother(seen) ? 0 : revision;
     if (!answer.mayBePaused() && !(phase.get() instanceof Pausing pausing && pausing.inherits())) {
-      resumed = phase.get() instanceof Resuming resuming ? resuming.revision() : revision;
+      resumed = phase.get() instanceof Resuming resuming ? resuming.revision() : attempted;
       phase.enter(new Idle());
     } else if (phase.get() instanceof Resuming resuming) {
       phase.enter(new Resuming(resuming.revision(), seen.now() + RETRY_MS));
     } else if (answer.problem().isEmpty()) {
       phase.enter(new Paused(seen.now()));
     } else {
-      resume(revision);
+      resume(attempted);
     }
   }
 
@@ -209,15 +211,17 @@ final class Poolers {
         || seen.cluster().get(Key.POOLERS).value().endsWith(" " + seen.policy().poolers());
   }
 
+  /** Returns whether another agent has recorded a pause of the same poolers. */
+  private static boolean isRecordOfAnother(Observation seen) {
+    return isOwnList(seen) && !seen.cluster().poolersPausedBy().equals(seen.node());
+  }
+
   private void observe(Observation seen) {
     if (revision != seen.cluster().get(Key.POOLERS).revision()) {
       revision = seen.cluster().get(Key.POOLERS).revision();
       revisionSeenAt = seen.now();
     }
-    if (phase.get() instanceof Paused
-        && revision != 0
-        && isOwnList(seen)
-        && !seen.cluster().poolersPausedBy().equals(seen.node())) {
+    if (phase.get() instanceof Paused && isRecordOfAnother(seen)) {
       // The pause is now another agent's. Ending it could also delete the record that it relies on.
       phase.enter(new Idle());
     }

@@ -25,6 +25,7 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.Address;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 
 /**
@@ -93,6 +94,7 @@ final class PgBouncers {
 
   /** See {@link Action.PausePoolers}. */
   Input.PoolersAnswered pause(long notAfter) {
+    notWhollyPaused.clear();
     Map<Address, PoolerSurvey> surveys = new ConcurrentHashMap<>();
     String problem =
         forEach(
@@ -123,7 +125,6 @@ final class PgBouncers {
           "the agent was too slow to pause PgBouncer", /* mayBePaused= */ false);
     }
     paused.putAll(plans);
-    notWhollyPaused.clear();
     return new Input.PoolersAnswered(
         forEach(
             plans.keySet(),
@@ -203,6 +204,11 @@ final class PgBouncers {
 
   /** See {@link Action.ResumePoolers}. */
   Input.PoolersAnswered resume() {
+    ClusterState state = cluster.get();
+    if (state.has(Key.POOLERS) && !state.poolersPausedBy().equals(host.settings().node())) {
+      // Another agent has taken this one's pause over, and may have paused the whole pooler.
+      notWhollyPaused.clear();
+    }
     Set<Address> poolers = new HashSet<>(paused.keySet());
     poolers.addAll(host.settings().pgbouncers());
     String problem = forEach(running(poolers), "resume", this::resume);
