@@ -95,7 +95,7 @@ final class AllocationTest {
   }
 
   @Test
-  void writingAnEntryForDiskOrLinkAllocatesNothingOfItsOwn() throws Exception {
+  void encodingAnEntryIntoABufferAllocatesNothing() throws Exception {
     Entry entry = new Entry(7, 1, new Payload.Command(put(1)));
     ByteWriter out = new ByteWriter(1024);
     Operation write =

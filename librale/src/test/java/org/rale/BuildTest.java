@@ -20,7 +20,8 @@ class BuildTest {
     "${rale.commit}, $Format:%H$, unknown",
     "'would, split=STATUS', $Format:%H$, unknown"
   })
-  void theCommitComesFromTheCloneOrElseFromTheArchive(String clone, String archive, String shown) {
+  void versionLineTakesCommitFromGitCloneOrSourceArchive(
+      String clone, String archive, String shown) {
     Properties recorded = new Properties();
     recorded.setProperty("version", "1.2.3");
     recorded.setProperty("commit", clone);

@@ -62,7 +62,7 @@ final class EngineTest {
   }
 
   @Test
-  void aClientWhoseReplyFailsCostsNobodyElseAnything() throws Exception {
+  void exceptionInReplyCallbackDoesNotAffectOtherRequests() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       Engine engine = engine(storage);
       engine.submit(
@@ -81,7 +81,7 @@ final class EngineTest {
   }
 
   @Test
-  void S_16_readsThatATurnLeftAreAnsweredByTheNextOnesWhichWaitForNoInput() throws Exception {
+  void S_16_largeReadsAreSpreadOverTurnsWithoutWaitingForInput() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       Engine engine = engine(storage);
       turnsUntilReplies(engine, 1, ADD_SELF);
@@ -100,7 +100,7 @@ final class EngineTest {
   }
 
   @Test
-  void tellsItsMetricsWithAndWithoutALeader() throws Exception {
+  void reportsMetricsWithAndWithoutALeader() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       Engine engine = engine(storage);
       NodeMetrics before = metrics(engine);
@@ -149,7 +149,7 @@ final class EngineTest {
   }
 
   @Test
-  void S_15_thoseWhoWaitWhenTheNodeStopsOnAHungDiskAreToldThatTheyCannotKnow() throws Exception {
+  void S_15_stopWithHungDiskFailsPendingRequestsWithUnknownOutcome() throws Exception {
     try (FileStorage files = FileStorage.open(directory)) {
       HangingStorage storage = new HangingStorage(files);
       Engine engine = engine(storage);
@@ -168,7 +168,7 @@ final class EngineTest {
   }
 
   @Test
-  void finitOfANodeThatFailsMeanwhileAnswersAndFreesItsDirectory() throws Exception {
+  void failureDuringFinitAnswersRequestsAndUnlocksDataDirectory() throws Exception {
     NoNetwork network = new NoNetwork();
     Rale node = Rale.init(config(), network);
     node.submit(ADD_SELF, 1000, replies::add);

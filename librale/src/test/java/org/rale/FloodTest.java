@@ -148,7 +148,7 @@ final class FloodTest {
   }
 
   @Test
-  void S_16_whatNobodyHasSteppedYetIsBoundedAndMessagesOfNodesFindRoom() throws Exception {
+  void S_16_requestQueueIsBoundedAndLeavesRoomForPeerMessages() throws Exception {
     for (Thread thread : flood()) {
       thread.join();
     }
@@ -186,7 +186,7 @@ final class FloodTest {
   }
 
   @Test
-  void S_16_aFloodWithoutALeaderIsBoundedAndAnsweredAndStopsNoElection() throws Exception {
+  void S_16_floodWithoutLeaderIsBoundedAndDoesNotBlockElections() throws Exception {
     while (engine.ask(replica -> replica.raftStatus().leaderId()) >= 0) {
       turn();
     }

@@ -38,14 +38,14 @@ class HeapBudgetTest {
   }
 
   @Test
-  void theTableGetsAGoodShareOfTheHeap() {
+  void tableGetsItsMinimumShareAtEachHeapSize() {
     assertThat(new HeapBudget(64 * MIB).tableBytes()).isGreaterThan(8 * MIB + MIB / 4);
     assertThat(new HeapBudget(128 * MIB).tableBytes()).isGreaterThan(30 * MIB + MIB / 4);
     assertThat(new HeapBudget(4_096 * MIB).tableBytes()).isGreaterThan(1_400 * MIB);
   }
 
   @Test
-  void clientsGiveWayOnlyToDataFarBeyondItsLimit() {
+  void clientBuffersShrinkOnlyWhenDataFarExceedsItsLimit() {
     HeapBudget budget = new HeapBudget(64 * MIB);
     assertThat(budget.clientBytesBeside(2 * budget.tableBytes())).isEqualTo(8 * MIB);
     assertThat(budget.clientBytesBeside(budget.openingBytes()))
@@ -53,7 +53,7 @@ class HeapBudgetTest {
   }
 
   @Test
-  void aHeapOpensAsMuchAsInEarlierReleases() {
+  void startupDataLimitIsNoLowerThanInEarlierReleases() {
     assertThat(new HeapBudget(64 * MIB).openingBytes()).isGreaterThanOrEqualTo(49 * MIB);
     assertThat(new HeapBudget(1_024 * MIB).openingBytes()).isGreaterThanOrEqualTo(966 * MIB);
   }

@@ -33,7 +33,7 @@ final class LibraryExampleTest {
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.MINUTES)
-  void printsWhatThePageSays() throws Exception {
+  void examplePrintsTheDocumentedOutput() throws Exception {
     String page = Files.readString(PAGE);
     compile(block(page, "java"));
 

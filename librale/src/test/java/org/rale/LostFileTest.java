@@ -126,7 +126,7 @@ final class LostFileTest {
 
   @ParameterizedTest
   @EnumSource
-  void S_21_noFurtherWriteIsAcknowledged(Mishap mishap) throws Exception {
+  void S_21_noWriteIsAcknowledgedAfterTheDataFileIsLost(Mishap mishap) throws Exception {
     assertNothingIsLost(
         mishap,
         () ->
@@ -136,12 +136,12 @@ final class LostFileTest {
 
   @ParameterizedTest
   @EnumSource
-  void S_21_aCleanStopSavesTheData(Mishap mishap) throws Exception {
+  void S_21_cleanStopSalvagesDataOfLostFile(Mishap mishap) throws Exception {
     assertNothingIsLost(mishap, () -> {});
   }
 
   @Test
-  void S_21_anIdleNodeNoticesTheLoss() throws Exception {
+  void S_21_idleNodeDetectsDeletedDataFile() throws Exception {
     assertNothingIsLost(
         Mishap.DELETED,
         () -> assertThatThrownBy(node::run).hasCauseInstanceOf(FileLostException.class));
@@ -178,7 +178,7 @@ final class LostFileTest {
 
   @ParameterizedTest
   @EnumSource(names = {"DELETED", "REPLACED"})
-  void S_21_aFailedSaveStopsTheNextStart(Mishap mishap) throws Exception {
+  void S_21_failedSalvageBlocksTheNextStart(Mishap mishap) throws Exception {
     cause(mishap);
     Path obstacle = Files.createDirectories(data.resolve("cluster.db.new/obstacle"));
     FileLostException loss = catchThrowableOfType(FileLostException.class, node::close);

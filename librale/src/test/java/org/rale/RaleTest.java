@@ -113,7 +113,7 @@ final class RaleTest {
   }
 
   @Test
-  void aNodeInNoClusterSaysSo() throws Exception {
+  void nodeOutsideAClusterRejectsWritesAndReportsNoLeader() throws Exception {
     Rale node = start(1);
 
     assertThat(node.processCommand("PING")).isEqualTo("OK: PONG");
@@ -123,7 +123,7 @@ final class RaleTest {
   }
 
   @Test
-  void foundsAClusterWritesAndHasItAllAfterARestart() throws Exception {
+  void singleNodeClusterKeepsItsDataAfterCrash() throws Exception {
     Rale node = startAlone(1);
     assertThat(node.processCommand("PUT k hello world")).isEqualTo("OK: hello world");
     assertThat(node.processCommand("GET k")).isEqualTo("OK: hello world");
@@ -152,7 +152,7 @@ final class RaleTest {
   }
 
   @Test
-  void leadershipIsHandedOverAndMembersAreTakenOut() throws Exception {
+  void clusterWorksAfterLeadershipTransferRemovalAndReaddition() throws Exception {
     startThree();
     eventually(2, "TRANSFER 3", "OK: leader is node 3");
     eventually(2, "REMOVE 3", "OK: node 3 removed");
@@ -163,7 +163,7 @@ final class RaleTest {
   }
 
   @Test
-  void leadershipAskedOfAFollowerIsHandedOverOnce() throws Exception {
+  void transferSentToFollowerChangesLeaderOnlyOnce() throws Exception {
     startThree();
     int leader = nodes.get(1).state().leaderId();
     long term = nodes.get(1).state().currentTerm();
@@ -174,8 +174,7 @@ final class RaleTest {
   }
 
   @Test
-  void S_06_aMemberWhoseDiskWasEmptiedFoundsNoSecondClusterAndIsNoMemberAsBefore()
-      throws Exception {
+  void S_06_wipedMemberCannotFoundAClusterOrRejoinUntilRemoved() throws Exception {
     startThree();
     eventually(1, "TRANSFER 1", "OK: leader is node 1");
     crash(3);
@@ -204,7 +203,7 @@ final class RaleTest {
   }
 
   @Test
-  void S_17_aProgramsOwnRequestWithAbsurdSizesIsRefusedAndHurtsNobody() throws Exception {
+  void S_17_submittedChangeWithInvalidKeyOrValueSizeIsRejected() throws Exception {
     Rale node = startAlone(1);
     for (StoreCommand command :
         List.of(
@@ -220,7 +219,7 @@ final class RaleTest {
   }
 
   @Test
-  void finitThatIsHurriedWaitsForNoRequest() throws Exception {
+  void hurriedFinitDoesNotWaitForPendingRequests() throws Exception {
     int electionTimeoutMaxMs = 3000;
     Rale node = start(1, electionTimeoutMaxMs);
     assertThat(node.processCommand("ADD 1 node1 127.0.0.1 7401 7501"))

@@ -32,7 +32,7 @@ final class RequestMeterTest {
   }
 
   @Test
-  void everyRequestHasAName() {
+  void everyRequestTypeHasACounter() {
     Set<Class<?>> kinds = new HashSet<>();
     kinds(Request.class).filter(kind -> kind != Request.Change.class).forEach(kinds::add);
     kinds(StoreCommand.class).forEach(kinds::add);

@@ -86,7 +86,7 @@ final class EditTest {
   }
 
   @Test
-  void writingIncludesNoReading() {
+  void writeRightDoesNotImplyReadRight() {
     make(
         new AddRole("app"),
         new GrantRights("app", List.of(right(Kind.WRITE, ""))),
@@ -103,7 +103,7 @@ final class EditTest {
   }
 
   @Test
-  void whatWasTakenAwayIsGone() {
+  void revokedRightsAndRolesNoLongerGrantAccess() {
     make(
         new AddRole("app"),
         new GrantRights("app", List.of(right(Kind.READ, "a"), right(Kind.WRITE, "a"))),
@@ -118,7 +118,7 @@ final class EditTest {
   }
 
   @Test
-  void theLastAdministratorStays() {
+  void lastAdministratorIsRemovedOnlyWhenOwnerForcesIt() {
     make(new AddUser("alice", ANY, "admin"), new AddUser("bob", ANY, null));
     isRefused(new RemoveUser("alice", true), "alice is the last user with the role admin");
     isRefused(new RevokeRole("alice", "admin", true), "the last user with the role admin");
@@ -131,7 +131,7 @@ final class EditTest {
   }
 
   @Test
-  void theFormerPasswordStaysOnlyIfItIsToBeKept() {
+  void passwordChangeKeepsOldPasswordOnlyOnRequest() {
     make(new AddUser("bob", ANY, null));
     Edit.Made kept = (Edit.Made) Edit.of(users, new SetPassword("bob", ANY, true), NEW, false);
     assertThat(kept.users().users().get("bob").passwords()).containsExactly(NEW, OLD);
@@ -141,7 +141,7 @@ final class EditTest {
   }
 
   @Test
-  void whatDoesNotExistIsNamed() {
+  void invalidEditsAreRejectedWithTheReason() {
     make(new AddUser("bob", ANY, null), new AddRole("app"));
     isRefused(new AddUser("bob", ANY, null), "user bob already exists");
     isRefused(new AddUser("eve", ANY, "none"), "there is no role none");
@@ -157,7 +157,7 @@ final class EditTest {
   }
 
   @Test
-  void theDocumentKeepsEverything() throws MalformedException {
+  void usersAndRolesSurviveSerialization() throws MalformedException {
     make(
         new AddRole("app"),
         new GrantRights("app", List.of(right(Kind.READ, "jobs/"), right(Kind.WRITE, "\u00e9\""))),
@@ -167,7 +167,7 @@ final class EditTest {
   }
 
   @Test
-  void anotherValueIsNoDocument() {
+  void malformedUsersDocumentIsRejected() {
     for (String value :
         List.of(
             "",

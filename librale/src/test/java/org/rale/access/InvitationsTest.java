@@ -25,14 +25,14 @@ class InvitationsTest {
               7);
 
   @Test
-  void aDocumentOfAnEarlierReleaseIsReadAndWrittenAsItWas() throws Exception {
+  void usersDocumentOfEarlierReleaseRoundTripsUnchanged() throws Exception {
     Users users = UsersFormat.read(Bytes.utf8(WITHOUT_INVITATIONS));
     assertThat(users.invitations()).isEqualTo(Invitations.NONE);
     assertThat(UsersFormat.write(users).toText()).isEqualTo(WITHOUT_INVITATIONS);
   }
 
   @Test
-  void surviveStorageAndChangesOfUsers() throws Exception {
+  void invitationsSurviveSerializationAndUserEdits() throws Exception {
     Users users = Users.NONE.withInvitations(TWO);
     for (AccessRequest change :
         List.of(
@@ -48,7 +48,7 @@ class InvitationsTest {
   }
 
   @Test
-  void theHighestIdOutlivesTheTokens() {
+  void highestNodeIdIsKeptAfterTokensExpire() {
     assertThat(TWO.validAt(999).find(new Secret("a"))).isPresent();
     assertThat(TWO.validAt(1_000).find(new Secret("a"))).isEmpty();
     assertThat(TWO.validAt(2_000)).isEqualTo(new Invitations(7, List.of()));

@@ -107,13 +107,13 @@ final class NeedTest {
   }
 
   @Test
-  void eachRequestHasItsNeed() {
+  void eachRequestRequiresTheExpectedRights() {
     decided()
         .forEach((request, need) -> assertThat(Need.of(request)).as("%s", request).isEqualTo(need));
   }
 
   @Test
-  void somebodyHasDecidedAboutEachKindOfRequest() {
+  void rightsTableCoversEveryRequestType() {
     assertThat(decided().keySet().stream().map(NeedTest::kind).collect(Collectors.toSet()))
         .containsExactlyInAnyOrderElementsOf(
             Stream.concat(

@@ -34,7 +34,7 @@ final class UsersKeyTest {
   }
 
   @Test
-  void theKeyItselfCantBeNamed() {
+  void requestsThatNameTheUsersKeyAreRejected() {
     List<Request> naming =
         List.of(
             new Request.Get(KEY, false),
@@ -53,7 +53,7 @@ final class UsersKeyTest {
   }
 
   @Test
-  void aRangeOfAllKeysBeginsBehindIt() {
+  void fullKeyRangeIsNarrowedToExcludeTheUsersKey() {
     assertThat(UsersKey.hide(nested(new Step.Delete(KeyRange.ALL, true))))
         .isEqualTo(nested(new Step.Delete(FROM_NEXT, true)));
     assertThat(
@@ -74,7 +74,7 @@ final class UsersKeyTest {
   }
 
   @Test
-  void otherRequestsStayAsTheyAre() {
+  void requestsForOtherKeysAreUnchanged() {
     List<Request> others =
         List.of(
             new Request.Get(K, false),
@@ -86,7 +86,7 @@ final class UsersKeyTest {
   }
 
   @Test
-  void keysAreListedWithoutIt() {
+  void keyListingOmitsTheUsersKey() {
     Request.Keys request = new Request.Keys(Bytes.EMPTY, 1);
     assertThat(UsersKey.hide(request)).isEqualTo(new Request.Keys(Bytes.EMPTY, 2));
     assertThat(UsersKey.hide(request, new Response.KeyList(List.of(KEY, K), false, 9)))
@@ -98,7 +98,7 @@ final class UsersKeyTest {
   }
 
   @Test
-  void watchesDontTellOfIt() {
+  void watchEventsOmitTheUsersKey() {
     KeyChange own = new KeyChange(KEY, 5, null);
     KeyChange other = new KeyChange(K, 6, null);
     assertThat(

@@ -20,7 +20,7 @@ class DispatchTest {
     "wire.PeerMessage, replica.PeerInputs",
     "clusterdb.DiskTask, clusterdb.ClusterDb"
   })
-  void eachKindHasABranchWhereItIsDispatched(String sealed, String dispatchers)
+  void dispatchersHandleEverySubtypeOfTheirSealedType(String sealed, String dispatchers)
       throws ClassNotFoundException {
     List<String> handled = new ArrayList<>();
     for (String name : dispatchers.split(" ")) {

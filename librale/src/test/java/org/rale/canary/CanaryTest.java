@@ -24,7 +24,7 @@ public class CanaryTest {
   /** Compiles and runs nothing, so every build can afford it. */
   @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
   @MethodSource(CANARIES)
-  void isUpToDate(Canary canary) throws IOException {
+  void patchAppliesAndItsHeaderNamesExistingTests(Canary canary) throws IOException {
     assertThat(Program.patchedSources(canary.patch())).isNotEmpty();
     assertThat(canary.header().keySet())
         .as("the header of %s", canary)
@@ -48,7 +48,7 @@ public class CanaryTest {
   @ParameterizedTest(name = "{0}", allowZeroInvocations = true)
   @MethodSource(CANARIES)
   @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
-  void isCaught(Canary canary) throws IOException {
+  void injectedBugMakesItsTestOrSimulatorFail(Canary canary) throws IOException {
     Program patched = Program.with(canary.patch());
     for (Trial trial : canary.directedTrials()) {
       Throwable failure =

@@ -41,7 +41,7 @@ final class PatchTest {
   }
 
   @Test
-  void onlyWholeLinesCount() {
+  void hunksMatchOnlyWholeLines() {
     assertThat(patch.applyTo("B.java", "ab\nb\nbc\n")).isEqualTo("ab\nB\nbc\n");
   }
 
@@ -55,7 +55,7 @@ final class PatchTest {
   }
 
   @Test
-  void aSearchTriesTheHintFirstAndIsBounded() {
+  void seedSearchStartsWithHintedSeedsAndIsBounded() {
     Canary canary = Canary.parse("sample", "Trial: rules\nSeeds: 3 to 4\nSearch: 5\n" + TEXT);
     assertThat(canary.randomTrials())
         .map(trial -> ((Trial.Seed) trial).seed())
@@ -63,7 +63,7 @@ final class PatchTest {
   }
 
   @Test
-  void aPatchChangesSomething() {
+  void emptyPatchIsRejected() {
     assertThatThrownBy(() -> new Patch("empty", "Bug: none\n")).hasMessage("empty changes nothing");
   }
 }

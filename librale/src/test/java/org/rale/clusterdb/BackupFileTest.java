@@ -55,7 +55,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void isAFileThatEveryReaderReads() throws Exception {
+  void backupIsAValidClusterDbFileWithPrivatePermissions() throws Exception {
     Path path = temp.resolve("b");
     write(path, false);
     try (ClusterDbFile file = ClusterDbFile.open(path)) {
@@ -67,7 +67,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void aFileOfTheNameStaysUnlessItMayBeReplaced() throws Exception {
+  void existingFileIsOverwrittenOnlyOnRequest() throws Exception {
     Path path = Files.writeString(temp.resolve("b"), "mine");
     assertThatIOException()
         .isThrownBy(() -> write(path, false))
@@ -81,7 +81,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void aFileThatCameMeanwhileStaysToo() throws Exception {
+  void fileCreatedDuringBackupIsNotOverwritten() throws Exception {
     Path path = temp.resolve("b");
     try (BackupFile backup = BackupFile.begin(path, false, CLUSTER, META, 4, 11)) {
       fill(backup);
@@ -93,7 +93,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void oneThatIsCutOffHasNotTheName() throws Exception {
+  void interruptedBackupNeverGetsTheFinalFileName() throws Exception {
     Path path = temp.resolve("b");
     try (BackupFile backup = BackupFile.begin(path, false, CLUSTER, META, 4, 11)) {
       fill(backup);
@@ -106,7 +106,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void twoDoNotWriteTheSameOne() throws Exception {
+  void concurrentBackupToSamePathIsRejected() throws Exception {
     Path path = temp.resolve("b");
     try (BackupFile backup = BackupFile.begin(path, false, CLUSTER, META, 4, 11)) {
       fill(backup);
@@ -121,7 +121,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void whatTheDiskGarbledGetsNoName() throws Exception {
+  void backupCorruptedOnDiskIsDetectedAndDeleted() throws Exception {
     for (int at : new int[] {Layout.HEADER_BYTES + 40, 100_000}) {
       VirtualStorage disk = new VirtualStorage(new Random(1));
       BackupFile backup = BackupFile.begin(corrupting(disk, at), CLUSTER, META, 4, 11);
@@ -149,7 +149,7 @@ final class BackupFileTest {
 
   @ParameterizedTest
   @EnumSource(Survival.class)
-  void S_04_whatHasTheNameIsWholeAfterPowerLossAtAnyOperation(Survival survival) throws Exception {
+  void S_04_powerLossNeverLeavesIncompleteBackupUnderFinalName(Survival survival) throws Exception {
     int named = 0;
     boolean lost = true;
     for (int n = 1; lost; n++) {

@@ -133,7 +133,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void S_05_theVerdictOnEachFlippedByteAndEachCutIsThatOfAStart() throws Exception {
+  void S_05_inspectionAgreesWithStartupOnEveryFlippedByteAndTruncation() throws Exception {
     byte[] image = image(plus(Samples.compact(9, 1, 3, 40)));
     byte[] log = image(LOG);
     for (byte[] whole : List.of(image, log)) {
@@ -152,7 +152,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void whatASoundFileHolds() throws Exception {
+  void reportsIdentityAndContentsOfIntactFile() throws Exception {
     byte[] image = image(LOG);
     try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(image), "f")) {
       assertThat(file.identity().nodeId()).isEqualTo(NODE);
@@ -173,7 +173,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void theMembershipIsThatOfTheSnapshotWhereTheLogHasNone() throws Exception {
+  void membershipComesFromSnapshotIfLogHasNoMembershipEntry() throws Exception {
     Survey survey = survey(image(plus(Samples.install(21, 3, 5, 10), Samples.write(22, 25, 4))));
     assertThat(survey.held().membershipIndex()).isEqualTo(21);
     assertThat(survey.held().membership()).isEqualTo(Samples.MEMBERS);
@@ -182,7 +182,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void theLogIsAppliedToTheTableWhereThatIsAskedFor() throws Exception {
+  void inspectionAppliesLogToTableOnRequest() throws Exception {
     Entry put = command(1, new StoreCommand.Put(Origin.NONE, Bytes.utf8("a"), Bytes.utf8("x")));
     Entry second = command(2, new StoreCommand.Put(Origin.NONE, Bytes.utf8("b"), Bytes.utf8("y")));
     Entry delete = command(3, new StoreCommand.Delete(Origin.NONE, Bytes.utf8("a")));
@@ -212,7 +212,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void recordsComeOneByOneAndEndAtTheDamage() throws Exception {
+  void recordsAreListedInOrderUpToTheDamage() throws Exception {
     byte[] image = image(plus(Samples.compact(9, 1, 3, 40), Samples.write(15, 18, 2)));
     List<FileRecord> records = new ArrayList<>();
     Survey.Reach reach;
@@ -267,7 +267,7 @@ final class ClusterDbFileTest {
 
   /** A batch that was half written when it was read, and whole when the next one began. */
   @Test
-  void aTailThatIsBeingWrittenIsNoDamage() throws Exception {
+  void tailStillBeingWrittenIsNotReportedAsDamage() throws Exception {
     Growing growing = Growing.make();
     // Twice the header, then the first megabyte: all else comes later.
     byte[][] glimpses = {growing.half, growing.half, growing.half, growing.whole};
@@ -288,7 +288,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void S_05_aFileThatWasGrownSinceItsSizeWasAskedForWasNotCutShort() throws Exception {
+  void S_05_fileThatGrowsDuringInspectionIsNotReportedAsTruncated() throws Exception {
     byte[] whole = image(LOG);
     byte[] early = Arrays.copyOf(whole, (int) survey(whole).reach().end() - 50);
     assertThat(survey(early).damage()).isNotNull();
@@ -299,7 +299,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void recordsOfABatchThatIsReadAgainAreTakenBack() throws Exception {
+  void rereadingABatchRetractsItsEarlierRecords() throws Exception {
     Growing growing = Growing.make();
     // The first of the entries is whole, and the second one is not.
     byte[] half =
@@ -316,7 +316,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void whatIsBadAtTheSecondReadingIsDamage() throws Exception {
+  void batchStillCorruptOnSecondReadIsReportedAsDamage() throws Exception {
     Growing growing = Growing.make();
     byte[] bad = growing.whole.clone();
     bad[growing.begin + 900_000] ^= 1;
@@ -327,7 +327,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void whatNeverWasAClusterDb() {
+  void unrelatedFileIsRejectedAsNotAClusterDb() {
     for (String text : List.of("hello\n", "x", "HALLELUJA ".repeat(1000), "\0".repeat(9000))) {
       Glimpses file = new Glimpses(text.getBytes(StandardCharsets.ISO_8859_1));
       assertThatThrownBy(() -> ClusterDbFile.open(file, "notes.txt"))
@@ -343,7 +343,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void whoseFileItIsIsNotKnownWhereTheHeaderIsDamaged() {
+  void hintForDamagedHeaderNamesNoNodeId() {
     assertThatThrownBy(() -> survey(new byte[0]))
         .isInstanceOfSatisfying(
             ClusterDbException.class,
@@ -354,7 +354,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void whatIsNoFileIsNotOpened() throws Exception {
+  void openingDirectoryPipeOrMissingPathFailsWithTheReason() throws Exception {
     assertThatThrownBy(() -> ClusterDbFile.open(temp))
         .isInstanceOf(IOException.class)
         .hasMessage("could not open file \"" + temp + "\": Is a directory");
@@ -368,7 +368,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void S_05_noDamageIsReportedBesideANodeThatWritesAsFastAsItCan() throws Exception {
+  void S_05_concurrentWriterCausesNoFalseDamageReport() throws Exception {
     Path file = temp.resolve(Layout.FILE);
     ExecutorService thread = Executors.newSingleThreadExecutor();
     try (FileStorage storage = FileStorage.open(temp)) {

@@ -53,7 +53,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void aNewNodeKnowsNothingAndIsInNoCluster() throws Exception {
+  void newFileIsEmptyAndBelongsToNoCluster() throws Exception {
     assertThat(expected.hardState()).isEqualTo(HardState.INITIAL);
     assertThat(expected.snapshot()).isEqualTo(SnapshotMeta.NONE);
     assertThat(expected.entries()).isEmpty();
@@ -75,12 +75,12 @@ final class ClusterDbTest {
   }
 
   @Test
-  void anIdleNodeIsSmall() {
+  void newFileIsUnderFiveKilobytes() {
     assertThat(storage.bytes(Layout.FILE)).hasSizeLessThan(5_000);
   }
 
   @Test
-  void termVoteAndEntriesComeBack() throws Exception {
+  void termVoteAndEntriesSurviveReopening() throws Exception {
     perform(
         new DiskTask.Write(1, new Batch(new HardState(3, 5), Samples.entries(1, 4, 3), 0)),
         Samples.write(5, 5, 3),
@@ -92,7 +92,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void entriesThatConflictReplaceWhatFollowsThem() throws Exception {
+  void conflictingEntriesReplaceTheLogSuffix() throws Exception {
     perform(Samples.write(1, 9, 1), Samples.write(4, 5, 2), Samples.write(6, 6, 2));
     assertThat(expected.last()).isEqualTo(6);
     assertReopens();
@@ -101,7 +101,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void aBatchLargerThanEveryBufferComesBack() throws Exception {
+  void batchLargerThanAllBuffersSurvivesReopening() throws Exception {
     perform(Samples.large(1, 5, 1, 1 << 20), Samples.large(6, 3000, 1, 700));
     assertReopens();
   }
@@ -114,7 +114,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_02_aBatchIsOneWriteAndOneSyncAndMostSyncsChangeNoSize() throws Exception {
+  void S_02_batchTakesOneWriteAndOneSyncInPreallocatedSpace() throws Exception {
     perform(Samples.write(1, 1, 1));
     int size = storage.bytes(Layout.FILE).length;
     long start = db.bytes();
@@ -130,7 +130,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_05_theFileGrowsInStepsByZerosThatAreDurableBeforeTheBatch() throws Exception {
+  void S_05_preallocatedZerosAreSyncedBeforeTheBatchIsWritten() throws Exception {
     storage.record();
     perform(Samples.write(1, 1, 1));
     assertThat(storage.operations())
@@ -178,7 +178,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void joiningIsOneStep() throws Exception {
+  void joinPersistsClusterIdTogetherWithItsEntries() throws Exception {
     Identity before = db.identity();
     perform(Samples.vote(1, 0), Samples.join());
     assertThat(db.identity()).isEqualTo(before.inCluster(Samples.CLUSTER));
@@ -188,7 +188,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void joiningAsALearnerTakesAnEmptyLog() throws Exception {
+  void learnerCanJoinWithAnEmptyLog() throws Exception {
     perform(new DiskTask.Join(1, Samples.CLUSTER, new Batch(null, List.of(), 0)));
     assertReopens();
   }
@@ -208,7 +208,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void anInstalledSnapshotTakesThePlaceOfEverything() throws Exception {
+  void installedSnapshotReplacesTheWholeLog() throws Exception {
     perform(Samples.join(), Samples.write(2, 50, 1), Samples.install(1000, 4, 500, 3000));
     assertThat(expected.hardState()).isEqualTo(new HardState(4, 0));
     assertReopens();
@@ -234,7 +234,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void refusesTasksThatBreakTheLog() throws Exception {
+  void rejectsTasksThatWouldMakeLogInconsistent() throws Exception {
     perform(Samples.join(), Samples.write(2, 10, 1), Samples.compact(5, 1, 2, 2));
     Batch gapInside = new Batch(null, List.of(Samples.entry(11, 1), Samples.entry(13, 1)), 0);
     for (DiskTask task :
@@ -275,7 +275,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void aBatchForWhichTheDiskHasNoRoomHasNotHappenedAndMayBeTriedAgain() throws Exception {
+  void batchThatHitsFullDiskCanBeRetried() throws Exception {
     perform(Samples.write(1, 3, 1));
     long used = storage.usedBytes();
     for (int capacity = 0; capacity < 500_000; capacity += 90_000) {
@@ -290,7 +290,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_03_whereAWriteNeedsNewRoomForOldBytesItWaitsForRoomAsWell() throws Exception {
+  void S_03_overwriteOnFullCopyOnWriteDiskCanBeRetried() throws Exception {
     perform(Samples.write(1, 9, 1));
     storage.copyOnWrite(true);
     // The first one fits into the bytes that the file has already, the others don't.
@@ -316,7 +316,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void onACopyOnWriteDiskABatchTakesTheRoomOfARewriteUnderWay() throws Exception {
+  void batchAbortsCompactionToFreeSpaceOnCopyOnWriteDisk() throws Exception {
     perform(Samples.large(1, 30, 1, 60_000));
     db.perform(Samples.compact(30, 1, 29, 60_000));
     db.step();
@@ -328,7 +328,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void whatABatchWithoutRoomLeftInTheFileIsNoDamage() throws Exception {
+  void partialBatchOnFullDiskDoesNotDamageTheFile() throws Exception {
     perform(Samples.write(1, 3, 1), Samples.large(4, 10, 1, 60_000));
     storage.copyOnWrite(true);
     for (int seed = 0; seed < 20; seed++) {
@@ -341,7 +341,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void anInstallForWhichTheDiskHasNoRoomHasNotHappenedAndMayBeTriedAgain() throws Exception {
+  void snapshotInstallThatHitsFullDiskCanBeRetried() throws Exception {
     perform(Samples.write(1, 3, 1));
     long used = storage.usedBytes();
     for (int capacity = 0; capacity < 500_000; capacity += 90_000) {
@@ -358,7 +358,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void anInstallForWhichThereIsNoRoomLeavesNothingBehind() throws Exception {
+  void logStaysUsableAfterSnapshotInstallHitsFullDisk() throws Exception {
     perform(Samples.write(1, 3, 1));
     storage.limitTo(storage.usedBytes());
     assertThatThrownBy(() -> db.perform(Samples.install(40, 1, 10, 60_000)))
@@ -369,7 +369,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void theLastBytesOfTheDiskAreUsed() throws Exception {
+  void batchSucceedsWhenDiskHasBarelyEnoughSpace() throws Exception {
     perform(Samples.write(1, 3, 1));
     storage.limitTo(storage.usedBytes() + 60_200);
     perform(Samples.large(4, 2, 1, 60_000));
@@ -377,7 +377,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void aRewriteThatFindsTheDiskFullIsGivenUpAndTheFileIsUsedOn() throws Exception {
+  void compactionOnFullDiskIsAbortedAndOldFileStaysUsable() throws Exception {
     perform(Samples.large(1, 30, 1, 60_000));
     long used = storage.usedBytes();
     int givenUp = 0;
@@ -397,7 +397,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void withoutADescriptorForTheNewFileTheOldOneIsUsedOn() throws Exception {
+  void oldFileStaysUsableWhenRewriteRunsOutOfFileDescriptors() throws Exception {
     perform(Samples.large(1, 30, 1, 60_000));
     storage.refuseOpens(true);
     for (DiskTask task :
@@ -417,7 +417,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void aBatchFindsTheRoomThatARewriteUnderWayTookFromIt() throws Exception {
+  void batchAbortsRunningCompactionToFreeDiskSpace() throws Exception {
     perform(Samples.large(1, 30, 1, 60_000));
     // Room for the batch, but not for both.
     storage.limitTo(storage.usedBytes() + 1_200_000);
@@ -456,7 +456,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void aLeftOverOfARewriteIsDeleted() throws Exception {
+  void leftoverRewriteFileIsDeletedOnOpen() throws Exception {
     storage.powerLoss(Survival.NOTHING);
     storage.put(Layout.NEW_FILE, new byte[100]);
     assertReopens();

@@ -20,8 +20,7 @@ final class CompactionPaceTest {
 
   @ParameterizedTest(name = "a snapshot of {0} MB beside batches of {1} kB")
   @CsvSource({"20, 4000", "350, 60", "350, 400", "1700, 200", "1900, 512", "10000, 40"})
-  void whatIsWrittenDuringARewriteStaysWithinItsBoundAndNoStepIsALongOne(
-      long snapshotMb, long batchKb) {
+  void logGrowthAndStepSizeStayBoundedDuringCompaction(long snapshotMb, long batchKb) {
     CompactionPace pace = new CompactionPace(snapshotMb * MB);
     long tail = 0;
     long written = 0;
@@ -38,7 +37,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  void beyond2GiBAWriterThatNeverRestsGetsA32ndOfTheLiveData() {
+  void logGrowthDuringHugeCompactionIsBoundedByFractionOfLiveData() {
     long live = 20_000 * MB;
     CompactionPace pace = new CompactionPace(live);
     long tail = 0;
@@ -51,7 +50,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  void aWriterThatNoStepOfTheLongestKeepsUpWithIsSlowedDownNotStopped() {
+  void stepSizeIsCappedEvenIfWriterOutpacesCompaction() {
     CompactionPace pace = new CompactionPace(1L << 40);
     for (int i = 0; i < 1_000; i++) {
       pace.batchWritten(8 * MB);
@@ -61,7 +60,7 @@ final class CompactionPaceTest {
   }
 
   @Test
-  void aCopyOfTheTailCatchesUpWithAnyWriter() {
+  void tailCopyStepOutpacesTheWriter() {
     CompactionPace pace = new CompactionPace(0);
     pace.batchWritten(30 * MB);
     assertThat(pace.tailStep(0)).isEqualTo(61 * MB);

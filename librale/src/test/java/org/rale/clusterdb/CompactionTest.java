@@ -53,7 +53,7 @@ final class CompactionTest {
   }
 
   @Test
-  void eachStepIsBounded() throws Exception {
+  void eachStepWritesLessThanTwoMegabytes() throws Exception {
     perform(Samples.large(21, 40, 1, 300_000), Samples.compact(25, 1, 24, 250_000));
     int steps = 0;
     boolean done = false;
@@ -96,7 +96,7 @@ final class CompactionTest {
   }
 
   @Test
-  void aWriterThatAddsMoreThanAStepCopiesIsCaughtUpWith() throws Exception {
+  void compactionFinishesDespiteFastWriter() throws Exception {
     perform(Samples.large(21, 5, 1, 1 << 20), Samples.compact(20, 1, 19, 10));
     int steps = 0;
     for (long next = 26; !db.step(); next += 4) {
@@ -117,7 +117,7 @@ final class CompactionTest {
   }
 
   @Test
-  void conflictingEntriesBehindWhatWasCopied() throws Exception {
+  void conflictBeyondTheCopiedEntriesIsReflectedInNewFile() throws Exception {
     perform(Samples.large(21, 40, 1, 100_000), Samples.compact(20, 1, 5, 10));
     assertThat(stepWhileNewFileIsBelow(2_500_000)).isFalse();
     perform(Samples.write(58, 70, 2), Samples.vote(3, 1));
@@ -128,7 +128,7 @@ final class CompactionTest {
   }
 
   @Test
-  void anOldConflictThatReachesOverTheSnapshotsIndexDoesNotComeBack() throws Exception {
+  void previouslyTruncatedEntriesDoNotReappearAfterCompaction() throws Exception {
     perform(Samples.write(15, 16, 2), Samples.compact(16, 2, 5, 10));
     while (!db.step()) {
       assertThat(db.compacting()).isTrue();
@@ -138,7 +138,7 @@ final class CompactionTest {
   }
 
   @Test
-  void aVoteDuringTheLastStepsIsCarried() throws Exception {
+  void voteCastDuringCompactionIsKept() throws Exception {
     perform(Samples.compact(20, 1, 5, 10));
     assertThat(db.step()).isFalse();
     perform(Samples.vote(7, 3));
@@ -147,7 +147,7 @@ final class CompactionTest {
   }
 
   @Test
-  void anInstallDropsTheCompaction() throws Exception {
+  void snapshotInstallAbortsCompaction() throws Exception {
     perform(Samples.compact(10, 1, 5, 10));
     assertThat(db.step()).isFalse();
     perform(Samples.install(100, 2, 9, 9));
@@ -173,7 +173,7 @@ final class CompactionTest {
   }
 
   @Test
-  void anEntryThatRottedMeanwhileIsNotCarried() throws Exception {
+  void corruptEntryFailsCompactionInsteadOfBeingCopied() throws Exception {
     long start = db.bytes();
     perform(Samples.write(21, 21, 1), Samples.compact(5, 1, 5, 10));
     storage.flip(Layout.FILE, (int) start + 30, 1);
@@ -194,7 +194,7 @@ final class CompactionTest {
   }
 
   @Test
-  void S_06_theFileStaysTheNodesThroughEveryRewrite() throws Exception {
+  void S_06_compactionKeepsNodeIdentityAndChangesSalt() throws Exception {
     byte[] before = storage.bytes(Layout.FILE);
     perform(Samples.compact(10, 1, 5, 10));
     while (!db.step()) {

@@ -92,7 +92,7 @@ final class CutShortTest {
   }
 
   @Test
-  void S_05_aCutInTheLogIsRefusedUnlessTheFirstReleaseMayHaveEndedTheFileThere() throws Exception {
+  void S_05_truncatedLogIsRejectedUnlessFirstReleaseCouldHaveLeftThatLength() throws Exception {
     List<Written> log = writeLog();
     byte[] whole = storage.bytes(Layout.FILE);
     TreeSet<Integer> lengths = new TreeSet<>();
@@ -128,7 +128,7 @@ final class CutShortTest {
   }
 
   @Test
-  void S_05_aCutInTheSnapshotOrTheHeaderIsRefusedAtAnyLength() throws Exception {
+  void S_05_truncatedSnapshotIsRejectedAtAnyLength() throws Exception {
     ClusterDb db = ClusterDb.open(storage, NODE, new Random(2)).db();
     db.perform(Samples.join());
     db.perform(Samples.write(2, 9, 1));
@@ -145,7 +145,7 @@ final class CutShortTest {
   }
 
   @Test
-  void S_05_fullDisksFailingOnesAndLostPowerLeaveNoFileThatLooksCutShort() throws Exception {
+  void S_05_diskFaultsAndPowerLossNeverMakeFileLookTruncated() throws Exception {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       VirtualStorage disk = new VirtualStorage(new Random(seed));
@@ -162,7 +162,7 @@ final class CutShortTest {
   }
 
   @Test
-  void S_05_aLengthThatIsReadAndWasNeverSyncedIsMadeDurableByAStart() throws Exception {
+  void S_05_startupMakesUnsyncedFileLengthDurable() throws Exception {
     for (int seed = 0; seed < 50; seed++) {
       VirtualStorage disk = new VirtualStorage(new Random(seed));
       ClusterDb db = ClusterDb.open(disk, NODE, new Random(seed)).db();

@@ -41,7 +41,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void everythingComesBackFromARealDisk() throws Exception {
+  void logAndSnapshotsSurviveReopeningOnRealDisk() throws Exception {
     Path directory = temp.resolve("a/b");
     List<List<DiskTask>> runs =
         List.of(
@@ -64,7 +64,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void S_04_theDirectoryIsSyncedWithoutOpeningAnythingWhichMayFailByThen() throws Exception {
+  void S_04_directorySyncDoesNotReopenTheDirectory() throws Exception {
     Path directory = temp.resolve("a");
     try (FileStorage storage = FileStorage.open(directory)) {
       Files.move(directory, temp.resolve("b"));
@@ -88,7 +88,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void aTornTailIsCutOnDisk() throws Exception {
+  void tornTailIsTruncatedOnDisk() throws Exception {
     Path file = temp.resolve(Layout.FILE);
     Contents whole;
     try (FileStorage storage = FileStorage.open(temp)) {
@@ -216,7 +216,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void aLinkInPlaceOfTheFileIsNotFollowed() throws Exception {
+  void symlinkInPlaceOfDataFileIsNotFollowed() throws Exception {
     Path elsewhere = Files.write(temp.resolve("elsewhere"), new byte[10]);
     try (FileStorage storage = FileStorage.open(temp.resolve("data"))) {
       Files.createSymbolicLink(temp.resolve("data/cluster.db"), elsewhere);
@@ -245,7 +245,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void readsStopAtTheEndAndWritesTakeAll() throws Exception {
+  void readsStopAtEndOfFileAndWritesAreComplete() throws Exception {
     try (FileStorage storage = FileStorage.open(temp);
         Storage.StorageFile file = storage.open("some", true)) {
       ByteBuffer bytes = ByteBuffer.allocateDirect(100_000);
@@ -261,7 +261,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void unwritableStorageIsNotTakenForANewNode() throws Exception {
+  void unwritableFileIsNotMistakenForANewNode() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       open(storage, List.of(Samples.join()));
     }
@@ -279,7 +279,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void S_18_anInterruptOfTheDiskThreadEndsTheFile() throws Exception {
+  void S_18_interruptedWriteMakesFileUnusableUntilReopened() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       ClusterDb db = ClusterDb.open(storage, NODE, new Random(1)).db();
       db.perform(Samples.join());
@@ -302,7 +302,7 @@ final class FileStorageTest {
   }
 
   @Test
-  void aFileThatWasRenamedIsCalledByItsNewName() throws Exception {
+  void errorsUseTheNewNameOfARenamedFile() throws Exception {
     try (FileStorage storage = FileStorage.open(temp)) {
       Storage.StorageFile file = storage.open(Layout.NEW_FILE, true);
       storage.rename(Layout.NEW_FILE, Layout.FILE);

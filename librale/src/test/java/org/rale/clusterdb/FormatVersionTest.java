@@ -83,7 +83,7 @@ class FormatVersionTest {
   }
 
   @Test
-  void thisReleaseReadsItsOwnTableWithALeaseAndATransactionBehindIt() throws Exception {
+  void snapshotWithLeaseAndLaterTransactionSurviveReopening() throws Exception {
     VirtualStorage storage = holding(kept("format-3-log.db"));
     ClusterDb.Opened opened = ClusterDb.open(storage, Samples.NODE, new Random(2));
     ClusterDb db = opened.db();
@@ -119,7 +119,7 @@ class FormatVersionTest {
   }
 
   @Test
-  void aCompactedTableOfFormat3IsOpenedWithANestedTransactionBehindIt() throws Exception {
+  void opensFormat3SnapshotFollowedByNestedTransaction() throws Exception {
     Recovered kept = open(holding(kept("table-3.db")));
     assertThat(kept.store().format()).isEqualTo(3);
     assertThat(kept.store().past().oldestRevision()).isEqualTo(6);

@@ -45,7 +45,7 @@ final class GuardedFileTest {
   }
 
   @Test
-  void S_21_aRewriteDoesNotDestroyAFileThatWasPutInPlace() throws Exception {
+  void S_21_rewriteDoesNotOverwriteExternallyReplacedDataFile() throws Exception {
     Path file = directory.resolve(Layout.FILE);
     Files.delete(file);
     Files.writeString(file, "the administrator's");
@@ -57,7 +57,7 @@ final class GuardedFileTest {
   }
 
   @Test
-  void S_21_aNewFileThatWasReplacedIsNotPublished() throws Exception {
+  void S_21_rewriteFailsIfItsTemporaryFileWasReplaced() throws Exception {
     Path file = directory.resolve(Layout.NEW_FILE);
     Files.delete(file);
     Files.createFile(file);
@@ -91,7 +91,7 @@ final class GuardedFileTest {
   }
 
   @Test
-  void aPassingErrorIsNoLoss() throws Exception {
+  void transientIoErrorIsNotTreatedAsFileLoss() throws Exception {
     assertThat(
             checkWith(
                 channel -> {
@@ -101,7 +101,7 @@ final class GuardedFileTest {
   }
 
   @Test
-  void S_21_aDescriptorThatStaysUnreadableIsALoss() throws Exception {
+  void S_21_permanentlyUnreadableDescriptorIsTreatedAsFileLoss() throws Exception {
     assertThat(checkWith(ChannelFile::close)).contains("made unreachable");
   }
 }

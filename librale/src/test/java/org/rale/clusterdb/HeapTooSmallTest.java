@@ -75,7 +75,7 @@ final class HeapTooSmallTest {
   }
 
   @Test
-  void S_16_aBatchCountsBeforeItsEndIsRead() throws Exception {
+  void S_16_heapLimitAppliesWithinASingleLargeBatch() throws Exception {
     writeOneKey(1, 6);
 
     assertThatThrownBy(() -> open(7 * MIB)).hasMessageContaining("the Java heap is too small");
@@ -97,7 +97,7 @@ final class HeapTooSmallTest {
   }
 
   @Test
-  void aRepairCountsUncommittedEntriesOnce() throws Exception {
+  void repairCountsUncommittedEntriesAgainstHeapOnlyOnce() throws Exception {
     writeFourKeys(0);
 
     assertThat(open(9 * MIB).entries()).hasSize(4);

@@ -24,7 +24,7 @@ class LogTailTest {
   }
 
   @Test
-  void whatIsCommittedGoesIntoTheTableAndOutOfMemory() throws Exception {
+  void committedEntriesAreAppliedAndDroppedFromMemory() throws Exception {
     LogTail tail = tail(true);
     tail.commit(8);
     assertThat(store.appliedIndex()).isEqualTo(8);
@@ -40,7 +40,7 @@ class LogTailTest {
   }
 
   @Test
-  void aToolKeepsAllAndItsTableAsOfTheSnapshot() throws Exception {
+  void inspectionModeKeepsAllEntriesAndAppliesNone() throws Exception {
     LogTail tail = tail(false);
     tail.commit(8);
     assertThat(tail.committed()).isEqualTo(8);

@@ -112,7 +112,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void S_06_allOfTheLogIsKeptInAClusterOfOneWithIdsOfItsOwn() throws Exception {
+  void S_06_forcedNewClusterKeepsAllDataUnderNewIdentityWithOneMember() throws Exception {
     Contents old = open(storage);
     NewCluster.Source source = NewCluster.ofLostMajority(storage, NODE, Opening.WHOLE);
     assertThat(source.identity()).isEqualTo(old.identity());
@@ -171,7 +171,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void forcedAgainIsRefused() throws Exception {
+  void forcingNewClusterTwiceIsRejected() throws Exception {
     force(storage);
     Contents once = open(storage);
     assertRefused(Kind.REFUSED, () -> force(storage), "is the only voting member of its cluster");
@@ -179,7 +179,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void aFileWithoutAClusterIsRefused() throws Exception {
+  void missingUnjoinedForeignOrDamagedFileIsRejected() throws Exception {
     VirtualStorage empty = new VirtualStorage(new Random(1));
     assertRefused(Kind.REFUSED, () -> force(empty), "there is no file");
     ClusterDb.open(empty, NODE, new Random(2)).db().close();
@@ -231,7 +231,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void restoredOverAFileIsRefused() throws Exception {
+  void restoreOverExistingFileIsRejected() throws Exception {
     Path backup = backup("b");
     Contents old = open(storage);
     assertRefused(
@@ -240,7 +240,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void onlyBackupsAreRestored() throws Exception {
+  void restoreRejectsNodeFileAndDamagedBackup() throws Exception {
     VirtualStorage empty = new VirtualStorage(new Random(1));
     Path file = Files.write(temp.resolve("c"), storage.bytes(Layout.FILE));
     assertRefused(
@@ -256,7 +256,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void noNodeStartsWithABackup() throws Exception {
+  void backupCannotBeOpenedAsNodeDataFile() throws Exception {
     VirtualStorage disk = new VirtualStorage(new Random(1));
     disk.put(Layout.FILE, Files.readAllBytes(backup("b")));
     assertRefused(Kind.BACKUP, () -> open(disk), "is a backup");

@@ -138,7 +138,7 @@ final class PowerLossTest {
   }
 
   @Test
-  void S_02_afterAKillAtAnyOperationWhatAStartFindsIsDurableBeforeItIsUsed() throws Exception {
+  void S_02_stateRecoveredAfterKillIsMadeDurableBeforeUse() throws Exception {
     boolean lost = true;
     for (int n = 1; lost; n++) {
       Run run = new Run(n);
@@ -150,7 +150,7 @@ final class PowerLossTest {
 
   /** A failed sync at every operation, and only the process is started again. */
   @Test
-  void S_03_aFailedSyncIsNotBelievedAfterwards() throws Exception {
+  void S_03_stateRecoveredAfterFailedSyncSurvivesPowerLoss() throws Exception {
     boolean failed = true;
     for (int n = 1; failed; n++) {
       Run run = new Run(n);
@@ -161,7 +161,7 @@ final class PowerLossTest {
   }
 
   @Test
-  void S_03_eioAtEveryOperationEndsTheFileAndTheNextStartFindsAllReported() throws Exception {
+  void S_03_ioErrorAtAnyOperationLosesNoAcknowledgedWrite() throws Exception {
     for (Survival survival : Survival.values()) {
       boolean failed = true;
       for (int n = 1; failed; n++) {
@@ -207,7 +207,7 @@ final class PowerLossTest {
 
   /** Power losses one after the other, with batches in between, each on a cut file. */
   @Test
-  void theFileSurvivesOnePowerLossAfterTheOther() throws Exception {
+  void fileSurvivesRepeatedPowerLosses() throws Exception {
     int cuts = 0;
     for (int seed = 0; seed < 60; seed++) {
       Random random = new Random(seed);

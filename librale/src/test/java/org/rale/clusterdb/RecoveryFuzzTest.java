@@ -58,7 +58,7 @@ final class RecoveryFuzzTest {
 
   /** The scripts are no other language than the file's. */
   @Test
-  void aScriptGivesTheFileThatItWasTakenOf() throws Exception {
+  void seedFilesRoundTripThroughFuzzScriptEncoding() throws Exception {
     for (byte[] image : images().toList()) {
       assertThat(FileScript.image(FileScript.of(image))).isEqualTo(image);
     }

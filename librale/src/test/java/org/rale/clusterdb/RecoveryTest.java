@@ -157,7 +157,7 @@ final class RecoveryTest {
 
   /** Bad frame in the sealed part: no batch at all, though none is sealed. */
   @Test
-  void S_05_aFileWithNoBatchAtAllIsRefusedThoughNoneIsSealed() throws Exception {
+  void S_05_headerOnlyFileIsRejectedEvenWithNoSealedLength() throws Exception {
     byte[] image = Arrays.copyOf(imageOf().bytes, Layout.HEADER_BYTES);
     ByteBuffer.wrap(image).putLong(40, 0);
     CRC32C crc = new CRC32C();
@@ -169,7 +169,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_05_aBadFrameInTheSealedPartIsRefusedThoughNothingIsBehindIt() throws Exception {
+  void S_05_corruptionInSealedPartIsRejectedEvenAtEndOfFile() throws Exception {
     Image image = imageOf(plus(Samples.compact(9, 1, 5, 100)));
     int end = image.end;
     for (int at = Layout.HEADER_BYTES; at < end; at++) {
@@ -180,7 +180,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void rotInTheZerosAheadIsCutAndHarmless() throws Exception {
+  void corruptionInPreallocatedSpaceIsTruncatedHarmlessly() throws Exception {
     Image image = imageOf(LOG);
     for (int at = image.end; at < image.bytes.length; at += 613) {
       Recovered recovered = open(image.with(at, 4));
@@ -190,7 +190,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void garbageBehindTheLastBatchIsCut() throws Exception {
+  void garbageAfterLastBatchIsTruncated() throws Exception {
     Image image = imageOf(LOG);
     Random random = new Random(5);
     for (int round = 0; round < 50; round++) {
@@ -203,7 +203,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void aLaterBatchIsFoundWhereverTheReadingBufferHappensToEnd() throws Exception {
+  void batchAfterCorruptionIsFoundAcrossReadBufferBoundaries() throws Exception {
     for (int more = -40; more <= 40; more += 8) {
       Image image =
           imageOf(plus(Samples.large(17, 1, 2, (1 << 20) - 3000 + more), Samples.vote(9, 1)));
@@ -231,7 +231,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_16_theSearchBehindABadFrameReadsTheFileOnce() throws Exception {
+  void S_16_scanAfterCorruptFrameReadsFileOnlyOnce() throws Exception {
     Image image = imageOf(plus(Samples.large(17, 16, 2, 1 << 20)));
     VirtualStorage storage = new VirtualStorage(new Random(1));
     storage.put(Layout.FILE, image.with(image.lastBatch, 1));
@@ -241,7 +241,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void framesAndEndMarksOfOtherBatchesAreReported() throws Exception {
+  void wrongBatchNumberOrEndMarkIsDescribedInTheError() throws Exception {
     byte[] image = imageOf(LOG).bytes;
     byte[] script = FileScript.of(image);
     ByteWriter gap = new ByteWriter().raw(script, 0, 48);
@@ -268,7 +268,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void anEmptiedFileIsDamagedAndNotFresh() throws Exception {
+  void emptiedFileIsReportedAsDamagedNotTreatedAsNew() throws Exception {
     Image image = imageOf(LOG);
     for (int length : new int[] {0, 1, 100, Layout.HEADER_BYTES - 1}) {
       ClusterDbException refusal = refusal(Arrays.copyOf(image.bytes, length));
@@ -282,7 +282,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void aNewerVersionIsToldFromDamage() throws Exception {
+  void newerFormatVersionIsDistinguishedFromDamage() throws Exception {
     byte[] newer = imageOf(LOG).bytes;
     ByteBuffer.wrap(newer).putInt(8, 4);
     CRC32C crc = new CRC32C();
@@ -296,7 +296,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void framesOfAnOlderFileOfThisNodeNeverCountEvenWhereTheyFit() throws Exception {
+  void staleFramesFromOlderFileAreIgnoredEvenAtMatchingOffsets() throws Exception {
     Image old = imageOf(Samples.join(), Samples.write(2, 9, 1), Samples.write(10, 30, 1));
     VirtualStorage storage = new VirtualStorage(new Random(1));
     ClusterDb.Opened opened = ClusterDb.open(storage, NODE, new Random(77));
@@ -310,7 +310,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_14_aFileThatContradictsItselfIsRefused() {
+  void S_14_snapshotWhoseTableHasADifferentIndexIsRejected() {
     VirtualStorage storage = new VirtualStorage(new Random(1));
     assertThatThrownBy(
             () -> {

@@ -9,7 +9,7 @@ final class RewriteLimitsTest {
   private final RewriteLimits limits = new RewriteLimits(1_000, 50, 3_000);
 
   @Test
-  void theLogMayTakeAConstantAndAShareOfTheLiveDataUpToTheBound() {
+  void logSizeThresholdGrowsWithLiveDataUpToACap() {
     assertThat(limits.isReached(0, 0, 999)).isFalse();
     assertThat(limits.isReached(0, 0, 1_000)).isTrue();
     assertThat(limits.isReached(2_000, 0, 1_999)).isFalse();
@@ -19,7 +19,7 @@ final class RewriteLimitsTest {
   }
 
   @Test
-  void whatWentFromTheFileMayTakeOneAndAHalfSharesUpToTheBound() {
+  void deadDataThresholdGrowsWithLiveDataUpToACap() {
     assertThat(limits.isReached(0, 999, 0)).isFalse();
     assertThat(limits.isReached(0, 1_000, 0)).isTrue();
     assertThat(limits.isReached(2_000, 4_499, 0)).isFalse();
@@ -29,13 +29,13 @@ final class RewriteLimitsTest {
   }
 
   @Test
-  void withoutAShareItIsTheConstant() {
+  void thresholdIsConstantWhenPercentageIsZero() {
     assertThat(new RewriteLimits(7, 0, 7).isReached(1L << 40, 1L << 40, 7)).isTrue();
     assertThat(new RewriteLimits(7, 0, 7).isReached(1L << 40, 1L << 40, 6)).isFalse();
   }
 
   @Test
-  void whatMakesNoSenseIsRefused() {
+  void invalidLimitsAreRejected() {
     assertThatIllegalArgumentException().isThrownBy(() -> new RewriteLimits(0, 50, 10));
     assertThatIllegalArgumentException().isThrownBy(() -> new RewriteLimits(10, 50, 9));
     assertThatIllegalArgumentException().isThrownBy(() -> new RewriteLimits(10, 101, 10));

@@ -28,7 +28,7 @@ final class SalvageOnFullDiskTest {
   }
 
   @Test
-  void S_21_theSaveWaitsForRoom() throws Exception {
+  void S_21_salvageWaitsForDiskSpace() throws Exception {
     elsewhere.limitTo(0);
 
     save(
@@ -42,7 +42,7 @@ final class SalvageOnFullDiskTest {
   }
 
   @Test
-  void S_21_afterALongWaitAnotherDirectoryWillDo() throws Exception {
+  void S_21_salvageFallsBackToAnotherDirectoryAfterLongWait() throws Exception {
     save((lack, failure) -> ++pauses < 50);
 
     assertThat(pauses).isEqualTo(20);
@@ -50,7 +50,7 @@ final class SalvageOnFullDiskTest {
   }
 
   @Test
-  void S_21_anInterruptedSaveLeavesItsMarker() throws Exception {
+  void S_21_interruptedSalvageLeavesDataLossMarker() throws Exception {
     String outcome = save((lack, failure) -> false);
 
     assertThat(outcome).contains("has lost acknowledged writes");

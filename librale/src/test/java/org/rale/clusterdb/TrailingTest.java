@@ -41,7 +41,7 @@ class TrailingTest {
   }
 
   @Test
-  void allWhereThereIsRoom() throws Exception {
+  void allEntriesStayInMemoryWithUnlimitedBudget() throws Exception {
     write(committed(18));
     Recovered found = open(Long.MAX_VALUE);
     assertThat(found.base()).isEqualTo(SnapshotMeta.NONE);
@@ -51,7 +51,7 @@ class TrailingTest {
   }
 
   @Test
-  void whatIsNotCommittedIsKeptWhateverItTakesWithTheEntryBeforeItAsBase() throws Exception {
+  void uncommittedEntriesStayInMemoryEvenWithZeroBudget() throws Exception {
     write(committed(18));
     Recovered found = open(0);
     assertThat(found.base()).isEqualTo(new SnapshotMeta(18, 2, Samples.MEMBERS));
@@ -59,7 +59,7 @@ class TrailingTest {
   }
 
   @Test
-  void aFewTrailingBytesKeepOnlyTheLastEntries() throws Exception {
+  void smallBudgetKeepsOnlyTheNewestEntriesInMemory() throws Exception {
     write(committed(20));
     Recovered all = open(Long.MAX_VALUE);
     for (int bytes = 0; bytes < 2_000; bytes += 40) {
@@ -75,7 +75,7 @@ class TrailingTest {
   }
 
   @Test
-  void behindASnapshotTheBaseIsNeverBeforeIt() throws Exception {
+  void retainedEntriesNeverStartBeforeTheSnapshot() throws Exception {
     write(committed(20), Samples.compact(16, 1, 3, 10));
     Recovered found = open(Long.MAX_VALUE);
     assertThat(found.base().index()).isEqualTo(16);

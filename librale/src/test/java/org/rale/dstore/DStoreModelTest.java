@@ -22,7 +22,7 @@ final class DStoreModelTest {
 
   @ParameterizedTest(name = "{0} keys")
   @ValueSource(ints = {20, 700, 20_000})
-  void S_15_S_20_aStoreDoesWhatTheModelDoes(int keys) throws Exception {
+  void S_15_S_20_storeMatchesReferenceModel(int keys) throws Exception {
     for (int seed = 0; seed < SEEDS; seed++) {
       run(new Random(seed), keys, /* all= */ false);
     }
@@ -30,7 +30,7 @@ final class DStoreModelTest {
 
   @ParameterizedTest(name = "{0} keys")
   @ValueSource(ints = {20, 700})
-  void S_15_S_20_aStoreDoesWhatTheModelDoesWithTransactionsAndLeases(int keys) throws Exception {
+  void S_15_S_20_storeMatchesReferenceModelWithTransactionsAndLeases(int keys) throws Exception {
     for (int seed = 0; seed < SEEDS; seed++) {
       run(new Random(seed), keys, /* all= */ true);
     }

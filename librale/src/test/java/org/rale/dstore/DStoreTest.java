@@ -27,7 +27,7 @@ final class DStoreTest {
   }
 
   @Test
-  void compareAndSetGoesByTheRevision() throws Exception {
+  void compareAndSetRequiresMatchingRevision() throws Exception {
     assertThat(cas(1, 1)).isEqualTo(new Outcome.Mismatch(0));
     assertThat(store.get(KEY)).isNull();
     assertThat(cas(2, 0)).isEqualTo(new Outcome.Stored(2, 2, 1));
@@ -58,7 +58,7 @@ final class DStoreTest {
   }
 
   @Test
-  void theHashTellsStatesApart() throws Exception {
+  void stateHashChangesWithEveryAppliedEntry() throws Exception {
     long empty = store.stateHash();
     store.skip(1);
     long skipped = store.stateHash();
@@ -70,7 +70,7 @@ final class DStoreTest {
   }
 
   @Test
-  void keysTakeALimit() throws Exception {
+  void keyListingHonorsLimitAndPrefix() throws Exception {
     put(1);
     assertThat(store.keys(Bytes.EMPTY, 0)).isEmpty();
     assertThat(store.keys(Bytes.EMPTY, 1)).containsExactly(KEY);

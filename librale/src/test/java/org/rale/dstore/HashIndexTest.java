@@ -15,27 +15,27 @@ import org.rale.bytes.Bytes;
 final class HashIndexTest {
 
   @Test
-  void followsTheModelWithWellSpreadHashes() {
+  void matchesModelWithWellSpreadHashes() {
     run(key -> SipHash.of(key.toByteArray()), 6_000);
   }
 
   @Test
-  void followsTheModelWhereAllKeysShareTheirHash() {
+  void matchesModelWhenAllHashesCollide() {
     run(key -> 0x8123456789abcdefL, 1_500);
   }
 
   @Test
-  void followsTheModelWhereOnlyTheLastBitsOfTheHashDiffer() {
+  void matchesModelWhenOnlyLowHashBitsDiffer() {
     run(key -> 0xffff_ffff_ffff_0000L | (SipHash.of(key.toByteArray()) & 0x3f), 3_000);
   }
 
   @Test
-  void followsTheModelWhereOnlyTheFirstBitsOfTheHashDiffer() {
+  void matchesModelWhenOnlyHighHashBitsDiffer() {
     run(key -> SipHash.of(key.toByteArray()) << 61, 3_000);
   }
 
   @Test
-  void refusesToBreakItself() {
+  void rejectsDuplicateInsertMissingKeyAndSecondLoad() {
     RowHeap rows = new RowHeap();
     HashIndex index = new HashIndex(rows);
     int number = rows.add(row(Bytes.utf8("a"), 1));

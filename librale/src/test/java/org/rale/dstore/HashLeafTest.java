@@ -45,7 +45,7 @@ final class HashLeafTest {
   }
 
   @Test
-  void findsThePlaceOfEachHashAtEachLevelAndSize() {
+  void findsPositionOfEachHashAtEachLevelAndSize() {
     Random random = new Random(1);
     for (int size = 0; size <= 300; size++) {
       for (int level = 0; level <= LEVELS; level++) {
@@ -59,7 +59,7 @@ final class HashLeafTest {
 
   /** Of a leaf that no table has: the steps must not run over. */
   @Test
-  void findsThePlaceInAVeryLongLeaf() {
+  void findsHashPositionInVeryLargeLeaf() {
     long[] sorted = new long[300_000];
     for (int i = 0; i < sorted.length; i++) {
       sorted[i] = i;
@@ -72,7 +72,7 @@ final class HashLeafTest {
 
   /** Else the guess would be right and worthless: this is what a level that is wrong would cost. */
   @Test
-  void theGuessIsNearWhereHashesAreSpreadEvenly() {
+  void interpolatedPositionIsCloseForUniformHashes() {
     Random random = new Random(2);
     int rows = 250;
     for (int level = 0; level < 6; level++) {
@@ -100,7 +100,7 @@ final class HashLeafTest {
   }
 
   @Test
-  void aLeafBelowIsOfTheNextLevel() {
+  void childLeafIsOneLevelDeeper() {
     long[] hashes = new long[200];
     for (int i = 0; i < hashes.length; i++) {
       hashes[i] = (long) i << 50;

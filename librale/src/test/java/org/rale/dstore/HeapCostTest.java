@@ -20,7 +20,7 @@ final class HeapCostTest {
   }
 
   @Test
-  void longArraysCountTheRegionsThatTheyBlock() {
+  void largeArrayCostIsRoundedUpToHeapRegions() {
     assertThat(HeapCost.ofArray(100)).isEqualTo(100);
     assertThat(HeapCost.ofArray(400_000)).isEqualTo(MIB / 2);
     assertThat(HeapCost.ofArray(MIB / 2)).isEqualTo(MIB);
@@ -28,7 +28,7 @@ final class HeapCostTest {
   }
 
   @Test
-  void theCostSurvivesASnapshotAndReturnsToZero() throws Exception {
+  void heapEstimateSurvivesSnapshotAndIsZeroOnceEmptied() throws Exception {
     apply(new StoreCommand.LeaseGrant(Origin.NONE, 5_000));
     put("a", 10, 1);
     put("b", MIB, 0);

@@ -52,7 +52,7 @@ final class HistoryTest {
   }
 
   @Test
-  void anAnswerEndsBetweenTwoRevisions() {
+  void pageOfChangesNeverSplitsARevision() {
     History history = new History(BYTES);
     for (long revision = 1; revision <= 4; revision++) {
       history.put(row("a", revision), null);
@@ -70,7 +70,7 @@ final class HistoryTest {
   }
 
   @Test
-  void aLongSearchIsBrokenOff() {
+  void longScanIsSplitIntoResumableParts() {
     History history = new History(BYTES);
     for (long revision = 1; revision <= 100; revision++) {
       history.put(row(revision == 95 ? "b" : "a", revision), null);
@@ -93,7 +93,7 @@ final class HistoryTest {
   }
 
   @Test
-  void S_16_whatItRemembersIsBoundedAndARevisionIsForgottenAsAWhole() {
+  void S_16_sizeLimitEvictsWholeRevisions() {
     History history = new History(ROOM);
     for (long revision = 1; revision <= 50; revision++) {
       history.put(row("a" + revision % 10, revision), null);
@@ -116,7 +116,7 @@ final class HistoryTest {
   }
 
   @Test
-  void growsAroundTheEndOfItsRing() {
+  void ringBufferMatchesModelAsItWrapsAndGrows() {
     Random random = new Random(1);
     History history = new History(300 * (History.CHANGE_BYTES + 3));
     List<Row> model = new ArrayList<>();
@@ -168,7 +168,7 @@ final class HistoryTest {
   }
 
   @Test
-  void aLoadedTableRemembersChangesAfterItsImage() throws Exception {
+  void historyOfLoadedTableStartsAtItsSnapshot() throws Exception {
     DStore store = new DStore();
     store.apply(1, put("a"));
     store.apply(2, put("b"));

@@ -39,7 +39,7 @@ final class ImageTest {
   }
 
   @Test
-  void anEmptyStoreIsAHeadAndAnEnd() throws Exception {
+  void emptyStoreHasOnlyHeaderAndEndPieces() throws Exception {
     List<Bytes> empty = Images.pieces(new DStore().freeze(), 100);
     assertThat(empty).hasSize(2);
     DStore loaded = Images.load(empty, SessionBounds.DEFAULT);
@@ -102,7 +102,7 @@ final class ImageTest {
 
   /** Files and peers keep images: this is format 1, with its state hash, byte by byte. */
   @Test
-  void theFormatStaysAsItIs() throws Exception {
+  void snapshotEncodingMatchesGoldenBytes() throws Exception {
     DStore small = new DStore();
     Origin origin = new Origin(0x11, 0x22, 7, 6, false, 1);
     small.apply(3, StoreCodec.encode(new StoreCommand.Put(origin, Bytes.utf8("b"), Bytes.EMPTY)));
@@ -139,7 +139,7 @@ final class ImageTest {
   }
 
   @Test
-  void thePiecesEnd() {
+  void pieceIteratorThrowsWhenExhausted() {
     Iterator<Bytes> all = store.freeze().pieces(1 << 20);
     while (all.hasNext()) {
       all.next();
@@ -205,7 +205,7 @@ final class ImageTest {
   }
 
   @Test
-  void S_17_garbageAfterATrueHeadIsRefused() throws Exception {
+  void S_17_garbageAfterValidHeaderIsRejected() throws Exception {
     Random random = new Random(7);
     for (int i = 0; i < 50_000; i++) {
       ByteWriter garbage = new ByteWriter().u8(1).u8(2 + random.nextInt(3)).i32(1);
@@ -223,7 +223,7 @@ final class ImageTest {
   }
 
   @Test
-  void S_17_countsThatLieTakeNoMemory() {
+  void S_17_inflatedCountsAreRejectedWithoutAllocating() {
     ByteWriter head = new ByteWriter().u8(1).u8(1).i32(0).i64(9).i64(0);
     Bytes many = head.i32(Integer.MAX_VALUE).i32(5).i64(0).toBytes();
     ByteWriter client = new ByteWriter().u8(1).u8(3).i32(1).i64(1).i64(1).i64(0).i64(1).i64(0);

@@ -26,7 +26,7 @@ final class KeyIndexTest {
 
   @ParameterizedTest
   @EnumSource
-  void followsTheModelWhileItFillsAndEmpties(Order order) {
+  void matchesModelWhileFillingAndEmptying(Order order) {
     for (int seed = 0; seed < 3; seed++) {
       Random random = new Random(seed);
       KeyIndex index = new KeyIndex();
@@ -74,7 +74,7 @@ final class KeyIndexTest {
   }
 
   @Test
-  void refusesToBreakItself() {
+  void rejectsDuplicateAddAndRemovalOfMissingKey() {
     KeyIndex index = new KeyIndex();
     assertThatThrownBy(() -> index.remove(new byte[] {1}))
         .isInstanceOf(IllegalStateException.class);

@@ -106,7 +106,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_theKeysOfALeaseFitIntoAMessageAndTheirPartsIntoFrames() throws Exception {
+  void S_16_largestLeaseFitsIntoPeerMessageAndSnapshotFrames() throws Exception {
     long lease = grantInFormat5();
     Outcome outcome;
     do {
@@ -122,7 +122,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_20_aRangeIsDeletedByTheLimitsOfTheTablesFormat() throws Exception {
+  void S_20_rangeDeleteLimitDependsOnTableFormat() throws Exception {
     fill(120_000, Bytes.EMPTY, 0);
     assertThat(apply(nested(DELETE_ALL))).isEqualTo(Outcome.Refused.TOO_LARGE);
     grantInFormat5();
@@ -140,7 +140,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_aLeaseEndsInSlicesAndWatchersAreToldOfAllItsKeys() throws Exception {
+  void S_16_largeLeaseIsRevokedIncrementallyAndHistoryHasAllDeletions() throws Exception {
     long lease = grantInFormat5();
     fill(5_000, Bytes.EMPTY, lease);
     Bytes revoke = StoreCodec.encode(new StoreCommand.LeaseRevoke(Origin.NONE, lease));
@@ -164,7 +164,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_aWholeRangeMayBeAsLargeAsTheTableAndKeysAloneCountNoValues() throws Exception {
+  void S_16_wholeRangeAndKeysOnlyReadsMayExceedPageByteLimit() throws Exception {
     fill(200, zeros(100_000), 0);
     ReadLimits limits = ReadLimits.beside(store.heapBytes());
     assertThat(read(1, Step.Extent.PAGE, limits)).containsExactly(167);
@@ -181,7 +181,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_rowsThatDoNotFitIntoTheResultCountAgainstLaterSteps() throws Exception {
+  void S_16_rowsOmittedFromResultStillUseUpTheReadBudget() throws Exception {
     fill(60_000, zeros(300), 0);
     Step.Read whole = new Step.Read(ALL, StoreLimits.MAX_READ_ROWS, 0, Step.Extent.WHOLE);
     Step.Read keys = new Step.Read(ALL, 1, 0, Step.Extent.KEYS);

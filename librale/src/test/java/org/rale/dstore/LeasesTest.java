@@ -18,7 +18,7 @@ final class LeasesTest {
   private final DStore store = new DStore();
 
   @Test
-  void theKeysOfALeaseEndWithIt() throws Exception {
+  void leaseExpiryDeletesAttachedKeys() throws Exception {
     assertThat(grant(1)).isEqualTo(new Outcome.LeaseGranted(1, 5_000));
     assertThat(put(2, A, 1)).isEqualTo(new Outcome.Stored(2, 2, 1));
     assertThat(put(3, B, 1)).isEqualTo(new Outcome.Stored(3, 3, 1));
@@ -35,7 +35,7 @@ final class LeasesTest {
   }
 
   @Test
-  void afterASkipIdsAreRandomAndEarlierLeasesKeepTheirs() throws Exception {
+  void skipOffsetsNewLeaseIdsAndKeepsExistingLeases() throws Exception {
     grant(1);
     apply(2, new StoreCommand.SkipLeaseIds(1_000));
     long first = ((Outcome.LeaseGranted) grant(3)).lease();
@@ -47,7 +47,7 @@ final class LeasesTest {
   }
 
   @Test
-  void anImageRemembersTheLastIdAfterItsLeaseHasEnded() throws Exception {
+  void snapshotPreventsReuseOfRevokedLeaseId() throws Exception {
     apply(1, new StoreCommand.SkipLeaseIds(7));
     long kept = ((Outcome.LeaseGranted) grant(2)).lease();
     revoke(4, ((Outcome.LeaseGranted) grant(3)).lease());
@@ -58,7 +58,7 @@ final class LeasesTest {
   }
 
   @Test
-  void idsFitIntoADoubleAfterTheLargestSkips() throws Exception {
+  void leaseIdsStayExactAsDoublesAfterLargestSkips() throws Exception {
     long index = 0;
     while (index < 100_000) {
       apply(++index, new StoreCommand.SkipLeaseIds(Long.MAX_VALUE));
@@ -83,7 +83,7 @@ final class LeasesTest {
   }
 
   @Test
-  void aDeletedKeyIsDetached() throws Exception {
+  void deletedKeyIsDetachedFromItsLease() throws Exception {
     grant(1);
     put(2, A, 1);
     apply(3, new StoreCommand.Delete(Origin.NONE, A));
@@ -94,7 +94,7 @@ final class LeasesTest {
   }
 
   @Test
-  void anUnknownLeaseChangesNothing() throws Exception {
+  void writeWithUnknownLeaseFailsAndChangesNothing() throws Exception {
     put(1, A, 0);
     assertThat(put(2, A, 7)).isEqualTo(new Outcome.LeaseMissing(7));
     assertThat(apply(3, new StoreCommand.CompareAndSet(Origin.NONE, A, 1, B, 7)))
@@ -138,7 +138,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_15_aGrantThatIsSentAgainGivesTheSameLeaseAlsoAfterItsEnd() throws Exception {
+  void S_15_retriedGrantReturnsSameLeaseEvenAfterRevocation() throws Exception {
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand grant = new StoreCommand.LeaseGrant(origin, 5_000);
     assertThat(apply(1, grant)).isEqualTo(new Outcome.LeaseGranted(1, 5_000));
@@ -149,7 +149,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_14_aFrozenTableKeepsItsLeasesWhateverComesAfter() throws Exception {
+  void S_14_frozenTableIsUnaffectedByLaterLeaseChanges() throws Exception {
     grant(1);
     put(2, A, 1);
     FrozenStore frozen = store.freeze();

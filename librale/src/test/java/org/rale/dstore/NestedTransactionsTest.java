@@ -45,7 +45,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  void S_16_aTransactionThatLooksAtTooManyRowsInAllChangesNothing() throws Exception {
+  void S_16_transactionThatScansTooManyRowsIsRejected() throws Exception {
     fill(1_000);
     Step read = new Step.Read(ALL, StoreLimits.MAX_READ_ROWS, 0);
     assertThat(apply(withPut(Collections.nCopies(100, read))))
@@ -86,7 +86,7 @@ final class NestedTransactionsTest {
   }
 
   @Test
-  void S_15_aRetryIsToldWhatTheFirstAttemptReturnedWhileThatIsKnown() throws Exception {
+  void S_15_retryReturnsOriginalResultWhileHistoryStillHasIt() throws Exception {
     fill(10);
     Origin origin = new Origin(1, 1, 1, 0, /* retry= */ false, 0);
     Step.Branch steps =

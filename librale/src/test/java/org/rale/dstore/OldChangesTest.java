@@ -57,7 +57,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void aFloodOfOverwritesCostsOnlyItsOwnKeysTheirPast() throws MalformedException {
+  void overwriteFloodEvictsOnlyTheHistoryOfFloodedKeys() throws MalformedException {
     store.past().limitHistory(new HistoryLimits(4_000, HistoryLimits.DEFAULT.sparseBytes()));
     put("/jobs/config", "1");
     long before = store.appliedIndex();
@@ -80,7 +80,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void S_16_aRangeInWhichVeryManyKeysHaveChangedIsNotSorted() throws MalformedException {
+  void S_16_historyQueryIsRefusedIfTooManyKeysInRangeChanged() throws MalformedException {
     long before = put("/other", "");
     for (int i = 0; i <= 10_100; i++) {
       put("/service/" + i, "");
@@ -142,7 +142,7 @@ final class OldChangesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void quietKeysOutlastAnyChangesOfOthers(boolean reloaded) throws Exception {
+  void historyOfQuietKeysSurvivesChurnOnOtherKeys(boolean reloaded) throws Exception {
     put("/service/config", "c");
     long from = put("/service/leader", "pg1");
     churn();
@@ -157,7 +157,7 @@ final class OldChangesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void whatAQuietKeyWentThroughLongAgoIsToldInOrder(boolean reloaded) throws Exception {
+  void oldChangesOfQuietKeyAreReturnedInOrder(boolean reloaded) throws Exception {
     put("/service/leader", "pg0");
     long from = put("/service/leader", "pg1");
     churn();
@@ -176,7 +176,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void aKeyThatBecameBusyOnlyLatelyIsToldFromTheHistory() throws Exception {
+  void recentChangesOfFormerlyQuietKeyComeFromRecentHistory() throws Exception {
     long from = put("/service/leader", "pg1");
     churn();
     // The sparse history keeps no values of this length.
@@ -187,7 +187,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void theDeletionOfALongValueIsToldWithoutIt() throws Exception {
+  void oldDeletionOfLargeValueIsReturnedWithoutPreviousValue() throws Exception {
     long from = put("/service/leader", "x".repeat(5_000));
     long deleted = delete("/service/leader");
     churn();
@@ -198,7 +198,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void S_12_aWatcherOfBusyKeysIsRefused() throws Exception {
+  void S_12_oldHistoryOfFrequentlyChangedKeysIsUnavailable() throws Exception {
     long from = put("/other", "first");
     churn();
     assertThat(follow(key("/other"), from, false)).isNull();
@@ -207,7 +207,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void afterAnImageWithoutHistoryOnlyAKeyThatExistsCanProveItself() throws Exception {
+  void snapshotWithoutHistoryCanResumeWatchesOnlyOnExistingKeys() throws Exception {
     long from = put("/service/leader", "pg1");
     put("/other", "1");
     reload(false);
@@ -242,7 +242,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void S_17_aPieceOfHistoryIsChecked() throws Exception {
+  void S_17_snapshotHistoryWithFutureRevisionIsRejected() throws Exception {
     put("a", "1");
     delete("a");
     List<Bytes> pieces = Images.pieces(store.freeze(true), 700);
@@ -257,7 +257,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void S_12_S_16_anAnswerIsCompleteOrRefusedAndTheMemoryIsBounded() throws Exception {
+  void S_12_S_16_historyIsCompleteOrRefusedAndItsMemoryIsBounded() throws Exception {
     Random random = new Random(10);
     int told = 0;
     int refused = 0;

@@ -50,7 +50,7 @@ final class PrefetchTest {
   }
 
   @Test
-  void passesOverCommandsWithoutAKey() {
+  void skipsCommandsWithoutAKey() {
     List<StoreCommand> commands = new ArrayList<>();
     for (int i = 1; i <= 4; i++) {
       commands.add(new StoreCommand.LeaseGrant(ORIGIN, 1_000L * i));
@@ -63,7 +63,7 @@ final class PrefetchTest {
   }
 
   @Test
-  void looksAtNoMoreThanAGroup() {
+  void prefetchesAtMostOneGroupOfCommands() {
     List<StoreCommand> commands = new ArrayList<>();
     long digests = 0;
     for (int i = 0; i < 3 * Prefetch.GROUP; i++) {

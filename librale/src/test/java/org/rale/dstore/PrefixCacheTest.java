@@ -27,7 +27,7 @@ class PrefixCacheTest {
   }
 
   @Test
-  void neverCoversAnotherKeyWhenAllSlotsAreTaken() {
+  void fullCacheGivesNoFalsePositives() {
     IntStream.range(0, 100_000).forEach(i -> add("a" + i + "/"));
 
     assertThat(covers("a99999/key")).isTrue();

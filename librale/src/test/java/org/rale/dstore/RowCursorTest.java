@@ -69,7 +69,7 @@ final class RowCursorTest {
 
   /** An image that would be wrong is never ended (S-19). */
   @Test
-  void stopsWhereIndexAndRowsDoNotBelongTogether() {
+  void throwsWhenIndexAndRowsAreInconsistent() {
     RowHeap rows = new RowHeap();
     KeyIndex swapped = new KeyIndex();
     KeyIndex twice = new KeyIndex();

@@ -18,7 +18,7 @@ final class RowHeapTest {
   }
 
   @Test
-  void numbersTheRowsOfANewHeapInTheirOrder() {
+  void assignsSequentialRowNumbersInNewHeap() {
     RowHeap heap = new RowHeap();
     for (int i = 0; i < 20 * RowHeap.PAGE_ROWS; i++) {
       assertThat(heap.add(row(i + 1))).isEqualTo(i);
@@ -28,7 +28,7 @@ final class RowHeapTest {
 
   /** Grows and shrinks again and again; what was frozen on the way stays as it was. */
   @Test
-  void followsTheModelAndKeepsWhatWasFrozen() {
+  void matchesModelAndLeavesFrozenCopiesUnchanged() {
     for (int seed = 0; seed < 10; seed++) {
       Random random = new Random(seed);
       RowHeap heap = new RowHeap();
@@ -111,7 +111,7 @@ final class RowHeapTest {
 
   /** Else the heap would grow for as long as keys come and go. */
   @Test
-  void givesTheNumbersOfRowsThatWentToNewOnes() {
+  void reusesNumbersOfRemovedRows() {
     RowHeap heap = new RowHeap();
     for (int i = 0; i < ROWS; i++) {
       heap.add(row(1));
@@ -128,7 +128,7 @@ final class RowHeapTest {
   }
 
   @Test
-  void refusesToBreakItself() {
+  void rejectsRemovalOrUpdateOfRemovedRow() {
     RowHeap heap = new RowHeap();
     int number = heap.add(row(1));
     heap.remove(number);

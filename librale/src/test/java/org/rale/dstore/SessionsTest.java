@@ -25,7 +25,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_mismatchesAndDeletesAreRememberedToo() throws Exception {
+  void S_15_retriedFailedCasAndDeleteReturnTheirOriginalOutcomes() throws Exception {
     StoreCommand cas = new StoreCommand.CompareAndSet(origin(1, 1), KEY, 9, KEY);
     assertThat(apply(1, cas)).isEqualTo(new Outcome.Mismatch(0));
     put(9, Origin.NONE);
@@ -36,7 +36,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_theSameSequenceOfAnotherClientIsAnotherChange() throws Exception {
+  void S_15_sequenceNumbersAreIndependentPerClient() throws Exception {
     put(1, origin(1, 1));
     put(2, origin(2, 1));
     put(3, new Origin(2, 1, 1, 0, false, 0));
@@ -44,7 +44,7 @@ final class SessionsTest {
   }
 
   @Test
-  void changesWithoutAnOriginAreNotProtected() throws Exception {
+  void changesWithoutClientIdAreNotDeduplicated() throws Exception {
     put(1, Origin.NONE);
     put(2, Origin.NONE.asRetry());
     assertThat(version()).isEqualTo(2);
@@ -82,7 +82,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_theClientThatWasQuietLongestIsForgotten() throws Exception {
+  void S_15_leastRecentlyUsedClientIsEvicted() throws Exception {
     put(1, origin(1, 1));
     put(2, origin(2, 1));
     put(3, origin(1, 1)); // only repeated, but heard of
@@ -93,7 +93,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_anUnknownClientsRetryIsAppliedOnlyIfItCannotBeWhatWasForgotten() throws Exception {
+  void S_15_retryFromUnknownClientIsAppliedOnlyIfNewerThanLastEviction() throws Exception {
     forgetAClientLastUsedAt(3);
     long before = store.sessions().digest();
     assertThat(put(10, retry(9, 1, 2))).isEqualTo(FORGOTTEN);
@@ -104,13 +104,13 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_anUnknownClientsFirstSendingIsApplied() throws Exception {
+  void S_15_firstAttemptFromUnknownClientIsApplied() throws Exception {
     forgetAClientLastUsedAt(3);
     assertThat(put(10, origin(9, 1))).isEqualTo(new Outcome.Stored(10, 3, 4));
   }
 
   @Test
-  void S_15_whileNobodyIsForgottenAnyRetryIsApplied() throws Exception {
+  void S_15_retryFromUnknownClientIsAppliedIfNoClientWasEvicted() throws Exception {
     assertThat(put(1, retry(1, 1, 0))).isEqualTo(new Outcome.Stored(1, 1, 1));
   }
 
@@ -142,7 +142,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_14_aLoadedStoreRemembersTheSame() throws Exception {
+  void S_14_deduplicationSurvivesSnapshotReload() throws Exception {
     put(1, origin(1, 1));
     put(2, origin(2, 7));
     reload();

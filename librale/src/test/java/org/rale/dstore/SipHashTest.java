@@ -50,7 +50,7 @@ final class SipHashTest {
   }
 
   @Test
-  void wordsCountAsTheirLittleEndianBytes() {
+  void longsHashLikeTheirLittleEndianBytes() {
     assertThat(new SipHash().finish()).isEqualTo(SipHash.of(new byte[0]));
     assertThat(new SipHash().add(0x0706050403020100L).finish())
         .isEqualTo(SipHash.of(new byte[] {0, 1, 2, 3, 4, 5, 6, 7}));
@@ -68,7 +68,7 @@ final class SipHashTest {
   }
 
   @Test
-  void partsTheKeysThatJavaHashesAlike() {
+  void distinguishesKeysWhoseJavaHashCodesCollide() {
     Set<Long> hashes = new HashSet<>();
     Set<Integer> javaHashes = new HashSet<>();
     for (int i = 0; i < 1 << 12; i++) {

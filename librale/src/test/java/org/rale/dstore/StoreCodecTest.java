@@ -97,14 +97,14 @@ final class StoreCodecTest {
           new Outcome.Compacted(9));
 
   @Test
-  void commandsComeBack() throws Exception {
+  void commandsRoundTrip() throws Exception {
     for (StoreCommand command : COMMANDS) {
       assertThat(StoreCodec.decode(StoreCodec.encode(command))).isEqualTo(command);
     }
   }
 
   @Test
-  void outcomesComeBack() throws Exception {
+  void outcomesRoundTrip() throws Exception {
     for (Outcome outcome : OUTCOMES) {
       Bytes encoded = OutcomeCodec.encode(outcome);
       assertThat(OutcomeCodec.decode(encoded)).isEqualTo(outcome);
@@ -114,7 +114,7 @@ final class StoreCodecTest {
 
   /** What is in logs must be readable for ever: this is format 1, byte by byte. */
   @Test
-  void theFormatStaysAsItIs() {
+  void format1MatchesGoldenBytes() {
     assertThat(hex(StoreCodec.encode(new StoreCommand.Put(Origin.NONE, KEY, VALUE))))
         .isEqualTo("01" + "01" + "00" + "000000036b6579" + "0000000576616c7565");
     Origin origin = new Origin(1, 2, 3, 2, true, 4);
@@ -133,7 +133,7 @@ final class StoreCodecTest {
 
   /** This is what format 2 adds. */
   @Test
-  void theSecondFormatStaysAsItIs() {
+  void format2MatchesGoldenBytes() {
     assertThat(hex(StoreCodec.encode(new StoreCommand.Put(Origin.NONE, KEY, VALUE, 7))))
         .isEqualTo("02" + "01" + "00" + "000000036b6579" + long16(7) + "0000000576616c7565");
     assertThat(
@@ -205,7 +205,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  void S_17_flippedBytesAreRefusedOrAreAnotherCommandThatEncodesToThem() {
+  void S_17_corruptedCommandIsRejectedOrDecodesCanonically() {
     for (StoreCommand command : COMMANDS.subList(0, SHORT_COMMANDS)) {
       byte[] encoded = StoreCodec.encode(command).toByteArray();
       for (int i = 0; i < encoded.length; i++) {
@@ -250,7 +250,7 @@ final class StoreCodecTest {
   }
 
   @Test
-  void whatIsOutOfBoundsIsNotEncoded() {
+  void encodingRejectsOutOfRangeFields() {
     refuses(new StoreCommand.Delete(Origin.NONE, Bytes.EMPTY), "a key of 0 bytes");
     refuses(
         new StoreCommand.Delete(Origin.NONE, Bytes.wrap(new byte[StoreLimits.MAX_KEY_BYTES + 1])),

@@ -14,7 +14,7 @@ class ThinningTest {
   private final List<PastEntry> entries = new ArrayList<>();
 
   @Test
-  void aBusyBranchIsCrowdedEvenIfItsBusyNeighborsAreNoLongerRecorded() {
+  void hotPrefixIsEvictedEvenIfItsHotNeighborsWereEvictedEarlier() {
     PastEntry quiet = overwrite("/service/leader");
     for (int i = 0; i < 5_000; i++) {
       overwrite("/jobs/00" + i % 10);
@@ -29,7 +29,7 @@ class ThinningTest {
   }
 
   @Test
-  void aQuietKeyKeepsItsPastAmongBranchesThatWereCrowdedEarlier() {
+  void quietKeyKeepsItsHistoryAmongPreviouslyEvictedPrefixes() {
     PastEntry quiet = overwrite("/t/07/leader");
     List<byte[]> earlier = new ArrayList<>();
     IntStream.range(8, 100).forEach(i -> earlier.add("/t/%02d/".formatted(i).getBytes(UTF_8)));

@@ -20,7 +20,7 @@ final class TransactionsTest {
   private DStore store = new DStore();
 
   @Test
-  void theListThatTheConditionsChooseIsDoneAndTheOtherIsNot() throws Exception {
+  void onlyTheBranchSelectedByConditionsRuns() throws Exception {
     apply(1, put(A, ONE));
     List<Compare> holds = List.of(Compare.number(A, Target.REVISION, Relation.EQUAL, 1));
     List<Compare> fails = List.of(Compare.number(A, Target.REVISION, Relation.EQUAL, 2));
@@ -36,7 +36,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void allConditionsMustHoldAndNoneHoldsOfNothing() throws Exception {
+  void succeedsOnlyIfAllConditionsHoldOrThereAreNone() throws Exception {
     apply(1, put(A, ONE));
     Compare yes = Compare.value(A, Relation.EQUAL, ONE);
     Compare no = Compare.value(A, Relation.NOT_EQUAL, ONE);
@@ -46,7 +46,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void eachThingIsComparedAsItSays() throws Exception {
+  void eachComparisonTargetAndRelationIsEvaluatedCorrectly() throws Exception {
     apply(1, put(A, ONE));
     apply(4, put(A, TWO)); // revision 4, created 1, version 2
     for (Target target : List.of(Target.REVISION, Target.CREATED_REVISION, Target.VERSION)) {
@@ -73,7 +73,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void aGetSeesWhatStandsBeforeItInItsList() throws Exception {
+  void getSeesEarlierWritesOfSameTransaction() throws Exception {
     apply(1, put(A, ONE));
     List<TxnOp> steps =
         List.of(
@@ -100,7 +100,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void S_15_aRetryGetsTheFirstOutcomeWithTheValuesThatStillStand() throws Exception {
+  void S_15_retryReturnsOriginalOutcomeWithoutValuesOverwrittenSince() throws Exception {
     apply(1, put(A, ONE));
     apply(2, put(B, ONE));
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
@@ -143,7 +143,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void S_16_valuesBeyondTheBoundAreLeftOut() throws Exception {
+  void S_16_valuesBeyondReadSizeLimitAreOmitted() throws Exception {
     Bytes half = Bytes.wrap(new byte[StoreLimits.MAX_TXN_READ_BYTES / 2]);
     apply(1, put(A, half));
     apply(2, put(B, half));
@@ -158,7 +158,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void oneThatChangesNothingIsRead() throws Exception {
+  void onlyReadOnlyTransactionsCanRunWithoutLogEntry() throws Exception {
     apply(7, put(A, ONE));
     assertThat(store.read(txn(List.of(), List.of(new TxnOp.Get(A)), List.of())))
         .isEqualTo(new Outcome.Txn(true, 7, List.of(new TxnResult.Got(7, 7, 1, ONE))));
@@ -168,7 +168,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void S_16_whatIsTooMuchOrSaysTwoThingsOfAKeyIsNoTransaction() {
+  void S_16_oversizedTransactionOrDoubleWriteOfAKeyIsInvalid() {
     List<TxnOp> many = new ArrayList<>();
     for (int i = 0; i <= StoreLimits.MAX_TXN_PARTS; i++) {
       many.add(new TxnOp.Get(A));

@@ -43,13 +43,13 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void whatOverlapsMayStandInEitherOrder() {
+  void concurrentOperationsMayTakeEitherOrderButOnlyOne() {
     holds(put("a", 10, 50, 1), get(null, 20, 30, 0), get("a", 35, 40, 1));
     breaks(put("a", 10, 50, 1), get("a", 20, 30, 1), get(null, 35, 40, 0));
   }
 
   @Test
-  void anOpenWriteMayStandAnywhereOrNowhere() {
+  void writeWithUnknownOutcomeMayTakeEffectLaterOrNever() {
     holds(put("a", 10, 20, 1), put("b", 15, Op.OPEN, 0), get("a", 30, 40, 1));
     holds(
         put("a", 10, 20, 1),
@@ -80,7 +80,7 @@ final class LinearizabilityTest {
 
   /** Sixty writes of which nobody knows anything, between deletes that each need one of them. */
   @Test
-  void manyOpenWritesThatNobodySawAreTriedByNumber() {
+  void checkerScalesToManyUnobservedWritesWithUnknownOutcome() {
     List<Op> ops = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
       ops.add(put("open" + i, i, Op.OPEN, 0));

@@ -48,7 +48,7 @@ final class RevisionsTest {
   }
 
   @Test
-  void whatWasReadCountsAsKnown() {
+  void laterWriteMustExceedAnyRevisionAlreadyRead() {
     Op open = op(Op.Kind.PUT, "a", 10, Op.OPEN, false, 0);
     holds(open, get("a", 20, 30, 4), put("b", 40, 50, 5));
     breaks("fall", open, get("a", 20, 30, 6), put("b", 40, 50, 5));
@@ -57,7 +57,7 @@ final class RevisionsTest {
   }
 
   @Test
-  void aRefusedChangeAndAReadTellTheRevisionOfAnother() {
+  void failedCasAndReadMayRepeatRevisionOfEarlierWrite() {
     Op mismatch = op(Op.Kind.CAS, "a", 30, 40, false, 1);
     holds(put("a", 10, 20, 1), mismatch, get("a", 50, 60, 1));
   }

@@ -80,7 +80,7 @@ final class DiskThreadTest {
   }
 
   @Test
-  void onAFullDiskTheThreadWaitsForRoomAndGoesOn() throws Exception {
+  void writeWaitsForDiskSpaceAndThenCompletes() throws Exception {
     VirtualStorage storage = new VirtualStorage(new Random(1));
     DiskThread disk = waitingForRoom(storage);
     assertThat(done).isEmpty();
@@ -93,7 +93,7 @@ final class DiskThreadTest {
   }
 
   @Test
-  void theEndDoesNotWaitForRoom() throws Exception {
+  void closeDoesNotWaitForDiskSpace() throws Exception {
     VirtualStorage storage = new VirtualStorage(new Random(1));
     DiskThread disk = waitingForRoom(storage);
     disk.close();
@@ -103,7 +103,7 @@ final class DiskThreadTest {
   }
 
   @Test
-  void theEndFinishesAllTasksButACompaction() throws Exception {
+  void closeFinishesQueuedWritesButAbandonsCompaction() throws Exception {
     DStore store = new DStore();
     store.skip(1);
     try (FileStorage storage = FileStorage.open(directory)) {
@@ -128,7 +128,7 @@ final class DiskThreadTest {
   }
 
   @Test
-  void S_21_aLossIsReportedBeforeTheFileIsClosed() throws Exception {
+  void S_21_fileLossIsReportedBeforeTheFileIsClosed() throws Exception {
     try (FileStorage storage = FileStorage.open(directory)) {
       List<Storage.StorageFile> opened = new ArrayList<>();
       InvocationHandler recorder =

@@ -26,7 +26,7 @@ final class DiskWorkTest {
   }
 
   @Test
-  void writesGoTogetherUntilTheyAreLongEnoughAndOneThatIsLongerGoesAlone() {
+  void consecutiveWritesAreMergedUntilSizeThresholdIsReached() {
     Queue<DiskTask> tasks = new ArrayDeque<>();
     int third = (int) DiskWork.MERGED_BYTES / 3;
     for (long sequence = 1; sequence <= 4; sequence++) {
@@ -41,7 +41,7 @@ final class DiskWorkTest {
   }
 
   @Test
-  void otherTasksGoAloneInTheirTurn() {
+  void compactionIsNotMergedOrReorderedWithWrites() {
     Queue<DiskTask> tasks = new ArrayDeque<>();
     tasks.add(write(1, 1));
     tasks.add(new DiskTask.Compact(2, SnapshotMeta.NONE, new DStore().freeze()));

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class DurationsTest {
   @Test
-  void onlyTheLatestDurationsAreKeptOneByOne() {
+  void keepsOnlyTheLatest32Samples() {
     Durations durations = new Durations();
     durations.add(5_000);
     assertThat(durations.latestMicros()).containsExactly(5);
@@ -18,7 +18,7 @@ final class DurationsTest {
   }
 
   @Test
-  void aDurationBelongsToTheFirstRangeThatEndsBehindIt() {
+  void histogramBucketsHaveInclusiveUpperBounds() {
     Durations durations = new Durations();
     durations.add(TimeUnit.MICROSECONDS.toNanos(100));
     durations.add(TimeUnit.MICROSECONDS.toNanos(101));

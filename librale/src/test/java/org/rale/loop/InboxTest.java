@@ -52,7 +52,7 @@ final class InboxTest {
   }
 
   @Test
-  void S_16_requestsOfClientsAreBoundedInBytesAndShortOnesHaveRoomOfTheirOwn() {
+  void S_16_clientRequestsAreBoundedInBytesWithReserveForSmallOnes() {
     long longOnes = fill(put(LONG));
     assertThat(longOnes << 20).isBetween(MAX_REQUEST_BYTES / 2, MAX_REQUEST_BYTES * 7 / 8);
 
@@ -74,7 +74,7 @@ final class InboxTest {
   }
 
   @Test
-  void S_16_howeverManyRequestsWaitMessagesOfNodesAndOwnNewsFindRoom() {
+  void S_16_fullRequestQueueStillAdmitsPeerMessagesAndDiskEvents() {
     fill(put(LONG));
     fill(ping(1));
 
@@ -88,7 +88,7 @@ final class InboxTest {
   }
 
   @Test
-  void S_16_messagesOfNodesAreBoundedInBytesAndHeartbeatsHaveRoomOfTheirOwn() {
+  void S_16_peerMessagesAreBoundedInBytesWithReserveForHeartbeats() {
     long pieces = 0;
     while (inbox.offer(piece())) {
       pieces++;

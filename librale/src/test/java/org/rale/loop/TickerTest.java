@@ -29,7 +29,7 @@ final class TickerTest {
   }
 
   @Test
-  void S_13_aGapIsToldAsOneAndTimeGoesOnBehindIt() {
+  void S_13_processPauseYieldsOneWakeEventFollowedByATick() {
     // A process that is starved without end sees nothing but gaps. If they brought no tick, it
     // would send no heartbeat and let no request run out of time ever again.
     assertThat(after(4 * TICK)).containsExactly(new ReplicaInput.Woke(3), new ReplicaInput.Tick());
@@ -38,7 +38,7 @@ final class TickerTest {
   }
 
   @Test
-  void itTellsHowLongToWaitForTheNextTick() {
+  void reportsTimeUntilNextTick() {
     assertThat(ticker.nanosToNext()).isEqualTo(TICK);
     nanos.addAndGet(TICK / 4);
     assertThat(ticker.nanosToNext()).isEqualTo(TICK * 3 / 4);
@@ -47,7 +47,7 @@ final class TickerTest {
   }
 
   @Test
-  void idleTicksWakeNobodyAndComeBeforeTheNextInput() {
+  void idleTicksCauseNoWakeupAndAreDeliveredLater() {
     ticker.rest(2);
     assertThat(ticker.nanosToNext()).isEqualTo(3 * TICK);
     nanos.addAndGet(2 * TICK);
@@ -61,7 +61,7 @@ final class TickerTest {
   }
 
   @Test
-  void S_13_aPauseAfterIdleTicksIsToldAsAGap() {
+  void S_13_processPauseAfterIdleTicksIsReported() {
     ticker.rest(3);
     nanos.addAndGet(7 * TICK);
     assertThat(ticker.passed())
@@ -72,13 +72,13 @@ final class TickerTest {
   }
 
   @Test
-  void S_13_aPauseCannotHideBehindALongRest() {
+  void S_13_idleSleepIsCappedSoPausesStayDetectable() {
     ticker.rest(Long.MAX_VALUE);
     assertThat(ticker.nanosToNext()).isEqualTo(5 * TICK);
   }
 
   @Test
-  void itTellsWhenARestIsCutShort() {
+  void reportsWhenIdleSleepIsShortened() {
     assertThat(ticker.rest(3)).isFalse();
     assertThat(ticker.rest(1)).isTrue();
   }

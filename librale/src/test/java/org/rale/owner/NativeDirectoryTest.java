@@ -13,7 +13,7 @@ class NativeDirectoryTest {
   @TempDir Path dir;
 
   @Test
-  void theFirstDirectoryThatTakesALibraryIsChosen() throws IOException {
+  void choosesFirstDirectoryThatCanHoldExecutableFiles() throws IOException {
     Path missing = dir.resolve("missing");
     Path file = Files.createFile(dir.resolve("file"));
     assertThat(NativeDirectory.find(List.of(missing, file, dir))).contains(dir);

@@ -39,7 +39,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void onlyAPhysicalSlotOfTheSameNameTakesOver() {
+  void sameNamedSlotOnStandbyClearsOnlyThePhysicalSlotWarning() {
     assertThat(problems(report("pg1", SLOTS), report("pg2", SLOTS)))
         .containsExactly("pg1: the logical slot debezium would be missing after a failover");
   }
@@ -56,13 +56,13 @@ class FailoverRisksTest {
   }
 
   @Test
-  void nothingIsAssumedOfAnAgentOfRelease04() {
+  void release04StandbyWithoutInventoryCausesNoWarning() {
     Inventory primary = new Inventory(150_014, List.of("barman"), List.of(), PLAIN.settings());
     assertThat(problems(report("pg1", primary))).isEmpty();
   }
 
   @Test
-  void aServerThatMayNotLeadIsNotCompared() {
+  void serverBarredFromPromotionIsNotComparedWithPrimary() {
     assertThat(
             of(report("pg1", SLOTS), report("pg2", PLAIN), States.STANDBY + " lead=off").problems())
         .extracting(Problem::code)
@@ -70,7 +70,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void acceptingOneSlotLeavesTheOthers() {
+  void acceptingWarningForOneSlotKeepsWarningsForOthers() {
     Inventory primary =
         SLOTS.withSettings(Map.of("accepted_warnings", "slot_lost_at_failover:debezium"));
     Diagnosis diagnosis = of(report("pg1", primary), report("pg2", PLAIN));
@@ -89,18 +89,18 @@ class FailoverRisksTest {
   }
 
   @Test
-  void aFaultCannotBeAccepted() {
+  void criticalProblemCannotBeSilencedByAcceptedWarnings() {
     Inventory primary = settings(Map.of("accepted_warnings", "disk_failing"));
     assertThat(of(report("pg1", primary), States.PRIMARY + " disk=failing").isCritical()).isTrue();
   }
 
   @Test
-  void aDelayedStandbyIsMeantToLag() {
+  void delayedStandbyCausesNoLagWarning() {
     assertThat(problems(States.STANDBY.replace("lag=0", "lag=3600 delayed=1"))).isEmpty();
   }
 
   @Test
-  void namesAndValuesThatCouldMisleadAreDropped() {
+  void unsafeSlotNamesAndSettingValuesAreDroppedFromInventory() {
     String json =
         """
         {"version":1,"state":"any","warnings":[],"inventory":{"postgres":150014,\

@@ -27,7 +27,7 @@ class IncidentLogTest {
   }
 
   @Test
-  void theHundredAndFirstReplacesTheFirst() {
+  void logWrapsAroundAfter100Incidents() {
     IncidentLog log = IncidentLog.of(States.healthy("incidents=version=1 count=100" + FIELDS));
     assertThat(log.end(Update.NONE, ALONE).changes())
         .extracting(change -> change.path() + ": " + change.value())
@@ -35,7 +35,7 @@ class IncidentLogTest {
   }
 
   @Test
-  void copiesAndUnknownRecordsAreSkipped() {
+  void duplicateAndUnknownRecordsAreSkipped() {
     assertThat(
             read(
                 "version=1" + FIELDS,
@@ -47,7 +47,7 @@ class IncidentLogTest {
   }
 
   @Test
-  void aPeriodThatAnOlderAgentHasEndedIsNotOngoing() {
+  void incidentEndedByOlderAgentIsNotReportedAsOngoing() {
     String open = "incidents=version=1 count=0" + FIELDS;
     assertThat(IncidentLog.unfinished(States.healthy(open, "sync=pg1 -")).ongoing()).isTrue();
     assertThat(IncidentLog.unfinished(States.healthy(open))).isEqualTo(ALONE.lasting(Text.UNKNOWN));

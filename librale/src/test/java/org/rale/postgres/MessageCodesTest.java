@@ -32,7 +32,7 @@ class MessageCodesTest {
 
   @ParameterizedTest
   @EnumSource(ProblemCode.class)
-  void problemsKeepTheirMeaning(ProblemCode code) {
+  void oldAndNewAgentsClassifyProblemsRegardlessOfWording(ProblemCode code) {
     for (String wording : WORDINGS) {
       Problem problem = Problem.of(code, wording, "a hint");
       AgentStatus status = new AgentStatus("primary", problem, List.of(problem));
@@ -53,7 +53,7 @@ class MessageCodesTest {
 
   @ParameterizedTest
   @EnumSource(Answer.Outcome.class)
-  void answersKeepTheirMeaning(Answer.Outcome outcome) {
+  void oldAndNewAgentsClassifyAnswersRegardlessOfWording(Answer.Outcome outcome) {
     ServerRequest request = new ServerRequest(ServerRequest.Verb.RELOAD, "pg1", 3);
     for (String wording : WORDINGS) {
       Answer answer = new Answer(outcome, wording);
@@ -74,7 +74,7 @@ class MessageCodesTest {
 
   @ParameterizedTest
   @EnumSource(ChangeCause.Code.class)
-  void causesKeepTheirMeaning(ChangeCause.Code code) {
+  void oldAndNewAgentsClassifyPromotionCausesRegardlessOfWording(ChangeCause.Code code) {
     for (String wording : WORDINGS) {
       ChangeCause cause = new ChangeCause(code, wording);
       String value = new PrimaryChange(1, 2, "pg1", "pg2", 3, cause).encode();

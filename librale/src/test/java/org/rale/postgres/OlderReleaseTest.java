@@ -42,7 +42,7 @@ class OlderReleaseTest {
     "warn0=archive_command~fails~for~000000030000000000000003, ARCHIVE_FAILING",
     "says=may_lead~is~off~on~the~primary:~run~rale-pg~switchover, UNKNOWN"
   })
-  void derivesProblemCodes(String field, ProblemCode code) throws IOException {
+  void derivesProblemCodesFromLegacyReports(String field, ProblemCode code) throws IOException {
     ClusterState state = kept("node/pg-1=state=primary " + field);
 
     assertThat(Diagnosis.of(state).problems()).extracting(Problem::code).containsExactly(code);
@@ -58,7 +58,8 @@ class OlderReleaseTest {
         "PostgreSQL~rejected~pg_hba.conf:9 | INVALID_CONFIGURATION",
         "PostgreSQL's~configuration~was~reloaded,~but~not~rale-pg's | INVALID_CONFIGURATION"
       })
-  void derivesOutcomes(String message, Answer.Outcome outcome) throws IOException {
+  void derivesRequestOutcomesFromLegacyAnswers(String message, Answer.Outcome outcome)
+      throws IOException {
     ServerRequest request = new ServerRequest(ServerRequest.Verb.RELOAD, "pg-2", 1);
 
     assertThat(request.answerIn(kept("request=done pg-2 " + message)).outcome()).isEqualTo(outcome);

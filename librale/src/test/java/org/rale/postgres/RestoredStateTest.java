@@ -40,7 +40,7 @@ class RestoredStateTest {
   }
 
   @Test
-  void onlyACurrentStoreRemovesServersFromTheRoster() {
+  void emptyOrRestoredStoreDoesNotRemoveServersFromRoster() {
     String server = "server/a:conn=h1:5432";
     assertThat(TWO.updatedBy(ClusterState.EMPTY)).isEqualTo(TWO);
     assertThat(TWO.updatedBy(written("system:77", server, "restored:x"))).isEqualTo(TWO);

@@ -37,7 +37,7 @@ class SharedConfigurationTest {
   }
 
   @Test
-  void aValueCannotEndItsLine() {
+  void settingValuesAreEscapedAndCannotContainNewlines() {
     assertThat(with("archive_command", "a'\\' # b").settingLines())
         .containsExactly("archive_command = 'a''\\\\'' # b'");
     assertThatThrownBy(() -> SharedConfiguration.parse(with("work_mem", "1\nport = 1").encode()))
@@ -56,7 +56,7 @@ class SharedConfigurationTest {
         "a = 1 #",
         ""
       })
-  void someSettingsAreNeverShared(String name) {
+  void unshareableSettingNamesAreRejected(String name) {
     assertThat(with(name, "1").fault()).isPresent();
   }
 
@@ -67,7 +67,7 @@ class SharedConfigurationTest {
         "local all all \\",
         "# END rale-pg config"
       })
-  void aRuleIsOneLine(String rule) {
+  void hbaRuleMustBeOneSelfContainedLine(String rule) {
     assertThat(SharedConfiguration.NONE.with(Map.of(), List.of(rule)).fault()).isPresent();
   }
 
@@ -78,7 +78,7 @@ class SharedConfigurationTest {
   }
 
   @Test
-  void anAgentThatCannotDecryptDoesNotTakeTheCiphertextForTheValue() throws MalformedException {
+  void encryptedValueRaisesFormatVersionToExcludeOlderAgents() throws MalformedException {
     SharedConfiguration encrypted = with("app.secret", "rale-encrypted:00ff");
     assertThat(encrypted.encode()).startsWith("{\"version\":2,");
     assertThat(SharedConfiguration.parse(encrypted.encode())).isEqualTo(encrypted);

@@ -35,7 +35,7 @@ class SharedNamesTest {
         "localhost",
         "0::1"
       })
-  void whatNoCertificateShouldHaveIsRejected(String name) {
+  void namesInvalidForCertificatesAreRejected(String name) {
     assertThat(SharedNames.parse("version=1 names=db," + name)).isNull();
   }
 }

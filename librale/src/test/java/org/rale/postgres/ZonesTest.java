@@ -12,14 +12,14 @@ class ZonesTest {
   }
 
   @Test
-  void aSynchronousStandbyInAnotherZoneSurvivesThePrimarys() {
+  void synchronousStandbyInAnotherZoneAllowsLossOfEitherZone() {
     assertThat(Zones.commitsAreInTwo(cluster("a", "b"))).isTrue();
     assertThat(Zones.obstacle(cluster("a", "b"), "a")).isEmpty();
     assertThat(Zones.obstacle(cluster("a", "b"), "b")).isEmpty();
   }
 
   @Test
-  void aStandbyWithoutAZoneMightShareThePrimarys() {
+  void standbyInSameOrUnknownZoneGivesNoZoneRedundancy() {
     assertThat(Zones.areUsed(States.healthy())).isFalse();
     for (String zone : List.of("a", "")) {
       assertThat(Zones.commitsAreInTwo(cluster("a", zone))).isFalse();

@@ -56,7 +56,7 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void whatAClientWritesIsWhatTheNodeReads() {
+  void requestsRoundTripThroughJson() {
     List<AccessRequest> requests =
         List.of(
             new AccessRequest.Login("bob", new Secret("with a space: \"\u00e9\"")),
@@ -79,7 +79,7 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void whatTheNodeWritesIsWhatAClientReads() throws MalformedException {
+  void responsesRoundTripThroughJson() throws MalformedException {
     assertReadBack(new AccessRequest.AddRole("app"), new AccessResponse.Done("role app added"));
     assertReadBack(
         new AccessRequest.ListUsers(),
@@ -103,7 +103,7 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void aJsonRequestMayLogInByItself() {
+  void jsonRequestCanCarryItsOwnCredentials() {
     assertThat(parse("{\"auth\":\"bob:pa:55\",\"command\":\"PING\"}"))
         .isEqualTo(
             new ParsedLine.WithLogin(
@@ -118,7 +118,7 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void noErrorRepeatsAPassword() {
+  void errorsNeverRevealPasswords() {
     assertThat(Lines.reply("AUTH bob my secret"))
         .startsWith("ERROR: too many arguments for AUTH")
         .doesNotContain("secret");
@@ -127,14 +127,14 @@ final class AccessProtocolTest {
   }
 
   @Test
-  void aSecondWordIsAskedFor() {
+  void missingOrInvalidSubcommandGetsHelpfulError() {
     assertThat(Lines.reply("USER")).contains("USER ADD, PASSWORD, REMOVE, GRANT, REVOKE or LIST");
     assertThat(Lines.reply("USER ROLE LIST")).startsWith("ERROR: Unknown command 'USER'");
     assertThat(Lines.reply("ROLE GRANT app ADMIN")).contains("USER GRANT user admin");
   }
 
   @Test
-  void aNameHasNoColon() {
+  void userNameWithColonOrExcessLengthIsRejected() {
     assertThat(Lines.reply("USER ADD a:b x")).contains("contains a colon");
     assertThat(Lines.reply("USER ADD " + "n".repeat(65))).contains("has 65 characters");
   }

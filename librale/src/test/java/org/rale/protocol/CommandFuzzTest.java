@@ -46,7 +46,7 @@ class CommandFuzzTest {
   }
 
   @Test
-  void whatTextCanWriteItCanRead() {
+  void valueAcceptedByTextPutIsReturnedByTextGet() {
     Random random = new Random(18);
     int written = 0;
     for (int i = 0; i < 60_000; i++) {

@@ -18,7 +18,7 @@ class JsonLimitsTest {
   }
 
   @Test
-  void S_17_aRequestOfCountlessMembersIsNotReadToItsEnd() {
+  void S_17_parsingStopsAtTokenLimit() {
     assertThat(reply("{'x':1,'y':1,'id':'last'}")).contains("unknown member 'x'", "last");
     assertThat(reply("{" + "'x':1,".repeat(Json.MAX_REQUEST_TOKENS) + "'id':'last'}"))
         .contains("unknown member 'x'")
@@ -27,7 +27,7 @@ class JsonLimitsTest {
 
   /** Counts memory instead of time: each search for the nearest name takes some. */
   @Test
-  void S_17_mistakesInCountlessElementsCostNoMoreThanReadingThem() {
+  void S_17_manyInvalidElementsCauseBoundedAllocation() {
     String element = "{'" + "x".repeat(64) + "':1}";
     String list = "'then':[" + String.join(",", Collections.nCopies(128, element)) + "],";
     String line = "{'command':'TXN'," + list.repeat(35) + "'id':'last'}";
@@ -41,7 +41,7 @@ class JsonLimitsTest {
   }
 
   @Test
-  void S_17_aLongNameIsRefusedBeforeTheParserRemembersIt() {
+  void S_17_overlongFieldNameIsRejected() {
     assertThat(reply("{'" + "x".repeat(2_000) + "':1}")).contains("BAD_REQUEST", "Name length");
   }
 }

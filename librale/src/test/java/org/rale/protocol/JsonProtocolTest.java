@@ -118,7 +118,7 @@ class JsonProtocolTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void aLineIsReadAsItsRequest(String line, Request request) {
+  void parsesEachCommand(String line, Request request) {
     assertThat(request(json(line))).isEqualTo(request);
   }
 
@@ -234,13 +234,13 @@ class JsonProtocolTest {
 
   @ParameterizedTest
   @MethodSource("replies")
-  void aResponseIsWordedAsItsReply(String line, Response response, String reply) {
+  void rendersEachResponse(String line, Response response, String reply) {
     assertThat(reply(json(line), response)).isEqualTo(json(reply));
   }
 
   @ParameterizedTest
   @EnumSource(ErrorCode.class)
-  void namesEveryErrorCode(ErrorCode code) {
+  void rendersEveryErrorCode(ErrorCode code) {
     Failed failed = new Failed(code, "what", "figures", "do this", 0);
     assertThat(reply("{}", failed))
         .startsWith(
@@ -264,7 +264,7 @@ class JsonProtocolTest {
         "\"\"",
         "\"é\"",
       })
-  void echoesTheIdAsItCame(String id) {
+  void echoesRequestIdVerbatim(String id) {
     for (String line :
         List.of(
             "{\"id\":%s,\"command\":\"PING\"}",
@@ -288,13 +288,13 @@ class JsonProtocolTest {
   }
 
   @Test
-  void neverTakesTheIdOfTheRequestForThatOfANode() {
+  void requestIdIsNotMistakenForNodeId() {
     assertThat(reply("{\"command\":\"REMOVE\",\"id\":2}"))
         .startsWith("{\"status\":\"error\",\"id\":2,\"code\":\"BAD_REQUEST\"");
   }
 
   @Test
-  void limitsTheId() {
+  void rejectsOverlongRequestId() {
     String id = '"' + "x".repeat(JsonFields.MAX_ID_BYTES - 2) + '"';
     assertThat(parse("{\"command\":\"PING\",\"id\":" + id + "}")).isInstanceOf(Parsed.class);
     assertThat(reply("{\"command\":\"PING\",\"id\":\"y" + id.substring(1) + "}"))
@@ -381,7 +381,7 @@ class JsonProtocolTest {
   }
 
   @Test
-  void namesTheMemberThatWasMeant() {
+  void suggestsCorrectionForMisspelledField() {
     assertThat(reply("{\"command\":\"CAS\",\"key\":\"k\",\"revsion\":1}"))
         .contains("\"hint\":\"did you mean 'revision'?\"");
   }
@@ -399,12 +399,12 @@ class JsonProtocolTest {
         "{'command':'PING','timeout_ms':true}|expected a whole number from 1 to 3600000",
         "{'command':'GET','key':1}|expected a string",
       })
-  void saysWhatAMemberMayBe(String line, String hint) {
+  void hintDescribesValidValuesOfField(String line, String hint) {
     assertThat(reply(json(line))).endsWith("\"hint\":\"" + hint + "\"}");
   }
 
   @Test
-  void saysWhereJsonEndsTooEarlyAndNothingOfTheParser() {
+  void truncatedJsonErrorGivesColumnWithoutParserInternals() {
     assertThat(reply("{"))
         .contains(
             "\"malformed JSON at column 2: Unexpected end-of-input: expected close marker for"
@@ -418,7 +418,7 @@ class JsonProtocolTest {
   }
 
   @Test
-  void refusesWhatIsNoUtf8() {
+  void rejectsInvalidUtf8() {
     byte[] line = latin("{\"command\":\"GET\",\"key\":\"\u00ff\"}").toByteArray();
     assertThat(reply(Lines.PARSER.parse(line)))
         .contains("\"message\":\"the line is not valid UTF-8 JSON at position 25\"");
@@ -441,7 +441,7 @@ class JsonProtocolTest {
   }
 
   @Test
-  void answersWhatTextAnswers() {
+  void supportsKeepAliveHelpAndQuit() {
     assertThat(reply("{\"command\":\"KEEP_ALIVE\",\"id\":1}"))
         .isEqualTo("{\"status\":\"ok\",\"id\":1}");
     assertThat(reply("{\"command\":\"help\"}"))

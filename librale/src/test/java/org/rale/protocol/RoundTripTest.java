@@ -141,7 +141,7 @@ class RoundTripTest {
   }
 
   @Test
-  void coversEveryRequest() {
+  void samplesCoverEveryRequestType() {
     assertThat(requests().stream().map(Object::getClass).collect(Collectors.toSet()))
         .containsExactlyInAnyOrder(Request.class.getPermittedSubclasses());
   }
@@ -280,7 +280,7 @@ class RoundTripTest {
   }
 
   @Test
-  void coversEveryResponse() {
+  void samplesCoverEveryResponseType() {
     assertThat(
             Stream.of(Response.class.getPermittedSubclasses())
                 .filter(type -> type != Field.class)
@@ -289,7 +289,7 @@ class RoundTripTest {
   }
 
   @Test
-  void passesOverWhatANewerServerSays() throws Exception {
+  void toleratesUnknownFieldsAndErrorCodesFromNewerServer() throws Exception {
     String line = "{\"status\":\"ok\",\"message\":\"PONG\",\"mood\":{\"a\":[null,1.5]}}";
     assertThat(replies.parse(new Request.Ping(), line.getBytes(UTF_8)))
         .isEqualTo(new Response.Pong());
@@ -324,7 +324,7 @@ class RoundTripTest {
         "{\"status\":\"ok\",\"value_base64\":\"*\",\"revision\":1}",
         "{\"status\":\"error\"}",
       })
-  void refusesWhatIsNoReply(String line) {
+  void rejectsMalformedReply(String line) {
     Request get = new Request.Get(bytes("k"), false);
     assertThatThrownBy(() -> replies.parse(get, line.getBytes(UTF_8)))
         .isInstanceOf(MalformedException.class);

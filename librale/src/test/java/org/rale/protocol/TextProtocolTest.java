@@ -109,12 +109,12 @@ class TextProtocolTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void aLineIsReadAsItsRequest(String line, Request request) {
+  void parsesEachCommand(String line, Request request) {
     assertThat(request(line)).isEqualTo(request);
   }
 
   @Test
-  void aWatchSaysHowLongItsClientWaits() {
+  void parsesOptionalTimeoutOfWatchAndWait() {
     Parsed parsed = (Parsed) Lines.PARSER.parse("WATCH-LEADER 2 5 700".getBytes(UTF_8));
     assertThat(parsed.request()).isEqualTo(new Request.WatchLeader(2, 5));
     assertThat(parsed.timeoutMs()).hasValue(700);
@@ -226,7 +226,7 @@ class TextProtocolTest {
 
   @ParameterizedTest
   @MethodSource("replies")
-  void aResponseIsWordedAsItsReply(String line, Response response, String reply) {
+  void rendersEachResponse(String line, Response response, String reply) {
     assertThat(reply(line, response)).isEqualTo(reply);
   }
 
@@ -318,18 +318,18 @@ class TextProtocolTest {
   }
 
   @Test
-  void cutsALongUnknownWord() {
+  void truncatesLongUnknownCommandInError() {
     assertThat(reply("x".repeat(100_000))).hasSizeLessThan(200);
   }
 
   @Test
-  void answersWhatTheOriginalAnswers() {
+  void supportsKeepAliveAndHelp() {
     assertThat(reply("keep_alive")).isEqualTo("OK");
     assertThat(reply("HELP")).startsWith("OK: GET key [LOCAL] [AT revision], PUT key value, CAS");
   }
 
   @Test
-  void limitsTheKey() {
+  void rejectsOverlongKey() {
     String longest = "k".repeat(Limits.MAX_KEY_BYTES);
     for (String line : List.of("GET %s", "PUT %s v", "PUT %s=v", "CAS %s 1 v", "DELETE %s")) {
       assertThat(request(String.format(line, longest))).as(line).isNotNull();
@@ -343,7 +343,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void limitsTheValue() {
+  void rejectsOversizedValue() {
     CommandParser parser = new CommandParser(5);
     assertThat(parser.parse(bytes("PUT k 12345").toByteArray())).isNotInstanceOf(Rejected.class);
     assertThat(parser.parse(bytes("CAS k 0 12345").toByteArray())).isNotInstanceOf(Rejected.class);
@@ -356,7 +356,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void limitsTheLine() {
+  void rejectsOverlongLine() {
     byte[] start = bytes("PUT k v").toByteArray();
     Rejected rejected = CommandParser.tooLong(start, 0, start.length);
     assertThat(rejected.failure().code()).isEqualTo(ErrorCode.LINE_TOO_LONG);
@@ -367,7 +367,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void refusesWhatIsNotText() {
+  void rejectsInvalidUtf8AndControlCharacters() {
     assertThat(reply(Lines.PARSER.parse(latin("PUT k \u00ff").toByteArray())))
         .isEqualTo(
             "ERROR: the line contains invalid UTF-8, byte 0xff at position 7; send such keys and"
@@ -379,7 +379,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void sendsNoValueThatIsNotOneLineOfText() {
+  void getOfBinaryOrMultilineValuePointsToJsonForm() {
     for (Bytes value :
         List.of(bytes("a\nb"), bytes("a\rb"), bytes("\0"), bytes("\u0085"), latin("\u00ff"))) {
       assertThat(reply("GET k", new Response.Value(value, 1, 1, 1)))
@@ -395,7 +395,7 @@ class TextProtocolTest {
   }
 
   @Test
-  void findsTheLineInsideAnArray() {
+  void parsesLineAtOffsetInBuffer() {
     byte[] array = bytes("xxGET k\r\nyy").toByteArray();
     assertThat(Lines.PARSER.parse(array, 2, 6).form().request())
         .isEqualTo(new Request.Get(bytes("k"), false));

@@ -40,7 +40,7 @@ final class TransactionProtocolTest {
   }
 
   @Test
-  void aTransactionIsRead() {
+  void parsesTransaction() {
     assertThat(request(TXN))
         .isEqualTo(
             new Request.Change(
@@ -58,7 +58,7 @@ final class TransactionProtocolTest {
   }
 
   @Test
-  void aTransactionIsAnsweredStepByStep() {
+  void replyHasOneResultPerOperation() {
     assertThat(
             reply(
                 TXN,
@@ -151,7 +151,7 @@ final class TransactionProtocolTest {
 
   @ParameterizedTest
   @MethodSource("faults")
-  void whatIsWrongIsSaid(String line, String message) {
+  void invalidRequestIsRejectedWithMessageAndHint(String line, String message) {
     ParsedLine parsed = Lines.parse(line.startsWith("{") ? json(line) : line);
     assertThat(parsed).isInstanceOf(Rejected.class);
     assertThat(((Rejected) parsed).failure().message()).isEqualTo(message);
@@ -165,7 +165,7 @@ final class TransactionProtocolTest {
     "LEASE GRANT 1.005, 1005",
     "LEASE GRANT 86400, 86400000"
   })
-  void secondsMayHaveThreeDigitsBehindThePoint(String line, long ms) {
+  void leaseTtlAcceptsThreeDecimalPlaces(String line, long ms) {
     assertThat(request(line))
         .isEqualTo(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, ms)));
   }

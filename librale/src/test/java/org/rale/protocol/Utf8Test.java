@@ -40,7 +40,7 @@ class Utf8Test {
   }
 
   @Test
-  void anyByteIsJudgedAlikeAtEachPlaceOfALongText() {
+  void validationOfAByteIsIndependentOfItsPosition() {
     for (char around : " a~".toCharArray()) {
       for (int place = 1; place < 20; place++) {
         for (int value = 0; value < 256; value++) {
@@ -59,7 +59,7 @@ class Utf8Test {
   }
 
   @Test
-  void writesWhatDoesNotFitALineAsAnEscape() {
+  void escapesControlCharactersAndLoneSurrogates() {
     assertThat(Utf8.oneLine("plain é \ud83d\ude00")).isEqualTo("plain é \ud83d\ude00");
     assertThat(Utf8.oneLine("a\n\ud83d\ude00\ud83d\u0085"))
         .isEqualTo("a\\u000a\ud83d\ude00\\ud83d\\u0085");

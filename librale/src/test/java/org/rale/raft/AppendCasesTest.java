@@ -60,7 +60,7 @@ class AppendCasesTest {
           2, 2, 3, '',    true,  1 2,     2
           2, 2, 4, '',    true,  1 2,     2
           """)
-  void S_07_anAppendIsTakenOrRefusedByWhatTheLogHolds(
+  void S_07_appendIsAcceptedOnlyIfPreviousEntryMatches(
       long prev,
       long prevTerm,
       long commit,

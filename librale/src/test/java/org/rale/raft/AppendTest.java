@@ -44,7 +44,7 @@ class AppendTest {
 
   /** Raft paper, figure 2, AppendEntries receiver 3. */
   @Test
-  void aConflictingEntryAndAllBehindItGo() {
+  void conflictingEntryAndItsSuccessorsAreReplaced() {
     Node node = node(1, 1, 2, 3).log(1, 2, 2, 2).term(3).following(2);
     Entry fresh = entry(2, 3);
     assertThat(node.receive(2, append(3, 5, 1, 1, 0, fresh)))
@@ -55,7 +55,7 @@ class AppendTest {
 
   /** Raft paper, figure 2, AppendEntries receiver 4. */
   @Test
-  void S_07_aLateShortRequestCutsNothing() {
+  void S_07_delayedShorterAppendDoesNotTruncateLog() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1).following(2);
     assertThat(node.receive(2, append(1, 5, 1, 1, 0, entry(2, 1))))
         .containsExactly(send(2, accepted(1, 5, 2, 3)));
@@ -73,7 +73,7 @@ class AppendTest {
   }
 
   @Test
-  void S_07_aHeartbeatCommitsNothingThatIsNotProvenInItsTerm() {
+  void S_07_heartbeatCommitsOnlyEntriesMatchedInCurrentTerm() {
     Node node = node(1, 1, 2, 3).log(1, 1, 1).term(2).following(2);
     node.receive(2, new Message.Heartbeat(2, 3, 0, 1));
     assertThat(node.status().commitIndex()).isZero();
@@ -85,7 +85,7 @@ class AppendTest {
   }
 
   @Test
-  void S_07_whatALeaderOfAnOlderTermHasProvenTheNextOneHasNot() {
+  void S_07_entriesMatchedWithOldLeaderAreNotCommittedByNewLeadersHeartbeat() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     node.receive(2, append(1, 5, 0, 0, 0, entry(1, 1), entry(2, 1), entry(3, 1)));
     node.receive(3, append(2, 6, 1, 1, 0));
@@ -108,7 +108,7 @@ class AppendTest {
   }
 
   @Test
-  void whatLiesBelowTheCommitIndexIsTakenAsItIsAndOnlyTheRestIsCompared() {
+  void appendOverlappingCommittedPrefixIsAccepted() {
     Node node = node(1, 1, 2, 3).snapshot(3, 1).log(1).following(2);
     assertThat(node.receive(2, append(1, 5, 0, 0, 3, entry(1, 1), entry(2, 1))))
         .containsExactly(send(2, accepted(1, 5, 2, 4)));
@@ -117,7 +117,7 @@ class AppendTest {
   }
 
   @Test
-  void S_07_aDoubledRequestIsAnsweredTwiceAndChangesNothingTheSecondTime() {
+  void S_07_duplicateAppendIsAcknowledgedAndChangesNothing() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Message.AppendRequest request = append(1, 5, 0, 0, 0, entry(1, 1));
     node.receive(2, request);

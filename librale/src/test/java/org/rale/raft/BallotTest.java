@@ -17,7 +17,7 @@ class BallotTest {
   private final Ballot ballot = new Ballot(1);
 
   @Test
-  void S_09_whatALearnerOrANodeThatIsNoMemberAnswersElectsNobody() {
+  void S_09_votesOfLearnersAndNonMembersDoNotCount() {
     ballot.answered(1, Denial.NONE);
     ballot.answered(4, Denial.NONE);
     ballot.answered(9, Denial.NONE);
@@ -27,7 +27,7 @@ class BallotTest {
   }
 
   @Test
-  void S_01_theOwnVoteCountsWhenItWasGivenAndNotBefore() {
+  void S_01_ownVoteCountsOnlyOnceRecorded() {
     ballot.answered(2, Denial.NONE);
     assertThat(ballot.isWon(THREE_AND_A_LEARNER)).isFalse();
     ballot.answered(1, Denial.NONE);
@@ -35,7 +35,7 @@ class BallotTest {
   }
 
   @Test
-  void theFirstRefusalIsTold() {
+  void firstDenialOfEachVoterIsReported() {
     assertThat(ballot.answered(2, Denial.LOG_BEHIND)).isTrue();
     assertThat(ballot.answered(2, Denial.VOTED_OTHER)).isFalse();
     ballot.answered(1, Denial.NONE);
@@ -45,7 +45,7 @@ class BallotTest {
   }
 
   @Test
-  void S_07_aLateRefusalTakesNoVoteAwayWhicheverComesFirst() {
+  void S_07_denialNeverCancelsGrantedVoteInEitherOrder() {
     ballot.answered(1, Denial.NONE);
     ballot.answered(2, Denial.LEADER_HEARD);
     assertThat(ballot.answered(2, Denial.NONE)).isTrue();

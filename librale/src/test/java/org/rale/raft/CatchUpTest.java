@@ -57,7 +57,7 @@ class CatchUpTest {
   }
 
   @Test
-  void S_07_aRefusalOfSomethingElseThanWhatWasAskedMovesNothing() {
+  void S_07_rejectionForDifferentIndexDoesNotMoveProbe() {
     Node leader = node(1, 1, 2, 3).log(1, 1).leading();
     assertThat(leader.receive(2, refused(2, 1, 3, 0, 0, 0))).isEmpty();
     assertThat(appends(leader.receive(2, refused(2, 1, 2, 1, 1, 1)), 2))
@@ -66,7 +66,7 @@ class CatchUpTest {
   }
 
   @Test
-  void whoHasNotAnsweredTheFirstAppendGetsASecondOneBehindTheAnswer() {
+  void probedFollowerGetsNextAppendOnlyAfterAnswering() {
     Node leader = node(1, 1, 2, 3).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
     List<Effect> effects = leader.propose("x");
@@ -79,7 +79,7 @@ class CatchUpTest {
   }
 
   @Test
-  void S_16_eachAnswerMakesRoomInAFullWindowAndMakesItOnce() {
+  void S_16_duplicateAcknowledgementDoesNotFreeAnotherInFlightSlot() {
     Node leader = ReplicationTest.replicating();
     long first = appends(leader.propose("x"), 2).get(0).sequence();
     for (int i = 1; i < Node.settings(1).maxInFlight(); i++) {
@@ -108,7 +108,7 @@ class CatchUpTest {
   }
 
   @Test
-  void aFollowerInStepWhoseLinkBrokeIsNotProbedForEver() {
+  void upToDateFollowerLeavesProbeModeAfterLinkRecovers() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.AppendRequest.class));
     cluster.step(1, new Input.LinkBroken(2));
@@ -147,7 +147,7 @@ class CatchUpTest {
 
   /** Raft dissertation, section 4.2.1. */
   @Test
-  void aLearnerThatIsAwayHoldsUpNoCommitAndCatchesUp() {
+  void unreachableLearnerDoesNotBlockCommitsAndCatchesUp() {
     Membership membership = voters(1).with(Node.member(2, false));
     ManualCluster cluster = new ManualCluster().founders(membership);
     cluster.elect(1);
@@ -161,7 +161,7 @@ class CatchUpTest {
   }
 
   @Test
-  void S_06_aFollowerThatComesBackWithoutItsLogCountsForNothingAndTheRestWork() {
+  void S_06_followerThatLostItsLogIsExcludedWhileOthersCommit() {
     ManualCluster cluster = ManualCluster.led();
     cluster.write(1, 5);
     cluster.run(HEARTBEAT);

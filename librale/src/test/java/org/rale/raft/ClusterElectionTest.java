@@ -18,7 +18,7 @@ class ClusterElectionTest {
 
   /** Raft paper, section 5.4.1. */
   @Test
-  void aMajoritysLeaderReplacesANewerEntryThatWasNeverOnAMajority() {
+  void leaderOverwritesUncommittedEntryOfHigherTerm() {
     int[] voters = {1, 2, 3, 4, 5};
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, voters).log(1));
@@ -51,7 +51,7 @@ class ClusterElectionTest {
 
   /** Raft paper, section 5.4.1. */
   @Test
-  void ofEqualLastTermsTheLongerLogLeadsWhateverTermItsNodeIsIn() {
+  void longerLogWinsElectionDespiteLowerCurrentTerm() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(2, 1, 2, 3).log(2, 2));
     cluster.start(node(3, 1, 2, 3).log(2).term(4).votedFor(3));
@@ -62,7 +62,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_10_whoCouldNotReachTheLeaderDoesNotDisturbItWhenTheWayIsOpenAgain() {
+  void S_10_nodePartitionedFromLeaderDoesNotDisruptItAfterHealing() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.cutWay(1, 3);
     cluster.cutWay(3, 1);
@@ -81,7 +81,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_10_aNodeThatHearsTheOthersAndIsNotHeardKeepsStill() {
+  void S_10_nodeThatCanReceiveButNotSendStaysFollower() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutWay(2, 1);
     cluster.cutWay(2, 3);
@@ -91,7 +91,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_10_aNodeThatIsHeardAndHearsNobodyAsksInVain() {
+  void S_10_nodeThatCanSendButNotReceiveDoesNotDisruptLeader() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutWay(1, 2);
     cluster.cutWay(3, 2);
@@ -102,7 +102,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_10_aVoterSaysNoWhileItHearsTheLeaderAndYesWhenItNoLongerDoes() {
+  void S_10_preVoteIsGrantedOnlyAfterVoterStopsHearingLeader() {
     ManualCluster cluster = ManualCluster.led();
     cluster.tick(3, TIMEOUT_MAX);
     cluster.settle();
@@ -134,7 +134,7 @@ class ClusterElectionTest {
 
   @ParameterizedTest(name = "by a heartbeat: {0}")
   @ValueSource(booleans = {true, false})
-  void whoAsksForPowerInAnOldTermFollowsTheFirstLeaderThatItHears(boolean heartbeat) {
+  void stalePreCandidateFollowsLeaderOfNewerTerm(boolean heartbeat) {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.elect(2);
@@ -149,7 +149,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_11_answersToAppendsKeepAnIdleLeaderInPowerThoseToHeartbeatsDoNot() {
+  void S_11_idleLeaderNeedsAppendResponsesNotJustHeartbeatsToStayLeader() {
     ManualCluster cluster = ManualCluster.led();
     runLeader(cluster, 3 * Node.LEASE);
     assertThat(cluster.leader()).isEqualTo(1);
@@ -167,7 +167,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void aNodeWhoseTermIsAboveItsLeadersIsNotLeftBehindForEver() {
+  void nodeWithHigherTermThanLeaderEventuallyCatchesUp() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, 1, 2, 3));
     cluster.start(node(2, 1, 2, 3));
@@ -195,7 +195,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void afterVotesThatWereSplitALaterCampaignElectsSomebody() {
+  void splitVoteIsResolvedByLaterElection() {
     ManualCluster cluster = ManualCluster.led();
     cluster.stop(1);
     cluster.hold(packet -> packet.is(Message.VoteRequest.class));
@@ -212,7 +212,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void noElectionWaitsForTwoOfFiveThatVoteLateIfThreeOthersLive() {
+  void electionAmongFiveToleratesTwoSlowVoters() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3, 4, 5);
     Predicate<Packet> late =
         packet ->
@@ -242,7 +242,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void S_01_anOwnVoteThatGetsDurableAfterAnotherNodeWonCountsForNothing() {
+  void S_01_ownVoteSyncedAfterLosingElectionIsIgnored() {
     Node node = node(1, 1, 2, 3).start();
     node.ticks(TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.NONE));

@@ -19,7 +19,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  void S_08_S_09_aNewLeaderFirstCommitsTheChangeThatItFoundInItsLog() {
+  void S_08_S_09_newLeaderCommitsInheritedMembershipChangeBeforeAcceptingAnother() {
     ManualCluster cluster = ManualCluster.led();
     cluster.start(node(4));
     cluster.cutOff(3);
@@ -39,7 +39,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  void S_09_whatWaitedForANodeThatIsRemovedIsCommittedWithoutIt() {
+  void S_09_entriesWaitingForRemovedNodeCommitWithoutIt() {
     ManualCluster cluster = ManualCluster.of(1, 2);
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -51,7 +51,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  void S_11_aSilentVoterThatWasJustAddedEndsItsLeaderAfterALeaseNotAtOnce() {
+  void S_11_leaderStepsDownOnlyAfterQuorumTimeoutIfNewVoterIsSilent() {
     ManualCluster cluster = ManualCluster.of(1);
     cluster.elect(1);
     cluster.tick(1, 3 * LEASE);
@@ -77,7 +77,7 @@ class ClusterMembershipTest {
 
   /** Raft dissertation, section 4.2.1. (etcd campaign_learner_must_vote) */
   @Test
-  void aNodeThatDoesNotKnowYetThatItIsAVoterVotesAndSomebodyLeads() {
+  void learnerUnawareOfItsPromotionStillVotes() {
     ManualCluster cluster = new ManualCluster().founders(voters(1, 2).with(member(3, false)));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -95,7 +95,7 @@ class ClusterMembershipTest {
 
   /** Raft dissertation, section 4.2.2. */
   @Test
-  void whatALeaderTookWhileItRemovedItselfSurvivesIt() {
+  void entriesAcceptedDuringLeadersSelfRemovalAreCommitted() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.change(1, voters(2, 3));
@@ -111,7 +111,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  void asOneNodeGrowsToFiveAnotherLeadsWheneverTheLeaderIsCutOff() {
+  void clusterGrownFromOneToFiveSurvivesLeaderPartition() {
     ManualCluster cluster = ManualCluster.of(1);
     cluster.elect(1);
     for (int id = 2; id <= 5; id++) {
@@ -134,7 +134,7 @@ class ClusterMembershipTest {
   }
 
   @Test
-  void S_10_aNodeRemovedWhileItWasAwayGetsNothingDisturbsNobodyAndLearnsIt() {
+  void S_10_nodeRemovedWhilePartitionedLearnsOfRemovalWithoutDisruptingLeader() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3, 4);
     cluster.elect(1);
     cluster.run(HEARTBEAT);

@@ -19,7 +19,7 @@ class ClusterSnapshotTest {
 
   /** Raft paper, section 7. */
   @Test
-  void aFollowerCatchesUpWhenAWindowOfAppendsIsLostAndTheirEntriesAreGone() {
+  void followerCatchesUpBySnapshotWhenLostEntriesWereDiscarded() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -34,7 +34,7 @@ class ClusterSnapshotTest {
 
   /** Raft paper, section 7. */
   @Test
-  void behindASnapshotOfTheWholeLogAFollowerIsInStepWithoutAWrite() {
+  void followerResumesReplicationAfterSnapshotWithoutFurtherWrites() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.cutOff(3);
     cluster.elect(1);
@@ -48,7 +48,7 @@ class ClusterSnapshotTest {
 
   /** Raft paper, section 7. */
   @Test
-  void aSnapshotThatWritesOvertookIsEnoughTheRestComesAsEntries() {
+  void writesDuringSnapshotTransferNeedNoSecondSnapshot() {
     // Two entries stay in memory, and four times as many while somebody gets a snapshot.
     ManualCluster cluster = new ManualCluster().memory(130).founders(voters(1, 2, 3));
     cluster.cutOff(3);
@@ -67,7 +67,7 @@ class ClusterSnapshotTest {
   }
 
   @Test
-  void aSnapshotToANodeThatIsAwayHoldsUpNeitherWritesNorItsRemoval() {
+  void stalledSnapshotBlocksNeitherWritesNorRemovalOfItsTarget() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -86,7 +86,7 @@ class ClusterSnapshotTest {
   }
 
   @Test
-  void S_09_aSnapshotOverALongerLogLeavesNothingOfItNorOfItsMemberships() {
+  void S_09_snapshotReplacesLongerConflictingLogAndItsMembership() {
     ManualCluster cluster = new ManualCluster();
     cluster.start(node(1, 1, 2, 3).log(1, 1, 1, 1, 1, 1, 1, 1, 1, 1));
     cluster.receive(1, 2, append(1, 1, 10, 1, 1, members(11, 1, voters(1, 2))));

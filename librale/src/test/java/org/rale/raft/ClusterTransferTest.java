@@ -21,7 +21,7 @@ class ClusterTransferTest {
 
   /** Raft dissertation, section 3.10. */
   @Test
-  void leadershipGoesThereAndBackWithoutATimeout() {
+  void leadershipTransfersBackAndForthWithoutElectionTimeout() {
     ManualCluster cluster = ManualCluster.led();
     cluster.transfer(1, 2);
     cluster.settle();
@@ -36,7 +36,7 @@ class ClusterTransferTest {
 
   /** Raft dissertation, section 3.10 step 2. */
   @Test
-  void aTargetThatWasAwayGetsTheEntriesAndThenLeads() {
+  void laggingTargetCatchesUpBeforeTakingOver() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.write(1, 10);
@@ -70,7 +70,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  void aDeadTargetHoldsWritesUpForOneLeaseAndASecondWishDoesNotExtendIt() {
+  void transferToDeadNodeBlocksWritesForOnlyOneTimeoutEvenIfRepeated() {
     ManualCluster cluster = ManualCluster.led();
     cluster.cutOff(3);
     cluster.write(1, 1);
@@ -116,7 +116,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  void whileLeadershipIsHandedOverNoSecondTargetIsTaken() {
+  void secondTransferIsRejectedWhileOneIsInProgress() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.TimeoutNow.class));
     cluster.transfer(1, 3);
@@ -124,7 +124,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  void whileLeadershipIsHandedOverNoMembershipChangesNorIsALeaverATarget() {
+  void transferBlocksMembershipChangesAndRejectsRemovedTarget() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.TimeoutNow.class));
     cluster.transfer(1, 3);

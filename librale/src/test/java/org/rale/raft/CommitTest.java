@@ -18,7 +18,7 @@ class CommitTest {
 
   /** Raft paper, figure 2, Leaders 4. */
   @Test
-  void aMajorityOfMatchIndexCommits() {
+  void entryCommitsOnceMajorityHasAcknowledgedIt() {
     Node leader = node(1, 1, 2, 3, 4, 5).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
     assertThat(leader.status().commitIndex()).isZero();
@@ -50,7 +50,7 @@ class CommitTest {
 
   /** Raft paper, figure 8. */
   @Test
-  void S_08_entriesOfOlderTermsAreNotCommittedByCounting() {
+  void S_08_entriesOfOlderTermsCommitOnlyWithEntryOfCurrentTerm() {
     Node leader = node(1, 1, 2, 3).log(1, 2).leading();
     leader.receive(2, accepted(3, 1, 2, 2));
     leader.receive(3, accepted(3, 2, 2, 2));
@@ -70,7 +70,7 @@ class CommitTest {
   }
 
   @Test
-  void theFollowersMajorityCommitsWithoutTheLeadersDiskWhichAppliesLater() {
+  void followerMajorityCommitsButLeaderAppliesOnlyAfterOwnSync() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -91,7 +91,7 @@ class CommitTest {
   }
 
   @Test
-  void S_16_manySmallProposalsReachTheBoundAsOneLongOneDoes() {
+  void S_16_smallProposalsAddUpToTheUncommittedBytesLimit() {
     Node leader = ReplicationTest.replicating();
     int taken = 0;
     while (leader.raft().refusal() == null && taken < 10_000) {

@@ -29,7 +29,7 @@ class DurabilityTest {
   }
 
   @Test
-  void S_01_aVoteSaidAgainWhileTheFirstIsOnItsWayToTheDiskWaitsForItToo() {
+  void S_01_repeatedVoteResponseAlsoWaitsForSync() {
     Node node = node(1, 1, 2, 3).start();
     Message.VoteRequest request = new Message.VoteRequest(1, 0, 0, false, 0);
     node.receive(2, request);
@@ -40,7 +40,7 @@ class DurabilityTest {
   }
 
   @Test
-  void S_02_entriesAreAcknowledgedOnlyBehindTheirOwnWrite() {
+  void S_02_entriesAreAcknowledgedOnlyAfterSync() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Entry entry = entry(1, 1);
     assertThat(node.receive(2, append(1, 7, 0, 0, 0, entry)))
@@ -50,7 +50,7 @@ class DurabilityTest {
   }
 
   @Test
-  void S_02_anEntryThatIsCutBeforeItGetsToTheDiskIsNotAcknowledged() {
+  void S_02_entryTruncatedBeforeBeingWrittenIsNotAcknowledged() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     List<Effect> effects =
         node.step(
@@ -67,7 +67,7 @@ class DurabilityTest {
   }
 
   @Test
-  void S_02_allThatWasDecidedBetweenTwoDrainsGoesToTheDiskAsOneBatch() {
+  void S_02_appendsHandledTogetherArePersistedInOneBatch() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     List<Effect> effects =
         node.step(
@@ -86,7 +86,7 @@ class DurabilityTest {
   }
 
   @Test
-  void S_07_aWriteThatEndsAfterACutClaimsNothingEvenIfTheEntriesCameBack() {
+  void S_07_writeCompletingAfterTruncationDoesNotAdvanceDurableIndex() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     Effect.Persist first = persist(node.receive(2, append(1, 1, 0, 0, 0, entry(1, 1))));
     // The leader of term 2 never saw entry 1; the one of term 3 has it.

@@ -48,7 +48,7 @@ class ElectionTest {
           false, 2, 1, 1, 2
           false, 1, 1, 2, 2
           """)
-  void aLogThatLacksSomethingGetsNoVote(
+  void voteIsGrantedOnlyToUpToDateLog(
       boolean vote, long lastIndex, long lastTerm, int voterIndex, long voterTerm) {
     long[] log = new long[voterIndex];
     Arrays.fill(log, voterTerm);
@@ -59,7 +59,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, All servers 2. */
   @Test
-  void aHigherTermMakesAFollower() {
+  void leaderStepsDownOnSeeingHigherTerm() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, new Message.HeartbeatResponse(7, 0, -1));
     assertThat(leader.raft().role()).isEqualTo(Role.FOLLOWER);
@@ -69,7 +69,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, All servers 2. */
   @Test
-  void whoeverDoesNotLeadVotesInAHigherTerm() {
+  void anyNonLeaderGrantsVoteInHigherTerm() {
     Node.Disk disk = node(1, 1, 2, 3).term(1);
     Node asking = disk.start();
     asking.ticks(Node.TIMEOUT);
@@ -102,7 +102,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, Candidates 2. */
   @Test
-  void votesOfAMajorityMakeALeaderAndNotFewer() {
+  void candidateNeedsVotesFromMajorityOfDistinctMembers() {
     Node node = node(1, 1, 2, 3, 4, 5).candidate();
     node.receive(2, new Message.VoteResponse(1, Denial.NONE, 0));
     node.receive(2, new Message.VoteResponse(1, Denial.NONE, 0));
@@ -127,7 +127,7 @@ class ElectionTest {
 
   /** Raft paper, figure 2, Candidates 3. */
   @Test
-  void anAppendOfThisTermsLeaderMakesAFollower() {
+  void candidateBecomesFollowerOnAppendInItsTerm() {
     Node node = node(1, 1, 2, 3).candidate();
     node.receive(2, Node.append(1, 1, 0, 0, 0));
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);
@@ -146,7 +146,7 @@ class ElectionTest {
   }
 
   @Test
-  void votesThatWereLostOnTheWayAreAskedForAgainFromTheSilentAlone() {
+  void voteRequestIsResentOnlyToVotersThatHaveNotAnswered() {
     Node node = node(1, 1, 2, 3, 4, 5).candidate();
     node.receive(2, new Message.VoteResponse(1, Denial.LOG_BEHIND, 0));
     List<Effect> effects = node.ticks(Node.HEARTBEAT + 1);
@@ -155,7 +155,7 @@ class ElectionTest {
 
   /** Raft dissertation, section 4.2.3. */
   @Test
-  void S_10_whileALeaderIsHeardACandidateWithAHigherTermMovesNothing() {
+  void S_10_followerThatHearsLeaderDeniesVoteAndKeepsItsTerm() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(3, new Message.VoteRequest(9, 9, 9, false, 0)))
         .containsExactly(send(3, new Message.VoteResponse(1, Denial.LEADER_HEARD, 0)));
@@ -167,7 +167,7 @@ class ElectionTest {
   }
 
   @Test
-  void S_10_aLeaderItselfIsMovedByNoCandidate() {
+  void S_10_leaderDoesNotStepDownForHigherTermVoteRequest() {
     Node leader = ReplicationTest.replicating();
     leader.receive(3, new Message.VoteRequest(9, 9, 9, false, 0));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -176,7 +176,7 @@ class ElectionTest {
 
   /** Check-quorum: a leader that no majority acknowledges leads no longer than the lease. */
   @Test
-  void S_10_aLeaderThatNoMajorityAcknowledgesLeadsNoLongerThanTheLease() {
+  void S_10_leaderStepsDownAfterTimeoutWithoutMajorityAcknowledgement() {
     Node leader = ReplicationTest.replicating();
     leader.ticks(Node.LEASE);
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -195,7 +195,7 @@ class ElectionTest {
   }
 
   @Test
-  void S_13_aLeaderThatStoodStillForAnElectionTimeoutLeadsNoMore() {
+  void S_13_leaderStepsDownAfterPausingForAnElectionTimeout() {
     Node leader = ReplicationTest.replicating();
     leader.step(new Input.Woke(Node.TIMEOUT_MAX - 1));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -214,7 +214,7 @@ class ElectionTest {
   }
 
   @Test
-  void S_19_anotherLeaderOfTheOwnTermIsShoutedAboutAndNotFollowed() {
+  void S_19_secondLeaderOfSameTermIsLoggedAndNotFollowed() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, Node.append(1, 1, 0, 0, 0));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class EntryQueueTest {
 
   @Test
-  void itDoesWhatAListDoesThroughManyTurnsOfItsRing() {
+  void matchesListUnderRandomOperations() {
     Random random = new Random(1);
     EntryQueue queue = new EntryQueue();
     List<Entry> model = new ArrayList<>();
@@ -42,7 +42,7 @@ class EntryQueueTest {
   }
 
   @Test
-  void whatIsNotThereIsRefused() {
+  void accessToEmptyQueueThrows() {
     EntryQueue queue = new EntryQueue();
     assertThatThrownBy(() -> queue.get(0)).isInstanceOf(IndexOutOfBoundsException.class);
     assertThatThrownBy(queue::removeFirst).isInstanceOf(IndexOutOfBoundsException.class);

@@ -18,7 +18,7 @@ import org.rale.bytes.Bytes;
 class GarbageTest {
 
   @Test
-  void S_17_entriesThatNoLeaderCanHaveSentAreIgnored() {
+  void S_17_appendsWithImpossibleIndexesOrTermsAreIgnored() {
     Node node = node(1, 1, 2, 3).log(1, 1).following(2);
     List<Message.AppendRequest> unsound =
         List.of(
@@ -36,7 +36,7 @@ class GarbageTest {
   }
 
   @Test
-  void S_19_aLeaderThatContradictsWhatIsCommittedIsNotFollowedIntoIt() {
+  void S_19_appendContradictingCommittedEntriesIsIgnored() {
     Node node = node(1, 1, 2, 3).term(2).following(2);
     node.receive(2, append(2, 1, 0, 0, 2, entry(1, 1), entry(2, 2)));
     node.sync();
@@ -48,7 +48,7 @@ class GarbageTest {
 
   /** An absurd term moves no term: the next one could not be counted any more. */
   @Test
-  void S_17_anAbsurdTermMovesNoTerm() {
+  void S_17_absurdlyHighTermIsIgnored() {
     long absurd = Long.MAX_VALUE;
     List<Message> messages =
         List.of(
@@ -66,7 +66,7 @@ class GarbageTest {
   }
 
   @Test
-  void S_17_randomMessagesBreakNoNodeWhateverItIsDoing() {
+  void S_17_randomMessagesNeverCrashNodeInAnyRole() {
     for (long seed = 0; seed < 300; seed++) {
       run(seed);
     }

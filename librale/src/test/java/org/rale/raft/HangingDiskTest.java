@@ -15,7 +15,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void S_11_aLeaderWhoseOwnDiskHangsGivesUpThoughAllOthersAcknowledge() {
+  void S_11_leaderWithHungDiskStepsDownDespiteAcknowledgements() {
     Node node = node(1, 1, 2, 3).leading();
     node.propose("x");
     for (int tick = 0; tick < Node.LEASE; tick++) {
@@ -36,7 +36,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void S_11_aFollowerStartsNoTermAndSoFindsItsLeaderAgain() {
+  void S_11_followerWithHungDiskKeepsItsTermAndRejoinsLeader() {
     Node node = followerWithAnUnsyncedEntry();
     node.ticks(2 * Node.TIMEOUT_MAX);
     assertThat(node.status().leaderId()).isEqualTo(Core.NOBODY);
@@ -48,7 +48,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void S_11_aFollowerIgnoresALateHandOver() {
+  void S_11_followerWithHungDiskIgnoresLeadershipTransfer() {
     Node node = followerWithAnUnsyncedEntry();
     node.ticks(Node.HEARTBEAT);
     node.receive(1, new Message.TimeoutNow(1));
@@ -75,7 +75,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void S_16_whatIsCommittedByOthersAndNotDurableHereCountsAgainstTheBound() {
+  void S_16_unsyncedCommittedEntriesCountTowardBackpressureLimit() {
     Node node = node(1, 1, 2, 3).leading();
     int refused = 0;
     for (int i = 0; i < 1_000; i++) {
@@ -87,7 +87,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void S_16_aFollowerOrdersNothingMoreOfItsDiskForEachProbeAndKeepsLittle() {
+  void S_16_repeatedAppendsQueueOneWriteAndBoundedResponses() {
     Node node = node(2, 1, 2, 3).log(1).following(1);
     int persists = 0;
     for (int i = 0; i < 1_000; i++) {

@@ -16,7 +16,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void nothingIsSentMoreSeldomThanTheSettingsAsk() {
+  void intervalNeverExceedsConfiguredValue() {
     for (int loss = -1; loss <= 1_000; loss++) {
       assertThat(pace(loss)).isBetween(1, HEARTBEAT);
     }
@@ -25,7 +25,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void aTimeoutHasAsManyHeartbeatsAsTheLossNeeds() {
+  void intervalShrinksToCompensateForPacketLoss() {
     RaftSettings settings = new RaftSettings(1, 1, 1, 150, 300, 50, 1, 1, 1, 0, 1_000, true);
     for (int loss : new int[] {10, 50, 100, 200, 300}) {
       int interval = HeartbeatInterval.heartbeatTicks(settings, loss);
@@ -48,7 +48,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void thePeerOnABadWayHearsMoreOfItsLeader() {
+  void peerOnLossyPathGetsMoreHeartbeats() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, new Message.HeartbeatResponse(1, 0, 300));
     leader.receive(3, new Message.HeartbeatResponse(1, 0, 0));
@@ -63,7 +63,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void heartbeatsHaveNumbers() {
+  void heartbeatsAreNumberedConsecutively() {
     Node leader = ReplicationTest.replicating();
     List<Long> numbers =
         Node.messages(leader.ticks(TIMEOUT), Message.Heartbeat.class).stream()
@@ -74,7 +74,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void S_12_aHeartbeatInBetweenAsksForNoReadThatCameAfterTheLastQuestion() {
+  void S_12_extraHeartbeatDoesNotCarryRoundOfNewerRead() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, new Message.HeartbeatResponse(1, 0, 300));
     List<Effect> effects = leader.step(new Input.Read(7), new Input.Tick());
@@ -92,7 +92,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void aFollowerTellsWhatItMisses() {
+  void followerReportsHeartbeatLossRate() {
     Node follower = node(2, 1, 2, 3).term(1).following(1);
     int loss = Message.HeartbeatResponse.LOSS_UNKNOWN;
     for (long number = 2; number < 100; number += 2) {

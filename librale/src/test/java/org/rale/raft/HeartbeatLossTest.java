@@ -26,7 +26,7 @@ class HeartbeatLossTest {
   }
 
   @Test
-  void fewSayNothing() {
+  void lossIsUnknownUntilEnoughHeartbeatsArrive() {
     assertThat(perMille()).isEqualTo(LOSS_UNKNOWN);
     hear(1, HeartbeatLoss.ENOUGH - 1, number -> true);
     assertThat(perMille()).isEqualTo(LOSS_UNKNOWN);
@@ -35,7 +35,7 @@ class HeartbeatLossTest {
   }
 
   @Test
-  void gapsAreLosses() {
+  void sequenceGapsCountAsLossUntilTheyAgeOut() {
     hear(1, 1_001, number -> number % 4 != 2);
     assertThat(perMille()).isEqualTo(250);
     hear(1_002, 1_200, number -> true);
@@ -43,7 +43,7 @@ class HeartbeatLossTest {
   }
 
   @Test
-  void lateOnesAndDoubledOnesCountOnce() {
+  void lateAndDuplicateHeartbeatsCountOnce() {
     hear(1, 101, number -> number % 2 == 1);
     int half = perMille();
     assertThat(half).isBetween(490, 500);
@@ -54,7 +54,7 @@ class HeartbeatLossTest {
   }
 
   @Test
-  void aLongGapIsAllThatCounts() {
+  void longGapGivesNearTotalLoss() {
     hear(1, 200, number -> true);
     losses.came(LEADER, 1, 10_000);
     assertThat(perMille()).isBetween(990, 999);
@@ -63,7 +63,7 @@ class HeartbeatLossTest {
   }
 
   @Test
-  void anotherLeaderAndAnotherTermAndAnotherWayBeginAnew() {
+  void estimateResetsOnNewLeaderTermOrPath() {
     hear(1, 100, number -> number % 2 == 0);
     assertThat(losses.perMille(3, 1)).isEqualTo(LOSS_UNKNOWN);
     assertThat(losses.perMille(LEADER, 2)).isEqualTo(LOSS_UNKNOWN);
@@ -76,7 +76,7 @@ class HeartbeatLossTest {
   }
 
   @Test
-  void whateverComesNoFigureIsWild() {
+  void estimateStaysInRangeForRandomSequenceNumbers() {
     Random random = new Random(1);
     for (int i = 0; i < 100_000; i++) {
       long number = random.nextInt(10) == 0 ? random.nextLong() >>> 1 : random.nextInt(1_000);

@@ -32,12 +32,12 @@ final class IncarnationTest {
   }
 
   @Test
-  void S_06_aNodeWithAnEmptiedDiskIsNotTheVoterThatAnOldMembershipNames() {
+  void S_06_nodeWithWipedDiskDoesNotCampaignAsItsFormerSelf() {
     assertThat(afterSilence(node(NEW_DISK))).isEqualTo(Role.FOLLOWER);
   }
 
   @Test
-  void theSameDiskIs() {
+  void nodeWithOriginalDiskCampaigns() {
     assertThat(afterSilence(node(OLD_DISK))).isEqualTo(Role.CANDIDATE);
   }
 
@@ -73,7 +73,7 @@ final class IncarnationTest {
   }
 
   @Test
-  void S_06_aVoteForOneDiskElectsNoOtherOneUnderTheSameId() {
+  void S_06_voteForAnotherIncarnationDoesNotCount() {
     Raft raft = third(OLD_DISK);
     while (raft.role() != Role.PRE_CANDIDATE) {
       step(raft, new Input.Tick());
@@ -88,7 +88,7 @@ final class IncarnationTest {
   }
 
   @Test
-  void anAnswerNamesTheDiskThatAsked() {
+  void voteResponseEchoesCandidatesIncarnation() {
     Node node = Node.node(1, 1, 2, 3).start();
     node.receive(3, new Message.VoteRequest(1, 0, 0, false, NEW_DISK));
     assertThat(Node.sends(node.sync()).map(Effect.Send::message))
@@ -99,7 +99,7 @@ final class IncarnationTest {
   }
 
   @Test
-  void S_06_whoHasSeenItsPlaceGivenToAnotherDiskAsksForNothing() {
+  void S_06_nodeReplacedByNewIncarnationDoesNotCampaign() {
     Membership removed = Node.voters(1, 2);
     assertThat(afterSilence(third(OLD_DISK, removed)))
         .as("its removal may not be committed")

@@ -48,7 +48,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_07_aRefusalOfAnAppendOfTheLeadersFormerTermMovesNothing() {
+  void S_07_appendRejectionFromPreviousTermDoesNotChangeProgress() {
     Node leader = leadingAgain();
     List<Effect> effects = leader.receive(2, new Message.VoteResponse(2, Denial.NONE, 0));
     assertThat(leader.raft().role()).isEqualTo(Role.LEADER);
@@ -67,7 +67,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_07_aLateRequestForVotesTakesAwayNoVoteOfThePresentTerm() {
+  void S_07_staleVoteRequestDoesNotRevokeVoteOfCurrentTerm() {
     Node voter = node(2, 1, 2, 3).start();
     voter.receive(1, new Message.VoteRequest(2, 0, 0, false, DISK));
     voter.sync();
@@ -80,7 +80,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_07_whoWasRefusedForAnOlderTermAsksForThisOnesVoteAgain() {
+  void S_07_candidateAsksAgainAfterStaleTermDenial() {
     Node candidate = node(1, 1, 2, 3).candidate();
     candidate.receive(2, new Message.VoteResponse(1, Denial.OLD_TERM, 0));
     assertThat(Node.messages(candidate.ticks(2), Message.VoteRequest.class)).isNotEmpty();
@@ -114,7 +114,7 @@ class LateMessagesTest {
 
   /** The follower refuses it, and what is refused was acknowledged long ago. */
   @Test
-  void S_06_S_07_aLeadersAppendOfItsFormerTermCostsItNoFollower() {
+  void S_06_S_07_delayedAppendOfPreviousTermDoesNotDisruptReplication() {
     ManualCluster cluster = ManualCluster.led();
     cluster.write(1, 5);
     cluster.hold(to(3, Message.AppendRequest.class));
@@ -136,7 +136,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_07_aFollowerThatHasEverythingGetsNoSnapshotBecauseVotesOvertookAppends() {
+  void S_07_delayedAppendsAfterReelectionTriggerNoNeedlessSnapshot() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(Node.voters(1, 2, 3));
     cluster.elect(1);
     cluster.write(1, 5);
@@ -174,7 +174,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_07_aRefusalFromBeforeTheAgreementSendsNoLeaderBehindWhatIsProven() {
+  void S_07_staleRejectionDoesNotRewindLeaderBelowMatchIndex() {
     ManualCluster cluster = ManualCluster.of(1, 2);
     cluster.elect(1);
     cluster.hold(to(2, Message.AppendRequest.class));
@@ -205,7 +205,7 @@ class LateMessagesTest {
 
   /** (openraft issue 1500) */
   @Test
-  void S_06_refusalsThatComeWhenTheFollowerHasCaughtUpAreNoSignOfALostDisk() {
+  void S_06_staleRejectionsAreNotMistakenForFollowerDataLoss() {
     ManualCluster cluster = ManualCluster.led();
     cluster.hold(
         packet ->
@@ -236,7 +236,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void aLateYesToAPreVoteStartsNothingAtALeader() {
+  void leaderIgnoresLatePreVoteGrant() {
     Node leader = ReplicationTest.replicating();
     for (int voter : List.of(2, 3)) {
       assertThat(leader.receive(voter, new Message.PreVoteResponse(1, 2, Denial.NONE))).isEmpty();
@@ -246,7 +246,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void S_02_aWriteThatEndsWhenItsLeaderLeadsNoMoreCommitsNothing() {
+  void S_02_writeCompletingAfterStepDownCommitsNothing() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     leader.receive(2, new Message.Heartbeat(2, 0, 0, 1));

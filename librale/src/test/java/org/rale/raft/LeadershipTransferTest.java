@@ -51,7 +51,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void aSteadyNodeOfHigherPriorityIsAsked() {
+  void leadershipMovesToStableNodeOfHigherPriority() {
     Node leader = leader(50, 10);
     assertThat(isAsked(pass(leader, STEADY, 2, 3), 2)).as("not at once").isFalse();
     List<Effect> effects = pass(leader, LONG_ENOUGH - STEADY, 2, 3);
@@ -60,18 +60,18 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void theHighestIsAsked() {
+  void leadershipMovesToHighestPriorityNode() {
     assertThat(isAsked(pass(leader(50, 51), LONG_ENOUGH, 2, 3), 3)).isTrue();
   }
 
   @Test
-  void equalsAndLowerOnesAreLeftInPeace() {
+  void noTransferToEqualOrLowerPriority() {
     List<Effect> effects = pass(leader(10, 1), 10 * STEADY, 2, 3);
     assertThat(Node.messages(effects, Message.TimeoutNow.class)).isEmpty();
   }
 
   @Test
-  void whoBreaksOffIsWatchedAnew() {
+  void reconnectRestartsTargetsStabilityPeriod() {
     Node leader = leader(50, 10);
     pass(leader, STEADY, 2, 3);
     leader.step(new Input.Unlinked(2));
@@ -81,7 +81,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void whoDoesNotAnswerIsNotSteady() {
+  void silenceRestartsTargetsStabilityPeriod() {
     Node leader = leader(50, 10);
     pass(leader, STEADY, 2, 3);
     pass(leader, 2 * TIMEOUT - 2, 3);
@@ -89,7 +89,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void whoLagsIsNotAsked() {
+  void noTransferToLaggingNode() {
     Node leader = leader(50, 10);
     pass(leader, TIMEOUT, 2, 3);
     List<Effect> effects = new ArrayList<>();
@@ -111,7 +111,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void nothingMovesWhileAMemberIsOnItsWayIn() {
+  void noTransferWhileLearnerIsJoining() {
     Membership joining =
         new Membership(
             List.of(
@@ -129,7 +129,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void whoDoesNotTakeOverIsAskedEverMoreSeldom() {
+  void failedTransferIsRetriedWithBackoff() {
     Node leader = leader(50, 10);
     assertThat(isAsked(pass(leader, LONG_ENOUGH, 2, 3), 2)).isTrue();
     pass(leader, Node.LEASE, 2, 3);
@@ -140,7 +140,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void anOperatorsWishStandsUntilTheOtherWasAway() {
+  void manualTransferOverridesPriorityUntilFormerLeaderReconnects() {
     Node leader = Node.node(1, 1, 2, 3).term(1).following(2);
     leader.step(new Input.PeerPriority(2, 50), new Input.PeerPriority(3, 60));
     leader.receive(2, new Message.TimeoutNow(1));
@@ -157,7 +157,7 @@ class LeadershipTransferTest {
   }
 
   @Test
-  void eachChangeOfLeaderDoublesThePatience() {
+  void eachLeaderChangeDoublesRequiredStabilityPeriod() {
     LeaderChanges changes = new LeaderChanges(Node.settings(1));
     long now = 1;
     changes.leads(1, now);
@@ -177,7 +177,7 @@ class LeadershipTransferTest {
 
   /** Node 2 is linked with this leader alone: with two of five votes it is never elected. */
   @Test
-  void aHandOverThatEndsWithTheSameLeaderIsAskedEverMoreSeldom() {
+  void transferBacksOffWhenSameLeaderIsReelected() {
     Node leader = Node.node(1, 1, 2, 3, 4, 5).leading();
     leader.step(new Input.PeerPriority(2, 50));
     assertThat(isAsked(pass(leader, LONG_ENOUGH, 2, 3, 4, 5), 2)).isTrue();
@@ -205,7 +205,7 @@ class LeadershipTransferTest {
 
   /** Its entries are gone from the leader's memory, so it would get a snapshot if it came back. */
   @Test
-  void aMemberThatIsDownForLongKeepsNobodyFromTheLead() {
+  void longAbsentMemberDoesNotBlockTransfer() {
     Node leader = leader(50, 10);
     leader.step(new Input.Unlinked(3));
     for (int i = 0; i < 20; i++) {

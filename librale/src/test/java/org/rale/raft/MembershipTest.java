@@ -17,7 +17,7 @@ class MembershipTest {
 
   /** Raft dissertation, section 4.1. */
   @Test
-  void S_09_aMembershipCountsFromTheMomentItIsAppended() {
+  void S_09_membershipTakesEffectWhenAppended() {
     Node leader = ReplicationTest.replicating();
     List<Effect> effects = change(leader, voters(1, 2));
     assertThat(effects)
@@ -27,7 +27,7 @@ class MembershipTest {
   }
 
   @Test
-  void S_09_aTruncatedMembershipGoesBackToTheOneBeforeIt() {
+  void S_09_truncatingMembershipEntryRestoresPreviousMembership() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     follower.receive(2, append(1, 1, 0, 0, 0, members(1, 1, voters(1, 2))));
     assertThat(follower.raft().membership()).isEqualTo(voters(1, 2));
@@ -54,7 +54,7 @@ class MembershipTest {
 
   /** Raft dissertation, section 4.1. */
   @Test
-  void aChangeMovesOneVoterSoThatMajoritiesMeet() {
+  void changeOfMoreThanOneVoterIsRejected() {
     Node leader = ReplicationTest.replicating();
     assertThat(change(leader, voters(1, 2, 3, 4, 5)))
         .containsExactly(new Effect.Refused(5, Refusal.NOT_ONE_STEP));
@@ -65,7 +65,7 @@ class MembershipTest {
   }
 
   @Test
-  void S_06_aVoterWithAnotherIncarnationIsAnotherVoter() {
+  void S_06_swappingVotersIncarnationInOneStepIsRejected() {
     Node leader = ReplicationTest.replicating();
     Member fresh = new Member(3, "node3", "10.0.0.3", 7400, 7401, 999, true);
     assertThat(change(leader, voters(1, 2).with(fresh)))
@@ -74,7 +74,7 @@ class MembershipTest {
 
   /** Raft dissertation, section 4.2.1. */
   @Test
-  void aLearnerGetsTheLogAndCountsForNothing() {
+  void learnerReceivesLogButDoesNotCountForCommit() {
     Node leader = ReplicationTest.replicating();
     List<Effect> effects = change(leader, voters(1, 2, 3).with(member(4, false)));
     assertThat(Node.sends(effects).map(Effect.Send::to)).contains(4);
@@ -87,7 +87,7 @@ class MembershipTest {
 
   /** Raft dissertation, section 4.2.2. */
   @Test
-  void aLeaderOutsideTheMembershipDoesNotCountItself() {
+  void leaderRemovingItselfDoesNotCountForCommit() {
     Node leader = ReplicationTest.replicating();
     change(leader, voters(2, 3));
     leader.sync();
@@ -125,7 +125,7 @@ class MembershipTest {
    * could lead any more.
    */
   @Test
-  void outsideItsOwnLatestMembershipAServerStillStartsElections() {
+  void nodeWithUncommittedRemovalCanStillBeElected() {
     Node node = node(1, 1, 2).term(1).following(2);
     node.receive(2, append(1, 1, 0, 0, 0, members(1, 1, voters(2))));
     node.sync();
@@ -139,7 +139,7 @@ class MembershipTest {
 
   /** Raft dissertation, section 4.2.2. */
   @Test
-  void aNodeThatKnowsItsRemovalIsCommittedAsksForNothing() {
+  void nodeWithCommittedRemovalDoesNotCampaign() {
     Node node = node(1, 1, 2).term(1).following(2);
     node.receive(2, append(1, 1, 0, 0, 1, members(1, 1, voters(2))));
     node.sync();
@@ -148,7 +148,7 @@ class MembershipTest {
   }
 
   @Test
-  void aRemovedMemberGetsTheEntriesUntilItKnowsSoThatItEndsByKnowledge() {
+  void removedMemberIsReplicatedToUntilItLearnsOfRemoval() {
     Node leader = ReplicationTest.replicating();
     List<Effect> effects = change(leader, voters(1, 2));
     assertThat(Node.sends(effects).map(Effect.Send::to)).contains(3);
@@ -162,7 +162,7 @@ class MembershipTest {
   }
 
   @Test
-  void aRemovedMemberThatDoesNotAnswerIsLetGoAfterAWhile() {
+  void leaderStopsContactingSilentRemovedMemberAfterTimeout() {
     Node leader = node(1, 1, 2).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
     change(leader, voters(1));
@@ -184,7 +184,7 @@ class MembershipTest {
 
   /** (openraft issue 920) */
   @Test
-  void S_09_aNodeOutsideTheMembershipFollowsAndLeadsNothingWhoeverVotesForIt() {
+  void S_09_nonMemberFollowsLeaderButNeverBecomesOne() {
     Node node = node(1, 2, 3, 4).log(1, 2, 3).votedFor(1).start();
     assertThat(node.ticks(5 * Node.TIMEOUT_MAX)).isEmpty();
     node.receive(2, append(3, 1, 3, 3, 0));
@@ -198,7 +198,7 @@ class MembershipTest {
   }
 
   @Test
-  void aNodeLearnsFromItsVotersThatItWasRemovedAndFromALeaderThatItWasNot() {
+  void notMemberDenialsMarkNodeRemovedUntilItHearsALeader() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));
@@ -214,7 +214,7 @@ class MembershipTest {
   }
 
   @Test
-  void theRemovedOneOfTwoLearnsItFromTheOtherOne() {
+  void singleDenialRevealsRemovalInTwoNodeCluster() {
     Node node = node(1, 1, 2).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));

@@ -11,7 +11,7 @@ class PreVoteTest {
 
   /** Raft dissertation, section 9.6. */
   @Test
-  void silenceMakesANodeAskWithItsTermAsItWasAndNothingOnDisk() {
+  void timeoutStartsPreVoteWithoutChangingTermOrWritingToDisk() {
     Node node = node(1, 1, 2, 3).log(1).following(2);
     node.ticks(Node.TIMEOUT - 1);
     Message.PreVoteRequest request = new Message.PreVoteRequest(1, 2, 1, 1);
@@ -22,7 +22,7 @@ class PreVoteTest {
 
   /** Raft dissertation, section 9.6. */
   @Test
-  void aYesChangesNothingOnTheVoterAndIsNoVote() {
+  void grantingPreVoteChangesNeitherTermNorVote() {
     Node node = node(1, 1, 2, 3).term(1).start();
     assertThat(node.receive(2, new Message.PreVoteRequest(1, 2, 0, 0)))
         .containsExactly(send(2, new Message.PreVoteResponse(1, 2, Denial.NONE)));
@@ -42,14 +42,14 @@ class PreVoteTest {
 
   /** Raft dissertation, section 9.6. */
   @Test
-  void aPreVoteIsRefusedToALogThatLacksSomething() {
+  void preVoteIsDeniedToOutdatedLog() {
     Node node = node(1, 1, 2, 3).log(1, 2).start();
     assertThat(node.receive(2, new Message.PreVoteRequest(2, 3, 5, 1)))
         .containsExactly(send(2, new Message.PreVoteResponse(2, 3, Denial.LOG_BEHIND)));
   }
 
   @Test
-  void aCampaignInATermThatIsOverIsDeniedAndTheAskerLearnsTheTerm() {
+  void stalePreVoteIsDeniedAndRequesterAdoptsNewerTerm() {
     Node voter = node(1, 1, 2, 3).term(7).start();
     Message.PreVoteResponse denial = new Message.PreVoteResponse(7, 2, Denial.OLD_TERM);
     assertThat(voter.receive(2, new Message.PreVoteRequest(1, 2, 0, 0)))
@@ -66,7 +66,7 @@ class PreVoteTest {
   }
 
   @Test
-  void aYesToAnotherCampaignDoesNotCount() {
+  void grantForDifferentTermDoesNotCount() {
     Node node = node(1, 1, 2, 3).term(3).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(2, 3, Denial.NONE));
@@ -76,7 +76,7 @@ class PreVoteTest {
   }
 
   @Test
-  void S_10_aNodeLongCutOffReturnsAndNothingChanges() {
+  void S_10_longPartitionedNodeRejoinsWithoutRaisingTerm() {
     Node node = node(1, 1, 2, 3).term(4).start();
     node.ticks(20 * Node.TIMEOUT_MAX);
     assertThat(node.raft().term()).isEqualTo(4);
@@ -86,7 +86,7 @@ class PreVoteTest {
   }
 
   @Test
-  void aLearnerAsksAndIsElectedByNobody() {
+  void learnerSendsPreVotesButNeverBecomesCandidate() {
     Membership membership = Node.voters(2, 3).with(Node.member(1, false));
     Node node = node(1).membership(membership).term(1).start();
     assertThat(node.ticks(Node.TIMEOUT))
@@ -100,7 +100,7 @@ class PreVoteTest {
   }
 
   @Test
-  void questionsThatWereLostOnTheWayAreAskedAgain() {
+  void unansweredPreVoteRequestsAreResent() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.ticks(Node.TIMEOUT);
     node.receive(2, new Message.PreVoteResponse(1, 2, Denial.LOG_BEHIND));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class RaftLogTest {
 
   @Test
-  void anEmptyLogEndsWithTheSnapshotBeforeTheFirstEntry() {
+  void emptyLogHasIndexAndTermZero() {
     RaftLog log = log(0, 0);
     assertThat(log.lastIndex()).isZero();
     assertThat(log.lastTerm()).isZero();
@@ -30,7 +30,7 @@ class RaftLogTest {
 
   /** Raft paper, section 5.4.1. */
   @Test
-  void theLaterLastTermWinsAndWithEqualTermsTheLongerLog() {
+  void upToDateCheckComparesLastTermThenLength() {
     RaftLog log = log(0, 0, 1, 2, 2);
     assertThat(log.isUpToDate(1, 3)).isTrue();
     assertThat(log.isUpToDate(9, 1)).isFalse();
@@ -50,14 +50,14 @@ class RaftLogTest {
   }
 
   @Test
-  void whereNotEvenTheBaseCanAgreeTheAnswerLiesBelowIt() {
+  void lastAgreementMayLieBeforeLogBase() {
     RaftLog log = log(5, 2, 2, 2);
     assertThat(log.lastAgreement(7, 1)).isEqualTo(4);
     assertThat(log.lastAgreement(3, 1)).isEqualTo(3);
   }
 
   @Test
-  void whatTheDiskWasGivenIsNotGivenAgainUnlessItWasCut() {
+  void entriesAreHandedToDiskOnceUnlessReplaced() {
     RaftLog log = log(0, 0);
     log.append(List.of(entry(1, 1), entry(2, 1)));
     assertThat(log.takeUnwritten()).containsExactly(entry(1, 1), entry(2, 1));
@@ -68,7 +68,7 @@ class RaftLogTest {
   }
 
   @Test
-  void cuttingPullsTheDurableMarkDown() {
+  void truncationLowersDurableIndex() {
     RaftLog log = log(0, 0, 1, 1, 1);
     assertThat(log.durable()).isEqualTo(3);
     log.truncateFrom(2);
@@ -77,7 +77,7 @@ class RaftLogTest {
   }
 
   @Test
-  void whatIsForgottenGoesUpToTheIndexAndTheTrailingBytesStay() {
+  void discardingPrefixKeepsRequestedTrailingBytes() {
     RaftLog log = log(0, 0, 1, 1, 2, 2, 2);
     log.forget(3, Long.MAX_VALUE);
     assertThat(log.baseIndex()).isZero();
@@ -90,7 +90,7 @@ class RaftLogTest {
   }
 
   @Test
-  void entriesStayWhereTheyAreWhileThoseBeforeThemGo() {
+  void indexesStayValidAsPrefixIsDiscarded() {
     RaftLog log = log(0, 0);
     for (long index = 1; index <= 1000; index++) {
       log.append(entry(index, 1 + index / 100));
@@ -113,7 +113,7 @@ class RaftLogTest {
   }
 
   @Test
-  void S_19_aGapOrAFallingTermIsABrokenInvariant() {
+  void S_19_appendWithIndexGapOrLowerTermThrows() {
     RaftLog log = log(0, 0, 2);
     assertThatThrownBy(() -> log.append(entry(3, 2))).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> log.append(entry(2, 1))).isInstanceOf(IllegalStateException.class);

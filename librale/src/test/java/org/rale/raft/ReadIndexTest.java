@@ -14,7 +14,7 @@ class ReadIndexTest {
 
   /** Raft dissertation, section 6.4 steps 2 and 3. */
   @Test
-  void theCommitIndexIsNotedAndAMajorityMustConfirmTheLeader() {
+  void readReturnsCommitIndexAfterMajorityConfirmsLeader() {
     Node leader = ready();
     assertThat(leader.step(new Input.Read(9)))
         .containsExactly(
@@ -25,7 +25,7 @@ class ReadIndexTest {
 
   /** Raft dissertation, section 6.4 step 1. */
   @Test
-  void S_08_beforeTheOpeningEntryIsCommittedNoReadIsAnswered() {
+  void S_08_readsWaitUntilLeaderCommitsEntryOfItsTerm() {
     Node leader = node(1, 1, 2, 3).leading();
     leader.step(new Input.Read(9));
     leader.ticks(Node.HEARTBEAT);
@@ -35,7 +35,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_anAnswerToAHeartbeatSentBeforeTheReadProvesNothingAboutIt() {
+  void S_12_responseToEarlierHeartbeatDoesNotConfirmLaterRead() {
     Node leader = ready();
     leader.step(new Input.Read(8));
     leader.step(new Input.Read(9));
@@ -46,7 +46,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_aReadThatCameAfterAHeartbeatOfAnUnreadyLeaderNeedsALaterAnswer() {
+  void S_12_readAtNewLeaderIsNotConfirmedByEarlierHeartbeatResponse() {
     Node leader = node(1, 1, 2, 3).leading();
     leader.step(new Input.Read(8));
     leader.ticks(Node.HEARTBEAT);
@@ -57,7 +57,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_aCommittedEntryConfirmsTheReadsBeforeItAndNoneBehindIt() {
+  void S_12_committedEntryConfirmsOnlyReadsThatPrecededIt() {
     Node leader = ready();
     leader.propose("before both");
     leader.step(new Input.Read(8));
@@ -80,13 +80,13 @@ class ReadIndexTest {
   }
 
   @Test
-  void aSingleVoterConfirmsItself() {
+  void singleVoterServesReadImmediately() {
     Node leader = node(1, 1).leading();
     assertThat(leader.step(new Input.Read(9))).containsExactly(new Effect.ReadReady(9, 1, 1));
   }
 
   @Test
-  void aLearnersAnswerConfirmsNothing() {
+  void learnerResponseDoesNotConfirmRead() {
     Membership membership = Node.voters(1, 2).with(Node.member(3, false));
     Node leader = node(1, 1, 2).membership(membership).leading();
     leader.receive(2, accepted(1, 1, 1, 1));
@@ -105,7 +105,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void aLeaderAnswersAFollowersQuestionWhenAMajorityHasConfirmedIt() {
+  void leaderAnswersReadIndexRequestAfterMajorityConfirms() {
     Node leader = ready();
     leader.receive(3, new Message.ReadIndexRequest(1, 77));
     assertThat(leader.receive(2, new Message.HeartbeatResponse(1, 1, -1)))
@@ -113,7 +113,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void aFollowersQuestionThatStaysUnansweredIsLostAfterTheElectionTimeout() {
+  void unansweredFollowerReadFailsAfterElectionTimeout() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     follower.step(new Input.Read(9));
     for (int tick = 1; tick < Node.TIMEOUT_MAX; tick++) {
@@ -124,7 +124,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void aNodeThatKnowsNoLeaderRefusesOneThatLosesItsLeaderGivesUp() {
+  void readFailsWithoutLeaderOrOnLeaderChange() {
     Node follower = node(1, 1, 2, 3).term(1).start();
     assertThat(follower.step(new Input.Read(9)))
         .containsExactly(new Effect.Refused(9, Refusal.NOT_LEADER));
@@ -135,7 +135,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_aLeaderThatStepsDownGivesUpAllReadsItsOwnAndThoseOfOthers() {
+  void S_12_steppingDownFailsLocalAndFollowerReads() {
     Node leader = ready();
     leader.step(new Input.Read(9), new Input.Received(3, new Message.ReadIndexRequest(1, 77)));
     assertThat(leader.receive(3, new Message.Heartbeat(2, 0, 0, 1)))
@@ -144,7 +144,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void anAnswerToAQuestionOfAnEarlierTermIsIgnored() {
+  void readIndexResponseOfEarlierTermIsIgnored() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     Message.ReadIndexRequest request = asked(follower.step(new Input.Read(9)));
     follower.receive(3, new Message.Heartbeat(2, 0, 0, 1));
@@ -153,7 +153,7 @@ class ReadIndexTest {
 
   /** Node 1, whose opening entry node 2 has. */
   @Test
-  void S_16_readsThatWaitForAMajorityAreBoundedWhoeverWishedThem() {
+  void S_16_localAndFollowerReadsShareOnePendingLimit() {
     Node leader = ready();
     for (int id = 0; id < Reads.MAX_WAITING; id++) {
       leader.receive(2, new Message.ReadIndexRequest(1, id));
@@ -236,7 +236,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void S_12_aProcessAsksUnderOtherIdsThanTheOneBeforeItWhoseAnswersMayCome() {
+  void S_12_readRequestIdsDifferAfterRestart() {
     assertThat(firstId(1)).isNotEqualTo(firstId(2));
   }
 }

@@ -64,7 +64,7 @@ class ReplicationTest {
 
   /** Raft paper, figure 2, Leaders 3.2. */
   @Test
-  void anAppendThatDoesNotFitTheLogIsFollowedByAnEarlierOne() {
+  void rejectedAppendIsRetriedFromEarlierIndex() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 4, 4).leading();
     List<Effect> effects = leader.receive(2, refused(5, 1, 4, 2, 1, 2));
     Message.AppendRequest again = Node.messages(effects, Message.AppendRequest.class).get(0);
@@ -75,7 +75,7 @@ class ReplicationTest {
 
   /** Raft paper, section 5.3, the faster back-up. */
   @Test
-  void aLeaderAsksOnceForEachConflictingTerm() {
+  void leaderSkipsWholeConflictingTermsWhenProbing() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 1, 5, 5, 6, 6, 6).leading();
     // The follower holds 1 1 1 2 2 3 3 3 3: at 8 it has term 3, and says so.
     List<Effect> effects = leader.receive(2, refused(7, 1, 8, 8, 3, 9));
@@ -83,7 +83,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aProbeIsOneRequestAtATimeSaidAgainWithTheHeartbeat() {
+  void probeIsResentOnlyWithTheNextHeartbeat() {
     Node leader = node(1, 1, 2, 3).leading();
     assertThat(Node.messages(leader.propose("x"), Message.AppendRequest.class)).isEmpty();
     assertThat(Node.messages(leader.ticks(Node.HEARTBEAT), Message.AppendRequest.class))
@@ -108,7 +108,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_16_aPeerHasNoMoreUnansweredBytesThanHalfTheWindowOfFullRequests() {
+  void S_16_inFlightBytesPerPeerAreBounded() {
     Node leader = replicating();
     // Longer than an append may usually be, as the longest values are: each goes alone.
     String value = "x".repeat(1100);
@@ -125,7 +125,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aWindowFullOfLostRequestsIsGivenUpAfterTheElectionTimeout() {
+  void lostInFlightAppendsAreResentAfterElectionTimeout() {
     Node leader = replicating();
     for (int i = 0; i < 10; i++) {
       leader.propose("x");
@@ -138,7 +138,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aRequestLostOnTheWayIsNoticedByTheNextEmptyOne() {
+  void lostAppendIsResentWhenNextEmptyAppendIsRejected() {
     Node leader = replicating();
     leader.propose("x");
     leader.ticks(Node.HEARTBEAT);
@@ -149,7 +149,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_07_aLateRefusalFromBeforeTheAgreementChangesNothing() {
+  void S_07_staleRejectionAfterLogsMatchIsIgnored() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 4, 4).leading();
     leader.receive(2, accepted(5, 1, 5, 5));
     assertThat(leader.receive(2, refused(5, 1, 4, 2, 1, 2))).isEmpty();
@@ -164,7 +164,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_06_nothingIsSentToOrCountedForAPeerWhoseMatchFalls() {
+  void S_06_peerThatLostAcknowledgedEntriesIsExcludedFromReplication() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -191,7 +191,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_06_aRefusalThatWasTrueBeforeTheEntriesCameIsNoFallingMatch() {
+  void S_06_reorderedRejectionIsNotMistakenForDataLoss() {
     Node leader = replicating();
     leader.propose("x");
     // Request 5, sent before request 3 was answered, arrives first and is refused; its answer comes
@@ -203,7 +203,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aBrokenLinkLeavesTheFirstGuessOfANewLeaderAsItWas() {
+  void brokenLinkKeepsNewLeadersInitialProbeIndex() {
     Node leader = node(1, 1, 2, 3).log(1, 1, 1, 1).leading();
     List<Effect> effects = leader.step(new Input.LinkBroken(2));
     assertThat(Node.messages(effects, Message.AppendRequest.class))
@@ -212,7 +212,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aBrokenLinkMakesALeaderGoBackToWhatIsProven() {
+  void brokenLinkMakesLeaderResendFromMatchIndex() {
     Node leader = replicating();
     leader.propose("x");
     List<Effect> effects = leader.step(new Input.LinkBroken(2));
@@ -222,7 +222,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_06_aMemberThatComesBackUnderItsOldIdStartsFromNothing() {
+  void S_06_readdedMemberStartsWithFreshProgress() {
     Node leader = replicating();
     leader.step(new Input.ChangeMembership(1, voters(1, 2)));
     leader.sync();
@@ -249,7 +249,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aBatchOfEntriesIsBoundedAndOneEntryLargerThanTheBoundStillGoes() {
+  void oversizedEntryIsSentAlone() {
     Node leader = replicating();
     leader.propose("x".repeat(2000));
     leader.receive(3, refused(1, 4, 1, 1, 1, 1));
@@ -292,7 +292,7 @@ class ReplicationTest {
 
   /** Found by random clusters: leader and follower repeated the same question for ever. */
   @Test
-  void aPeerThatContradictsEvenTheLastEntryThatIsGoneGetsASnapshot() {
+  void peerConflictingAtCompactedIndexGetsSnapshot() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).log(2).leading();
     List<Effect> effects = leader.receive(2, refused(3, 1, 6, 6, 1, 19));
     assertThat(effects).containsExactly(new Effect.SendSnapshot(2));

@@ -12,7 +12,7 @@ class RestartTest {
 
   /** Raft paper, figure 2, persistent state. */
   @Test
-  void S_01_termAndVoteAreWhatTheyWere() {
+  void S_01_termAndVoteSurviveRestart() {
     Node node = node(1, 1, 2, 3).term(4).votedFor(3).start();
     node.receive(2, new Message.VoteRequest(4, 9, 9, false, 0));
     assertThat(node.status().votedFor()).isEqualTo(3);
@@ -44,7 +44,7 @@ class RestartTest {
   }
 
   @Test
-  void S_19_aTermBelowTheLogsIsABrokenInvariant() {
+  void S_19_startupFailsIfStoredTermIsBelowLastLogTerm() {
     Restored restored =
         new Restored(new HardState(1, 0), SnapshotMeta.NONE, List.of(Node.entry(1, 2)), 0);
     assertThatThrownBy(() -> new Raft(Node.settings(1), restored, () -> 0L))
@@ -52,14 +52,14 @@ class RestartTest {
   }
 
   @Test
-  void aFounderOfOneElectsItselfAndCommitsItsOpeningEntry() {
+  void singleVoterElectsItselfAndCommitsFirstEntry() {
     Node node = node(1, 1).leading();
     assertThat(node.status().ready()).isTrue();
     assertThat(node.status().commitIndex()).isEqualTo(1);
   }
 
   @Test
-  void aNodeGivesWayToLinkedVotersOfHigherPriorityForHalfATimeoutEach() {
+  void connectedHigherPriorityVoterDelaysElectionByHalfATimeout() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.step(new Input.PeerPriority(2, 50), new Input.PeerPriority(3, 5));
     assertThat(node.status().timeoutTicks()).isEqualTo(Node.TIMEOUT + Node.TIMEOUT_MAX / 2);
@@ -74,7 +74,7 @@ class RestartTest {
   }
 
   @Test
-  void nobodyGivesWayToThePriorityOfASilentLeader() {
+  void leadersOwnPriorityDoesNotDelayElection() {
     Node node = node(1, 1, 2, 3).term(1).start();
     node.step(new Input.PeerPriority(2, 50));
     node.receive(2, new Message.Heartbeat(1, 0, 0, 1));
@@ -82,7 +82,7 @@ class RestartTest {
   }
 
   @Test
-  void priorityNeverWeighsMoreThanTheLog() {
+  void highPriorityCandidateWithOutdatedLogGetsNoVote() {
     Node node = node(1, 1, 2, 3).log(1, 1).start();
     node.step(new Input.PeerPriority(2, 100));
     assertThat(

@@ -27,7 +27,7 @@ class ScriptTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("scripts")
-  void aScriptPrintsWhatItsFileSays(String name) throws IOException {
+  void scenarioOutputMatchesGoldenFile(String name) throws IOException {
     Path file = SCRIPTS.resolve(name);
     List<String> expected = Files.readAllLines(file);
     List<String> printed = play(expected);

@@ -65,7 +65,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void aFollowerSaysThatItWaitsForItsDiskOnlyWhileThatIsSlow() {
+  void followerReportsSyncingOnlyDuringSlowSync() {
     Node node = follower();
     Message heartbeat = new Message.Heartbeat(1, 0, 0, 1);
     node.receive(2, Node.append(1, 1, 0, 0, 0, Node.entry(1, 1)));
@@ -97,7 +97,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void aPauseIsNoSlowSync() {
+  void processPauseIsNotCountedAsSlowSync() {
     Node node = follower();
     node.receive(2, Node.append(1, 1, 0, 0, 0, Node.entry(1, 1)));
     node.step(new Input.Woke(4 * SECOND));
@@ -106,7 +106,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void aCandidateThatHasLostWaitsForNoDisk() {
+  void defeatedCandidateDropsSlowDiskTimeoutExtension() {
     Node node = follower();
     node.receive(2, Node.append(1, 1, 0, 0, 0, Node.entry(1, 1)));
     follow(node, SECOND);
@@ -147,7 +147,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void slowDisksMakeNoSilentNodeASuccessor() {
+  void transferToSilentNodeIsRejectedEvenWithSlowDisks() {
     Node node = slowLeader();
     hearOnly(node, 2, Node.LEASE + 1);
     assertThat(node.step(new Input.Transfer(7, 3)))
@@ -164,7 +164,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void aPauseIsToldToAllAndRaisesTheTimeoutForTenSeconds() {
+  void processPauseIsBroadcastAndRaisesTimeoutForTenSeconds() {
     Node node = follower();
     Message paused = new Message.Paused(1, 450);
     assertThat(node.step(new Input.Woke(40)))
@@ -188,7 +188,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void outagesHarmlessPausesAndThoseOfAStartOrANonMemberRaiseNothing() {
+  void shortVeryLongStartupAndNonMemberPausesDoNotRaiseTimeout() {
     Node starting = node(1, 1, 2, 3).term(1).following(2);
     assertThat(starting.step(new Input.Woke(40))).isEmpty();
     Node node = follower();

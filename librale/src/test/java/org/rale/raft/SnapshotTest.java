@@ -57,7 +57,7 @@ class SnapshotTest {
   }
 
   @Test
-  void S_09_aSnapshotOverAnUncommittedMembershipEntryBringsItsOwn() {
+  void S_09_snapshotOverridesUncommittedMembership() {
     Node node = node(1, 1, 2, 3).term(2).following(2);
     node.receive(2, append(2, 1, 0, 0, 0, Node.members(1, 1, voters(1, 2))));
     node.step(new Input.SnapshotArrived(2, AT_5));
@@ -66,7 +66,7 @@ class SnapshotTest {
   }
 
   @Test
-  void S_01_aVoteSaidAgainWhileASnapshotGoesToTheDiskWaitsForTheVotesWrite() {
+  void S_01_pendingVoteIsPersistedBeforeSnapshotInstall() {
     Node node = node(1, 1, 2, 3).term(1).start();
     List<Effect> effects =
         node.step(
@@ -95,7 +95,7 @@ class SnapshotTest {
 
   /** Raft paper, section 7. */
   @Test
-  void aLeaderSendsASnapshotWhereTheEntriesAreGoneAndGoesOnBehindIt() {
+  void leaderSendsSnapshotForCompactedEntriesThenResumesAppends() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     assertThat(leader.receive(2, refused(3, 1, 5, 1, 1, 1)))
         .containsExactly(new Effect.SendSnapshot(2));
@@ -109,7 +109,7 @@ class SnapshotTest {
   }
 
   @Test
-  void nothingIsAppendedDuringASnapshotAndAnAppendTakenAfterAllEndsIt() {
+  void snapshotTransferSuspendsAppendsUntilLateAcknowledgementCancelsIt() {
     Node leader = node(1, 1, 2).snapshot(5, 2).leading();
     leader.receive(2, refused(3, 1, 5, 0, 0, 0));
     assertThat(Node.messages(leader.propose("x"), Message.AppendRequest.class)).isEmpty();
@@ -147,7 +147,7 @@ class SnapshotTest {
   }
 
   @Test
-  void aSnapshotGoesOnWhereItWasWhenTheLinkToThePeerIsCutAndComesBack() {
+  void snapshotTransferResumesAfterReconnect() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     leader.receive(2, refused(3, 1, 5, 1, 1, 1));
     assertThat(leader.step(new Input.LinkBroken(2), new Input.Unlinked(2)))
@@ -157,7 +157,7 @@ class SnapshotTest {
   }
 
   @Test
-  void S_17_S_19_aSnapshotThatNoSoundLeaderCanHaveIsNotInstalled() {
+  void S_17_S_19_snapshotWithImpossibleMetadataIsNotInstalled() {
     Membership members = Node.voters(1, 2, 3);
     List<SnapshotMeta> impossible =
         List.of(

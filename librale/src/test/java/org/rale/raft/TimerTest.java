@@ -51,14 +51,14 @@ class TimerTest {
   }
 
   @Test
-  void withoutEvidenceTheWholeRangeIsDrawnFrom() {
+  void timeoutUsesFullRangeUntilEnoughHeartbeatsAreSeen() {
     assertThat(range()).containsExactly(MIN, MAX);
     hear(LeaderSilenceHistory.ENOUGH, 5);
     assertThat(range()).containsExactly(MIN, MAX);
   }
 
   @Test
-  void onAnotherPathNothingIsKnown() {
+  void pathChangeResetsTimeoutToFullRange() {
     hear(100, 5);
     timer.forget();
     assertThat(range()).containsExactly(MIN, MAX);
@@ -67,13 +67,13 @@ class TimerTest {
   }
 
   @Test
-  void aSteadyLeaderIsMissedSoon() {
+  void regularHeartbeatsShortenElectionTimeout() {
     hear(100, 5);
     assertThat(range()).containsExactly(MIN, MIN + MIN / 2);
   }
 
   @Test
-  void aLeaderThatStutteredIsGivenTwiceThatLong() {
+  void timeoutIsAtLeastTwiceTheLongestHeartbeatGap() {
     hear(50, 5);
     hear(1, 10);
     hear(50, 5);
@@ -81,14 +81,14 @@ class TimerTest {
   }
 
   @Test
-  void aCeilingHoldsWhateverIsHeardAndLeavesRoomToBeRandomIn() {
+  void timeoutIsCappedButStaysRandomized() {
     hear(50, 5);
     hear(1, 500);
     assertThat(range()).containsExactly(23, MAX);
   }
 
   @Test
-  void eachLinkedVoterOfHigherPriorityAddsHalfTheLongestTimeoutFourAtMost() {
+  void eachHigherPriorityVoterExtendsTimeoutUpToFour() {
     Membership seven = Node.voters(1, 2, 3, 4, 5, 6, 7);
     hear(50, 5);
     hear(1, 500);
@@ -111,7 +111,7 @@ class TimerTest {
   }
 
   @Test
-  void aStutterIsForgottenAfterAMinute() {
+  void heartbeatGapIsForgottenAfterAMinute() {
     hear(50, 5);
     hear(1, 14);
     hear((MINUTE - 500) / 5, 5);
@@ -121,7 +121,7 @@ class TimerTest {
   }
 
   @Test
-  void nothingThatIsKnownOfOneLeaderOrOfOneTermIsBelievedOfAnother() {
+  void heartbeatHistoryIsNotReusedAcrossLeadersOrTerms() {
     hear(100, 5);
     assertThat(range(timer, 3, 1)).containsExactly(MIN, MAX);
     assertThat(range(timer, LEADER, 2)).containsExactly(MIN, MAX);
@@ -132,7 +132,7 @@ class TimerTest {
   }
 
   @Test
-  void S_13_aSilenceDuringWhichThisProcessSleptIsNotTheLeaders() {
+  void S_13_ownProcessPauseDoesNotCountAsHeartbeatGap() {
     hear(100, 5);
     now += 1_000;
     timer.slept(now);
@@ -141,7 +141,7 @@ class TimerTest {
   }
 
   @Test
-  void aBurstWithinATickIsOneSample() {
+  void heartbeatBurstWithinOneTickIsOneSample() {
     timer.heard(LEADER, 1, now);
     for (int i = 0; i < 1_000; i++) {
       timer.heard(LEADER, 1, now);
@@ -150,7 +150,7 @@ class TimerTest {
   }
 
   @Test
-  void withinAWideRangeTheWaitFollowsWhatIsHeard() {
+  void timeoutAdaptsToHeartbeatGapsWithinWideRange() {
     Timer wide = timer(10, 500, true);
     for (now = 5; now < 1_000; now += 5) {
       wide.heard(LEADER, 1, now);

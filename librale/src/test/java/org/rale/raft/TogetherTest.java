@@ -23,7 +23,7 @@ class TogetherTest {
   }
 
   @Test
-  void oneGivesWayAtOnceAndTheVotesAreNotSplit() {
+  void oneOfTwoPreCandidatesYieldsToAvoidSplitVote() {
     bothAsk();
     run("settle");
     assertThat(said)
@@ -35,7 +35,7 @@ class TogetherTest {
   }
 
   @Test
-  void theOneThatGivesWayDoesItWhoeversQuestionComesFirst() {
+  void lowerIdWinsRegardlessOfDeliveryOrder() {
     bothAsk();
     run("deliver 1 2", "settle");
     assertThat(cluster.run("status").get(0)).startsWith("1: leader term 1");
@@ -57,7 +57,7 @@ class TogetherTest {
   }
 
   @Test
-  void theOneWithTheHigherIdAsksNoMore() {
+  void higherIdGrantsPreVoteAndStopsCampaigning() {
     Node node = asking(2);
     assertThat(answerTo(node, 1)).isEqualTo(Denial.NONE);
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);
@@ -65,7 +65,7 @@ class TogetherTest {
 
   /** Nobody gives way to one that is no voter: it may ask for ever. */
   @Test
-  void S_10_nobodyGivesWayToOneThatIsNoVoter() {
+  void S_10_preCandidateDoesNotYieldToNonVoter() {
     Node node = node(5, 5, 6, 7).start();
     node.ticks(Node.TIMEOUT);
     answerTo(node, 1);
@@ -74,7 +74,7 @@ class TogetherTest {
 
   /** The other is turned down once only: it may be the one that reaches a majority. */
   @Test
-  void theOtherIsTurnedDownOnlyOnce() {
+  void rivalIsDeniedOnlyInFirstRound() {
     Node node = asking(1);
     assertThat(answerTo(node, 2)).isEqualTo(Denial.VOTED_OTHER);
     node.ticks(Node.TIMEOUT);
@@ -83,7 +83,7 @@ class TogetherTest {
   }
 
   @Test
-  void oneThatHasSaidNoToThisNodeIsNotAskedAgainAndSoIsNotTurnedDown() {
+  void rivalThatDeniedOurPreVoteIsGrantedItsOwn() {
     Node node = asking(1);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.LEADER_HEARD));
     assertThat(answerTo(node, 2)).isEqualTo(Denial.NONE);

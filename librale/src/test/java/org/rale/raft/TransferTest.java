@@ -13,7 +13,7 @@ class TransferTest {
 
   /** Raft dissertation, section 3.10. */
   @Test
-  void anUpToDateTargetIsAskedAtOnce() {
+  void upToDateTargetGetsTimeoutNowImmediately() {
     Node leader = ReplicationTest.replicating();
     assertThat(leader.step(new Input.Transfer(7, 2)))
         .containsExactly(send(2, new Message.TimeoutNow(1)));
@@ -21,7 +21,7 @@ class TransferTest {
 
   /** Raft dissertation, section 3.10 steps 1 and 2. */
   @Test
-  void proposalsStopAndTheTargetFirstGetsEverything() {
+  void transferBlocksProposalsAndWaitsForTargetToCatchUp() {
     Node leader = ReplicationTest.replicating();
     leader.propose("x");
     assertThat(leader.step(new Input.Transfer(7, 2))).isEmpty();
@@ -32,7 +32,7 @@ class TransferTest {
 
   /** Raft dissertation, section 3.10 step 3. */
   @Test
-  void S_10_theTargetCampaignsAtOnceAndItsVotersDoNotMindTheLeader() {
+  void S_10_targetCampaignsImmediatelyAndGetsVotesDespiteLiveLeader() {
     Node target = node(2, 1, 2, 3).term(1).following(1);
     target.receive(1, new Message.TimeoutNow(1));
     List<Message.VoteRequest> requests = Node.messages(target.sync(), Message.VoteRequest.class);
@@ -45,7 +45,7 @@ class TransferTest {
 
   /** Raft dissertation, section 3.10. */
   @Test
-  void aTransferThatDoesNotHappenEndsAndProposalsGoOn() {
+  void timedOutTransferFailsAndProposalsResume() {
     Node leader = ReplicationTest.replicating();
     leader.step(new Input.Transfer(7, 2));
     boolean refused = false;
@@ -65,7 +65,7 @@ class TransferTest {
   }
 
   @Test
-  void aNodeThatIsNoVoterIsUnknownOrIsTheLeaderItselfIsABadTarget() {
+  void transferToSelfOrUnknownNodeIsRejected() {
     Node leader = ReplicationTest.replicating();
     for (int target : new int[] {1, 9}) {
       assertThat(leader.step(new Input.Transfer(7, target)))
@@ -75,7 +75,7 @@ class TransferTest {
   }
 
   @Test
-  void withoutAWishTheMostUpToDateFollowerIsChosenThenTheHigherPriority() {
+  void defaultTargetIsMostUpToDateThenHighestPriority() {
     Node leader = ReplicationTest.replicating();
     leader.step(new Input.PeerPriority(3, 50));
     assertThat(leader.step(new Input.Transfer(7, 0)))

@@ -25,7 +25,7 @@ final class AddVoterTest {
   private static final long ADD = 1_000_000;
 
   @Test
-  void S_15_anAddThatGivesUpLeavesALearnerThatWasThereBeforeItAndSaysSo() {
+  void S_15_timedOutAddKeepsExistingLearnerAndReportsUnknownOutcome() {
     Member third = HandDriven.member(3);
     Member learner =
         new Member(
@@ -74,7 +74,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void whatThisNodeRefusedBeforeTheAddWhenItKnewTheOldDiskDoesNotEndIt() {
+  void ownStaleRejectionOfNewDiskDoesNotFailAdd() {
     HandDriven node = addingThree();
 
     node.turn(refusal(node.replica().identity(), Handshake.Refusal.OTHER_INCARNATION));
@@ -87,7 +87,7 @@ final class AddVoterTest {
 
   /** A link that outlived its machine names a disk that is no more: the next counts. */
   @Test
-  void S_06_theNextDiskCountsWhenALinkHasOutlivedItsMachine() {
+  void S_06_addRestartsWithNewDiskIfFirstLinkWasStale() {
     HandDriven node = addingThree();
     node.link(3);
     commit(node);
@@ -110,7 +110,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void aRefusalEndsTheAdd() {
+  void addFailsWhenNodeRejectsHandshake() {
     HandDriven node = addingThree();
 
     node.turn(refusal(new Identity(HandDriven.CLUSTER + 2, 3, 7), Handshake.Refusal.OTHER_CLUSTER));
@@ -154,12 +154,12 @@ final class AddVoterTest {
   }
 
   @Test
-  void anAddThatTheNextLeaderFindsDoneHasAddedTheNode() {
+  void addCompletedAcrossLeaderChangeIsReportedAsAdded() {
     assertThat(addAcrossAChangeOfLeader(4)).isEqualTo(new Response.Added(4, false, false));
   }
 
   @Test
-  void aFormerVoterIsAlreadyAMemberAcrossAChangeOfLeader() {
+  void existingVoterIsReportedAsAlreadyMemberAcrossLeaderChange() {
     assertThat(addAcrossAChangeOfLeader(3)).isEqualTo(new Response.Added(3, true, false));
   }
 
@@ -232,7 +232,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void aSlowLearnerThatStaysFarBehindIsTakenOutIfCommitsWouldWaitForIt() {
+  void learnerThatStaysFarBehindIsRemovedAndAddFails() {
     HandDriven node = addingFour(5_000);
     for (int round = 0; round < 12; round++) {
       slowRound(node, 40);
@@ -254,7 +254,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void theLearnerThatFillsTheClusterCanBeAddedAgain() {
+  void addOfExistingLearnerIsAcceptedAtMemberLimit() {
     int id = Membership.MAX_MEMBERS;
     Member learner = new Member(id, "node" + id, "10.0.0." + id, 7400, 7401, 100 + id, false);
     Membership members = voters(2).with(learner);
@@ -272,7 +272,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void aRemoveEndsTheAddOfANodeThatCantBeReached() {
+  void removeCancelsAddOfUnreachableNode() {
     HandDriven node = addingThree();
     long remove = node.submit(new Request.Remove(3));
     node.sync();
@@ -283,7 +283,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void aRemoveEndsTheAddOfANodeThatDoesNotCatchUp() {
+  void removeCancelsAddOfLaggingLearner() {
     HandDriven node = addingThree();
     node.link(3, 0);
     commit(node);
@@ -298,7 +298,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void anotherRemoveWaitsAndIsToldWhy() {
+  void removeOfOtherNodeTimesOutNamingThePendingAdd() {
     HandDriven node = addingThree();
     node.link(3, 0);
     commit(node);
@@ -312,7 +312,7 @@ final class AddVoterTest {
 
   /** What an earlier REMOVE, lost sight of, meant is gone; the ADD is of the disk after it. */
   @Test
-  void S_15_aRemoveThatIsTriedAgainAndMeansAnotherDiskEndsNoAdd() {
+  void S_15_retriedRemoveOfOldIncarnationDoesNotCancelAddOfLearner() {
     HandDriven node = addingThree();
     node.link(3, 0);
     commit(node);
@@ -325,7 +325,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void S_15_aRetriedRemoveOfAnotherDiskEndsNoAddOfANodeStillToBeReached() {
+  void S_15_retriedRemoveOfOldIncarnationDoesNotCancelAddStillConnecting() {
     HandDriven node = addingThree();
     node.turn(
         new ReplicaInput.FromPeer(

@@ -44,7 +44,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void aNodeOfTheSameClusterThatIsNoMemberHereIsLetIn() {
+  void unknownNodeOfSameClusterIsAdmitted() {
     assertThat(judged(view(), new Identity(CLUSTER, 3, 33))).isEmpty();
   }
 
@@ -67,7 +67,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void S_06_whatAnotherDiskAnswersCountsForNoMajorityWhatItAsksIsHeard() {
+  void S_06_otherIncarnationsResponsesAreDroppedButRequestsAccepted() {
     Identity known = new Identity(CLUSTER, 2, 22);
     Identity other = new Identity(CLUSTER, 2, 99);
     for (Message answer :
@@ -97,7 +97,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void S_06_anEmptyDiskDoesNotHearWhatARemovedNodeHasStillToBeTold() {
+  void S_06_departingMemberIsRejectedIfItsDiskWasWiped() {
     assertThat(judged(view(member(3, 33)), new Identity(CLUSTER, 3, 33))).isEmpty();
     assertThat(judged(view(member(3, 33)), new Identity(0, 3, 99)))
         .contains(Refusal.OTHER_INCARNATION);

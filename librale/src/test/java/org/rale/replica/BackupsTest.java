@@ -69,7 +69,7 @@ final class BackupsTest {
   }
 
   @Test
-  void thePiecesAreTheTableAsItWasWhenItWasBegun() throws Exception {
+  void backupContainsTableAsOfItsStart() throws Exception {
     HandDriven node = leader();
     fill(node, 9);
     long hash = node.replica().stateHash();
@@ -111,7 +111,7 @@ final class BackupsTest {
   }
 
   @Test
-  void aPieceWhoseReplyWasLostIsGivenAgain() {
+  void onlyCurrentOrNextPieceCanBeFetched() {
     HandDriven node = leader();
     fill(node, 3);
     BackupBegun backup = begin(node);
@@ -125,7 +125,7 @@ final class BackupsTest {
   }
 
   @Test
-  void theLastPieceIsGivenAgainAndNothingBehindIt() {
+  void lastPieceCanBeRefetchedButNoneBeyondIt() {
     HandDriven node = leader();
     BackupBegun backup = begin(node);
     List<BackupPart> parts = fetch(node, backup);
@@ -135,7 +135,7 @@ final class BackupsTest {
   }
 
   @Test
-  void S_16_onlyAFewBackupsAreOpenAtOnceAndThoseThatWereFetchedMakeRoom() {
+  void S_16_openBackupsAreLimitedAndCompletedOnesAreEvicted() {
     HandDriven node = leader();
     List<BackupBegun> backups = new ArrayList<>();
     for (int i = 0; i < Backups.MAX; i++) {
@@ -179,7 +179,7 @@ final class BackupsTest {
   }
 
   @Test
-  void S_16_aTurnGivesAsManyPiecesAsItHasTimeFor() {
+  void S_16_pieceRequestsAreSpreadOverEventLoopTurns() {
     HandDriven node = leader();
     fill(node, 4);
     List<ReplicaInput> inputs = new ArrayList<>();
@@ -197,7 +197,7 @@ final class BackupsTest {
   }
 
   @Test
-  void S_12_withoutLocalABackupWaitsForAMajorityAsAReadDoes() {
+  void S_12_nonLocalBackupWaitsForMajorityConfirmation() {
     HandDriven node = leader();
     long token = node.submit(new Request.Backup(false));
     node.ticks(2);
@@ -209,7 +209,7 @@ final class BackupsTest {
   }
 
   @Test
-  void withoutALeaderOnlyALocalOneIsGiven() {
+  void onlyLocalBackupWorksWithoutLeader() {
     HandDriven node = HandDriven.inCluster();
     long token = node.submit(new Request.Backup(false));
     assertThat(begin(node).index()).isEqualTo(10);
@@ -230,7 +230,7 @@ final class BackupsTest {
   }
 
   @Test
-  void aNodeInNoClusterHasNothingToGive() {
+  void nodeOutsideAClusterRejectsBackup() {
     HandDriven node = HandDriven.inNoCluster();
     for (Request request :
         List.of(

@@ -34,7 +34,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void nothingIsFoundedUntilAllAreThere() {
+  void clusterIsFoundedOnlyWhenAllListedNodesAreConnected() {
     HandDriven node = HandDriven.founder();
     node.link(2, 0);
     assertThat(node.replica().identity().inCluster()).isFalse();
@@ -81,7 +81,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void aFounderThatWaitsInVainSaysWhoIsMissingAndWhy() {
+  void foundersTimeoutErrorNamesMissingNodesAndCause() {
     HandDriven node = HandDriven.founder();
     node.link(2, 0);
     node.turn(new ReplicaInput.LinkFailed(3, "connection refused (10.0.0.3:7401)"));
@@ -94,7 +94,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void theFounderIsMissing() {
+  void timeoutErrorNamesFounderThatHasNotConnected() {
     times(
         HandDriven.listed(),
         "node 1 at 10.0.0.1 port 7401 founds the cluster of cluster_members, and has not connected",
@@ -102,7 +102,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void theFounderWaitsForOthers() {
+  void timeoutErrorExplainsThatFounderAwaitsOtherNodes() {
     HandDriven node = HandDriven.listed();
     node.link(1, 0);
     times(
@@ -113,7 +113,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void S_06_anEmptiedNodeThatItsClusterDoesNotTakeBackSaysWhy() {
+  void S_06_wipedNodeReportsWhyClusterRejectsIt() {
     HandDriven node = HandDriven.listed();
     node.link(1);
     node.turn(
@@ -131,7 +131,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void S_06_anEmptiedFounderSaysAtOnceThatThereIsAClusterWithoutIt() {
+  void S_06_wipedFounderImmediatelyReportsExistingCluster() {
     HandDriven node = HandDriven.founder();
     node.link(2);
     node.link(3, 0);
@@ -164,14 +164,14 @@ final class BootstrapTest {
   }
 
   @Test
-  void localReadsWaitForNoCluster() {
+  void localReadFailsImmediatelyBeforeClusterExists() {
     HandDriven node = HandDriven.listed();
     long read = node.submit(new Request.Get(Bytes.utf8("k"), true));
     assertThat(((Response.Failed) node.answer(read)).code()).isEqualTo(ErrorCode.NOT_MEMBER);
   }
 
   @Test
-  void S_02_aFounderAcknowledgesNothingWhileItsDiskIsTheOnlyOneThatCounts() {
+  void S_02_founderAcknowledgesNoWriteWhileItIsTheOnlyVoter() {
     HandDriven node = founded();
     node.put("k", "v", Origin.NONE);
     node.sync();
@@ -194,7 +194,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void whoWaitsForOthersSaysSoInTheLogNowAndThen() {
+  void waitingFounderPeriodicallyLogsMissingNodes() {
     HandDriven node = HandDriven.founder();
     node.turn(new ReplicaInput.LinkFailed(3, "connection refused"));
     node.link(2, 0);

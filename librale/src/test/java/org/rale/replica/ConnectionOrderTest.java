@@ -102,7 +102,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void otherConnectionsDoNotWait() {
+  void readsDoNotWaitForWritesOfOtherConnections() {
     HandDriven node = leader();
     node.turn(put(1, "one"));
     node.turn(
@@ -114,7 +114,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void atAFollowerReadsAndChangesTakeTurns() {
+  void followerRunsAlternatingReadsAndWritesOneAtATime() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(put(1, "one"), get(2), put(3, "two"), get(4));
     assertThat(node.forwards(2)).hasSize(1);
@@ -136,7 +136,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aHeldRequestEndsAtItsDeadline() {
+  void queuedRequestTimesOutAtItsOwnDeadline() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(put(1, "one", 3_000), get(2));
     for (int i = 0; i < 105; i++) {
@@ -148,7 +148,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aReadThatLostItsPlaceFails() {
+  void readBetweenPipelinedWritesFailsOnLeaderChange() {
     HandDriven node = leader();
     node.turn(put(1, "one"), get(2), put(3, "two"), get(4));
     node.sync();
@@ -160,7 +160,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aReadDoesNotTakeAnotherLeadersEntryForTheChangeBeforeIt() {
+  void readKeepsWaitingWhenPrecedingWriteIsOverwrittenByNewLeader() {
     HandDriven node = leader();
     node.turn(put(1, "one"), get(2));
     confirm(node);
@@ -177,7 +177,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aReadBeforeALostChangeFails() {
+  void readFailsWhenFollowingWriteHasUnknownOutcome() {
     HandDriven node = leader();
     node.turn(get(1), put(2, "one", 50));
     node.sync();
@@ -207,7 +207,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aRequestThatWasParkedLetsLaterOnesBegin() {
+  void writeThatWaitedForLinkDoesNotBlockLaterRequests() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(get(1), put(2, "one"));
     node.turn(new ReplicaInput.LinkDown(2));
@@ -232,7 +232,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aChangeDoesNotOvertakeOneThatAnotherLeaderHad() {
+  void writeDoesNotOvertakeOneSentToPreviousLeader() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"));
@@ -259,7 +259,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aRefusedChangeWaitsForTheAnswersToLaterOnes() {
+  void rejectedWriteIsRetriedOnlyAfterLaterWritesAreAnswered() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"));
     answersForward(node, 0, turnedAway());
@@ -286,7 +286,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aRefusedChangeFailsWhenALaterOneWasLost() {
+  void rejectedWriteFailsWhenLaterWritesOutcomeIsUnknown() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"));
     answersForward(node, 0, turnedAway());
@@ -374,7 +374,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aReadStartsAgainWhenItsIndexMayBeInNoLog() {
+  void readWaitingOnUncommittedIndexRestartsAtNewLeader() {
     HandDriven node = leader();
     node.turn(put(1, "one", 50), get(2));
     node.sync();
@@ -425,7 +425,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void uncertainChangesThatWereAllRefusedAreTriedAgain() {
+  void inDoubtWritesRejectedByNewLeaderAreRetriedInOrder() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"), put(2, "two"), put(3, "three"));
@@ -444,7 +444,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void anUncertainChangeIsNotTriedAgainBeforeOneThatWasLostSince() {
+  void inDoubtWriteIsNotRetriedIfLaterWriteMayHaveApplied() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"), put(2, "two"));
@@ -459,7 +459,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aConfirmedReadConfirmsAnEarlierOneThatWasAskedAgain() {
+  void confirmedReadAlsoConfirmsEarlierRetriedRead() {
     HandDriven node = leader();
     node.turn(new ReplicaInput.Submit(1, new Request.Transfer(2), 1_000));
     node.turn(put(2, "mine"), get(3));

@@ -54,7 +54,7 @@ final class CutOffTest {
   }
 
   @Test
-  void whoHearsALeaderIsNamedAtOnce() {
+  void requestsFailFastAndNamePeerThatHearsLeader() {
     HandDriven node = cutOff();
     assertThat(node.answer(node.submit(GET))).isEqualTo(ELSEWHERE);
     assertThat(node.answer(node.put("k", "v", Origin.NONE))).isEqualTo(ELSEWHERE);
@@ -70,14 +70,14 @@ final class CutOffTest {
   }
 
   @Test
-  void whatThisNodeKnowsItselfIsAnswered() {
+  void localReadsAreStillAnswered() {
     HandDriven node = cutOff();
     assertThat(node.answer(node.submit(new Request.Get(Bytes.utf8("k"), true))))
         .isEqualTo(Failed.keyNotFound(Bytes.utf8("k")));
   }
 
   @Test
-  void whoFollowsKeysIsToldThatOthersHearMore() {
+  void watchIsRedirectedToPeerThatHearsLeader() {
     HandDriven node = cutOff();
     long client = node.submit(new Request.Watch(Bytes.EMPTY, 10));
     node.ticks(1);
@@ -85,7 +85,7 @@ final class CutOffTest {
   }
 
   @Test
-  void aRequestThatWaitsIsAnsweredAsSoonAsItIsClear() {
+  void pendingRequestIsRedirectedOncePartitionIsDetected() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.turn(new ReplicaInput.LinkDown(2));
@@ -97,7 +97,7 @@ final class CutOffTest {
   }
 
   @Test
-  void S_15_aChangeThatALeaderMayHaveTakenIsNoRefusedOne() {
+  void S_15_alreadyForwardedWriteReportsUnknownOutcome() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     long client = node.put("k", "v", Origin.NONE);
@@ -110,7 +110,7 @@ final class CutOffTest {
   }
 
   @Test
-  void anElectionIsWaitedOut() {
+  void requestWaitsForElectionIfNoPeerHearsLeader() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.turn(new ReplicaInput.LinkDown(2));
@@ -122,7 +122,7 @@ final class CutOffTest {
   }
 
   @Test
-  void aLeaderThatIsHeardAgainServes() {
+  void forwardingResumesWhenLeaderIsHeardAgain() {
     HandDriven node = cutOff();
     node.link(2);
     node.hear(2, new Message.Heartbeat(2, 10, 0, 2));
@@ -131,7 +131,7 @@ final class CutOffTest {
   }
 
   @Test
-  void whoHearsTheLeaderByDatagramsAloneNamesThoseThatAreLinked() {
+  void nodeWithOnlyUdpContactToLeaderRedirectsToConnectedPeers() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.turn(new ReplicaInput.LinkDown(2));
@@ -151,7 +151,7 @@ final class CutOffTest {
   }
 
   @Test
-  void aNodeThatAsksLooksForItself() {
+  void forwardedRequestGetsNotLeaderInsteadOfRedirect() {
     HandDriven node = cutOff();
     node.turn(
         new ReplicaInput.FromPeer(

@@ -35,7 +35,7 @@ final class DeposedLeaderTest {
   }
 
   @Test
-  void S_15_theNewLeaderIsAskedWhatBecameOfAChange() {
+  void S_15_pendingWriteAndReadAreRetriedAtNewLeader() {
     HandDriven node = HandDriven.inCluster().leading();
     long change = node.put("k", "v", Origin.NONE);
     long read = node.submit(new Request.Get(Bytes.utf8("k"), false));
@@ -57,7 +57,7 @@ final class DeposedLeaderTest {
   }
 
   @Test
-  void S_15_whereNobodyTellsTheOutcomeIsUnknownWhenTimeIsUp() {
+  void S_15_writeTimesOutWithUnknownOutcomeIfNewLeaderIsUnreachable() {
     HandDriven node = HandDriven.inCluster().leading();
     long change = node.put("k", "v", Origin.NONE);
     node.turn(snapshot());

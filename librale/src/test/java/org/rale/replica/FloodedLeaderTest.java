@@ -17,7 +17,7 @@ import org.rale.wire.PeerMessage;
 /** A leader holds a flood back beside clients that ask for little. */
 final class FloodedLeaderTest {
   @Test
-  void aLoneChangeIsLightUseAndABackupIsNone() {
+  void singleWriteTriggersFloodThrottlingButBackupDoesNot() {
     HandDriven node = HandDriven.inCluster().leading();
     node.sync();
     node.turn(new ReplicaInput.Submit(1, new Request.Backup(true), 1_000));
@@ -54,7 +54,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void S_16_aLeadersLogTakesAFewOfAFloodBesideOthersAndInTheEndAll() {
+  void S_16_floodIsThrottledForLightClientButCompletesInOrder() {
     HandDriven node = leaderBesideLittle();
     assertThat(node.answer(1)).isInstanceOf(Response.Stored.class);
 
@@ -138,7 +138,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void manyLightConnectionsOfAnotherNodeAreNoFlood() {
+  void manyLightForwardedConnectionsAreNotThrottled() {
     HandDriven node = leaderBesideLittle();
     for (int i = 0; i < 80; i++) {
       node.turn(forward(i, 100 + i));
@@ -147,7 +147,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void aChangeThatWasHeldUntilItsDeadlineWasNotMade() {
+  void writeThrottledUntilDeadlineReportsTimeoutNotUnknownOutcome() {
     HandDriven node = leaderBesideLittle();
     node.turn(flood(2, 80));
     for (int i = 0; node.answers.size() < 81 && i < 200; i++) {

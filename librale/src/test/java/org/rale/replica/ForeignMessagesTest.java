@@ -28,7 +28,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  void S_06_ofTwoClustersThatTakeInOneNodeTheSecondOneIsNotHeardAnyMore() {
+  void S_06_nodeAddedByTwoClustersIgnoresTheSecond() {
     HandDriven node = HandDriven.inNoCluster();
     node.link(2, HandDriven.CLUSTER);
     node.link(3, OTHER_CLUSTER);
@@ -44,7 +44,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  void S_06_theVoteOfAReplacedDiskDoesNotStandForTheOneThatWasReplaced() {
+  void S_06_voteFromDifferentIncarnationOfMemberDoesNotCount() {
     HandDriven node = HandDriven.inCluster();
     node.link(2);
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
@@ -62,7 +62,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  void S_06_aFollowerThatWasAwayForAReplacementFollowsTheReplacedNode() {
+  void S_06_followerAcceptsLeaderWhoseDiskReplacementItMissed() {
     HandDriven node = HandDriven.inCluster();
     Identity other = new Identity(HandDriven.CLUSTER, 2, 999);
     node.turn(new ReplicaInput.LinkUp(other, 1, HandshakeCodec.VERSION));
@@ -77,7 +77,7 @@ final class ForeignMessagesTest {
   }
 
   @Test
-  void aRefusedLinkDoesNotEndTheOneThatStands() {
+  void rejectedHandshakeDoesNotCloseExistingLink() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
 

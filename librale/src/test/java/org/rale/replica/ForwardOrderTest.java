@@ -56,7 +56,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void S_15_aChangeWhosePredecessorWasLostOnTheWayIsTurnedAwayAndTakenLater() {
+  void S_15_writeIsRejectedUntilItsPredecessorArrives() {
     HandDriven node = leader();
     node.turn(passedOn(6, 9, 5));
     assertThat(refusals(node, 6)).containsExactly(ErrorCode.NO_LEADER);
@@ -68,7 +68,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void aChangeIsKnownAfterItsAnswerToo() {
+  void writeIsAcceptedAfterItsPredecessorWasAnswered() {
     HandDriven node = leader();
     node.turn(passedOn(5, 9, 0));
     node.sync();
@@ -80,7 +80,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void connectionsAndNodesAreKeptApart() {
+  void orderIsTrackedPerConnectionAndNode() {
     HandDriven node = leader();
     node.turn(passedOn(5, 9, 0), passedOn(6, 10, 5));
     assertThat(refusals(node, 6)).hasSize(1);
@@ -95,7 +95,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void S_15_anotherProcessOfTheNodeNumbersItsChangesAnew() {
+  void S_15_predecessorsAreForgottenWhenPeerReconnects() {
     HandDriven node = leader();
     node.turn(passedOn(50, 9, 0));
     node.turn(new ReplicaInput.LinkDown(3));
@@ -105,7 +105,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void S_15_whatWasTakenInAnotherTermMayBeInNoLogAnyMore() {
+  void S_15_predecessorsAreForgottenInNewTerm() {
     HandDriven node = leader();
     node.turn(passedOn(5, 9, 0));
     node.hear(2, new Message.Heartbeat(3, 10, 0, 1));
@@ -130,7 +130,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void aFollowerNamesTheOneBeforeItThatHasNoAnswer() {
+  void forwardedWriteNamesItsUnansweredPredecessor() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     List<Forward> sent = node.forwards(2);
@@ -158,7 +158,7 @@ final class ForwardOrderTest {
   }
 
   @Test
-  void S_15_aChangeThatWasLostWithoutAWordIsSentAgainWithTheOneBehindIt() {
+  void S_15_silentlyLostWriteIsResentWithItsSuccessor() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     Forward first = node.forwards(2).get(0);
@@ -177,7 +177,7 @@ final class ForwardOrderTest {
 
   /** Connections have other numbers in each process of a node, and are no requests. */
   @Test
-  void aConnectionIsToldByANumberOfTheProcess() {
+  void forwardedConnectionIdIsStableAndDistinctFromRequestIds() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     node.put("c", "d", Origin.NONE);

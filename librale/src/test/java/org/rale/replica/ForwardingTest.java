@@ -51,7 +51,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_aChangeThatItsLeaderLostSightOfIsTriedAgainWithTheNextOne() {
+  void S_15_writeLostByLeaderIsRetriedAtNextLeader() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     Forward first = node.forwards(2).get(0);
@@ -68,7 +68,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void aRequestWithoutAConnectionIsForwardedAsItsOwn() {
+  void requestWithoutConnectionUsesItsIdAsConnectionId() {
     HandDriven node = HandDriven.inCluster().following();
     node.put("a", "1", Origin.NONE);
     node.put("b", "2", Origin.NONE);
@@ -78,7 +78,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_theClientsOwnIdSequenceAndSinceGoAlongWithEveryAttempt() {
+  void S_15_retriesPreserveClientsDeduplicationFields() {
     HandDriven node = HandDriven.inCluster().following();
     Origin own = new Origin(5, 6, 7, 3, false, 9);
     node.put("k", "v", own);
@@ -91,7 +91,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_aLostChangeIsAnUnknownOutcomeWhenTimeHasRunOutAndNotBefore() {
+  void S_15_lostWriteReportsUnknownOutcomeOnlyAtDeadline() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
@@ -103,7 +103,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_anOutcomeThatTheTableHasForgottenIsToldAtOnceAndTriedNoMore() {
+  void S_15_forgottenOutcomeIsReturnedWithoutRetry() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
 
@@ -113,7 +113,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_noRoomAtTheNextLeaderMakesNoUnknownOutcomeWhileTimeIsLeft() {
+  void S_15_inDoubtWriteIsRetriedWhenNewLeaderIsOverloaded() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
@@ -131,7 +131,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void overloadIsACertainAnswerForAChangeThatWasNeverLost() {
+  void overloadOnFirstAttemptIsReturnedToClient() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     Failed full = Failed.of(ErrorCode.OVERLOADED, "too much waits");
@@ -142,7 +142,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_aLeaderThatStepsDownSaysOfAChangeInItsLogThatItLostSightOfIt() {
+  void S_15_deposedLeaderReportsAppendedWriteAsLostNotFailed() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.turn(from(2, new Forward(77, 77, 0, 1000, put("k", Bytes.utf8("v")))));
 
@@ -165,7 +165,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_aChangeThatNoMajorityConfirmedInTimeIsLostForTheNodeThatAsked() {
+  void S_15_writeNotCommittedInTimeIsReportedLostToForwarder() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.turn(from(2, new Forward(79, 79, 0, 20, put("k", Bytes.utf8("v")))));
 
@@ -175,7 +175,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_16_noMoreIsPassedOnAtOnceThanTheLinkHoldsTheRestStandsInLine() {
+  void S_16_writesBeyondForwardingWindowAreQueuedInOrder() {
     HandDriven node = HandDriven.inCluster().following();
     List<Long> clients =
         IntStream.range(0, 20).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();
@@ -199,7 +199,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_whatStoodInLineWhenTimeRanOutDidNotHappen() {
+  void S_15_writeStillQueuedAtDeadlineReportsTimeoutNotUnknownOutcome() {
     HandDriven node = HandDriven.inCluster().following();
     int atOnce = (int) (RequestForwarder.WINDOW_BYTES >> 20) - 1;
     List<Long> clients =
@@ -218,7 +218,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void aNewLeaderGetsWhatWasSentAndWhatWaited() {
+  void newLeaderReceivesBothInFlightAndQueuedWrites() {
     HandDriven node = HandDriven.inCluster().following();
     for (int i = 0; i < 12; i++) {
       node.submit(put("k" + i, LONG));
@@ -238,7 +238,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_16_whatWentOverALinkThatBrokeIsSentAgainOverTheOneThatStands() {
+  void S_16_writesOnBrokenLinkAreResentOverRemainingLink() {
     HandDriven node = HandDriven.inCluster().following();
     for (int i = 0; i < 12; i++) {
       node.submit(put("k" + i, LONG));
@@ -257,7 +257,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_16_whatFoundNoRoomOnTheLinkIsSentLaterAndWasNeverInDoubt() {
+  void S_16_writeDroppedByFullLinkIsResentAsFirstAttempt() {
     HandDriven node = HandDriven.inCluster().following();
     node.put("k", "v", Origin.NONE);
     Forward first = node.forwards(2).get(0);
@@ -271,7 +271,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_16_withoutALeaderABoundedNumberOfBytesWaitsAndEachHasItsAnswer() {
+  void S_16_requestsWaitingForLeaderAreBoundedInBytesAndAllAnswered() {
     HandDriven node = HandDriven.inCluster();
     List<Long> clients =
         IntStream.range(0, 90).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();

@@ -84,7 +84,7 @@ final class FullDiskTest {
   }
 
   @Test
-  void otherShortagesAreReportedWithAHint() {
+  void fileDescriptorShortageIsLoggedWithHint() {
     List<Long> ordered = new ArrayList<>();
     writeUntil(ordered, 20);
     node.turn(new ReplicaInput.NoRoom(ordered.get(0), Lack.FILES, "after 0 bytes"));

@@ -39,7 +39,7 @@ final class GracefulShutdownTest {
   }
 
   @Test
-  void waitsNoLongerThanAnElectionMayTake() {
+  void waitForSuccessorIsBounded() {
     HandDriven node = handingOver();
     node.sync();
     node.ticks(PATIENCE - 5);
@@ -49,7 +49,7 @@ final class GracefulShutdownTest {
   }
 
   @Test
-  void whoIsAloneEndsAtOnce() {
+  void singleNodeStopsImmediately() {
     HandDriven node = HandDriven.inCluster(new Membership(List.of(HandDriven.member(1))));
     while (!node.replica().role().equals("leader")) {
       node.turn(new ReplicaInput.Tick());
@@ -60,7 +60,7 @@ final class GracefulShutdownTest {
   }
 
   @Test
-  void aHandOverThatIsUnderWayAndFailsIsNoReasonToEndAsTheLeader() {
+  void leaderTriesAnotherSuccessorWhenPendingTransferFails() {
     HandDriven node = HandDriven.inCluster().leading();
     node.submit(new Request.Transfer(3));
     node.turn(new ReplicaInput.Leave());
@@ -73,7 +73,7 @@ final class GracefulShutdownTest {
   }
 
   @Test
-  void whoLeadsAgainHandsOverAgain() {
+  void nodeReelectedDuringShutdownTransfersLeadershipAgain() {
     HandDriven node = HandDriven.inCluster().leading();
     node.hear(3, node.refused());
     node.turn(new ReplicaInput.Leave());

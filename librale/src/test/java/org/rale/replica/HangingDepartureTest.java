@@ -16,7 +16,7 @@ final class HangingDepartureTest {
   private static final Bytes VALUE = Bytes.wrap(new byte[10_000]);
 
   @Test
-  void theLeaderIsNotHeldUp() {
+  void unresponsiveRemovedMemberDoesNotBlockLeader() {
     HandDriven leader = HandDriven.inCluster().leading();
     long removal = leader.submit(new Request.Remove(3));
     leader.hear(2, leader.accepted(11));

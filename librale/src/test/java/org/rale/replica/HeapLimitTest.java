@@ -115,7 +115,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void shortKeysUnderWayCountWithTheMemoryThatTheyWillTake() {
+  void pendingSmallKeysCountAtTheirFullHeapCost() {
     node.leading();
     List<TxnOp> puts =
         IntStream.range(0, 100)
@@ -151,7 +151,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void aVoterIsKnownFromOthersUntilItSpeaksForItself() {
+  void votersOwnCapacityReportOverridesRelayedOne() {
     node.leading();
     report(2, SMALL_THREE);
     assertThat(status()).containsEntry("memory_limit_node", "3");
@@ -174,7 +174,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void aLargeLeaderKeepsNoMoreEntriesOpenThanTheSmallestVoterCanHold() {
+  void uncommittedEntriesAreLimitedBySmallestVotersHeap() {
     node.leading();
     report(3, new Capacity(3, 103, 64 << 20, 19_000, 500));
     node.put("k0", VALUE, Origin.NONE);
@@ -242,7 +242,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void S_16_theOldestBackupIsCancelledWhenImagesHoldMoreThanOneTable() {
+  void S_16_oldestBackupIsCancelledWhenFrozenCopiesExceedOneTable() {
     node.leading();
     fill(10);
     long first = backup();
@@ -256,7 +256,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void S_16_unreadRepliesGetTheRoomThatImagesLeave() {
+  void S_16_unreadRepliesMayUseOnlyMemoryLeftByBackups() {
     node.leading();
     fill(10);
     HeapGuard heap = node.replica().heap();
@@ -273,7 +273,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void S_16_aBackupGivesWayToAnIncomingSnapshot() throws Exception {
+  void S_16_backupIsCancelledToMakeRoomForIncomingSnapshot() throws Exception {
     node.leading();
     fill(10);
     long backup = backup();

@@ -17,7 +17,7 @@ final class HistoryInSnapshotsTest {
 
   @ParameterizedTest
   @CsvSource({"5, 1", "6, 4"})
-  void aPeerGetsThemOnlyIfItCanReadThem(int linkVersion, int format) {
+  void snapshotIncludesHistoryOnlyIfPeerSupportsIt(int linkVersion, int format) {
     HandDriven node = HandDriven.inCluster().speaking(linkVersion).leading();
     node.hear(3, node.refused());
     List<Message.SnapshotPiece> pieces = node.messages(3, Message.SnapshotPiece.class);
@@ -28,7 +28,7 @@ final class HistoryInSnapshotsTest {
 
   @ParameterizedTest
   @CsvSource({"5, 1", "6, 4"})
-  void theFileGetsThemUnlessAMemberRunsAnOlderRelease(int linkVersion, int format) {
+  void dataFileIncludesHistoryUnlessAMemberRunsOlderRelease(int linkVersion, int format) {
     HandDriven node = HandDriven.withLog(2 << 20).speaking(linkVersion);
     node.link(2);
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));

@@ -84,7 +84,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void whatCameAfterTheRevisionIsToldAtOnce() {
+  void existingChangesAfterRevisionAreReturnedImmediately() {
     apply(put("a", "1"), put("b", "2"), delete("a"));
     assertThat(node.answer(watch("a", 10)))
         .isEqualTo(events(13, stored("a", "1", 11), new KeyChange(bytes("a"), 13, null)));
@@ -107,7 +107,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_02_whatIsInTheLogAndNotCommittedIsNotTold() {
+  void S_02_uncommittedChangesAreNotReported() {
     long token = watch("a", 10);
     append(10, put("a", "1"));
     assertThat(node.answer(token)).isNull();
@@ -116,7 +116,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void whenItsTimeIsUpItIsToldHowFarItHasSeen() {
+  void timedOutWatchReturnsCurrentRevisionWithoutEvents() {
     long token = watch("a", 10);
     apply(put("b", "1"), put("b", "2"));
     node.hear(2, new Message.Heartbeat(2, last, 0, 1));
@@ -136,7 +136,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_12_whoBeginsIsToldARevisionBehindAllThatWasWrittenBefore() {
+  void S_12_newWatchStartsAfterAllEarlierWrites() {
     long token = node.submit(new Request.Watch(bytes("a")));
     readIndex(12);
     assertThat(node.answer(token)).as("it has not applied that yet").isNull();
@@ -145,7 +145,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void whoComesFromANodeThatWasAheadWaits() {
+  void watchFromRevisionNotYetAppliedHereWaits() {
     long token = watch("a", 12);
     readIndex(12);
     apply(put("a", "1"), put("a", "2"));
@@ -175,7 +175,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aWaitFromANodeThatWasAheadWaits() {
+  void waitFromRevisionNotYetAppliedHereBlocksUntilNewerChange() {
     long token = await("a", 12);
     readIndex(12);
     apply(put("a", "1"), put("a", "2"));
@@ -185,7 +185,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void whoComesFromANodeThatWasAheadIsToldWhereNobodyLeads() {
+  void watchFromFutureRevisionFailsWithoutLeader() {
     HandDriven alone = HandDriven.inCluster();
     long token = alone.submit(new Request.Watch(bytes("a"), 11));
     alone.ticks(HandDriven.PATIENCE);
@@ -193,7 +193,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void needsNoLeader() {
+  void watchFromKnownRevisionNeedsNoLeader() {
     HandDriven alone = HandDriven.inCluster();
     long token = alone.submit(new Request.Watch(bytes("a"), 10));
     alone.ticks(HandDriven.PATIENCE);
@@ -221,7 +221,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_anAnswerIsBoundedAndNeverPartsWhatOneCommandChanged() {
+  void S_16_responseIsBoundedAndNeverSplitsTransaction() {
     String value = "v".repeat(100 << 10);
     StoreCommand pair =
         new StoreCommand.Txn(
@@ -248,7 +248,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_aTurnAnswersSoManyThatItStaysShort() {
+  void S_16_watchResponsesAreSpreadOverEventLoopTurns() {
     List<Long> tokens = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       tokens.add(watch("a", 10));
@@ -278,7 +278,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_thoseThatWaitLeaveRoomForOthers() {
+  void S_16_watchLimitLeavesCapacityForOtherRequests() {
     for (int i = 0; i < 25; i++) {
       assertThat(node.answer(watch("a" + i, 10))).isNull();
     }
@@ -289,7 +289,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aWatchWithoutAPlaceLearnsHowFarItHasMissedNothing() {
+  void watchRejectedAtLimitGetsRevisionToResumeFrom() {
     for (int i = 0; i < 25; i++) {
       watch("a" + i, 10);
     }
@@ -300,7 +300,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_atTheBoundThoseAreAnsweredThatNeedNotWait() {
+  void S_16_watchesThatNeedNotWaitSucceedAtLimit() {
     apply(put("x", "1"));
     for (int i = 0; i < 25; i++) {
       assertThat(node.answer(watch("a" + i, 11))).isNull();
@@ -318,7 +318,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_whoWasLetWaitIsNotTurnedAwayWhenThereWasNothingToTell() {
+  void S_16_waiterKeepsItsSlotAfterUnrelatedChange() {
     long token = await("a", 0);
     readIndex(10);
     for (int i = 0; i < 24; i++) {
@@ -331,7 +331,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aLeaseTakesItsKeysInOneEvent() {
+  void leaseExpiryDeletesAllKeysInOneEvent() {
     apply(
         new StoreCommand.LeaseGrant(Origin.NONE, 1_000),
         new StoreCommand.Put(Origin.NONE, bytes("a"), bytes("1"), 11),
@@ -346,7 +346,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aKeyIsAwaitedUntilItExists() {
+  void waitReturnsWhenKeyIsCreated() {
     long token = await("a", 0);
     readIndex(10);
     apply(put("ab", "1"), put("b", "1"));
@@ -356,7 +356,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aKeyThatExistsIsToldAtOnce() {
+  void waitForExistingKeyReturnsWithoutFurtherChange() {
     apply(put("a", "1"));
     long token = await("a", 0);
     assertThat(node.answer(token)).as("it may be stale").isNull();
@@ -365,7 +365,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aKeyIsAwaitedUntilItIsNewer() {
+  void waitReturnsWhenKeyIsUpdated() {
     apply(put("a", "1"));
     long token = await("a", 11);
     readIndex(11);
@@ -375,7 +375,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aKeyIsAwaitedUntilItIsGone() {
+  void waitReportsNotFoundWhenKeyIsDeleted() {
     apply(put("a", "1"));
     long token = await("a", 11);
     readIndex(11);
@@ -387,7 +387,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aKeyThatCameAndWentWithinATurnWasThere() {
+  void waitSeesKeyCreatedAndDeletedInSameBatch() {
     long token = await("a", 0);
     readIndex(10);
     apply(put("a", "1"), delete("a"));
@@ -395,7 +395,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void whoWaitedInVainIsToldThat() {
+  void waitForMissingKeyTimesOut() {
     long token = await("a", 0);
     readIndex(10);
     node.ticks(HandDriven.PATIENCE);
@@ -404,7 +404,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aNodeThatLeavesAnswersAndEnds() {
+  void shutdownFailsPendingWatchesAndWaits() {
     long watch = watch("a", 10);
     long wait = await("a", 0);
     readIndex(10);
@@ -415,7 +415,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aNodeThatLeavesAnswersWhoHasNotBegunToWait() {
+  void shutdownFailsWatchesStillAwaitingReadIndex() {
     long readable = watch("a", -1);
     readIndex(12);
     long asked = await("a", 0);
@@ -430,7 +430,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aNodeThatLeavesAnswersWhoWaitsForALeader() {
+  void shutdownFailsWatchesAwaitingLeader() {
     HandDriven alone = HandDriven.inCluster();
     long watch = alone.submit(new Request.Watch(bytes("a")));
     long wait = alone.submit(new Request.Wait(bytes("a"), 0));
@@ -442,7 +442,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void aNodeThatIsRemovedMeanwhileSaysThat() {
+  void watchFailsWhenNodeIsRemoved() {
     long token = watch("a", 10);
     Membership others = new Membership(List.of(HandDriven.member(2), HandDriven.member(3)));
     node.hear(
@@ -455,7 +455,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void itIsNeverPassedOn() {
+  void watchesAreNeverForwardedToLeader() {
     watch("a", 10);
     await("a", 0);
     node.ticks(5);
@@ -463,7 +463,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void keysTellAtWhichRevisionTheyWereRead() {
+  void keyListingReportsItsRevision() {
     apply(put("a", "1"));
     long token = node.submit(new Request.Keys(Bytes.EMPTY, 5));
     readIndex(11);

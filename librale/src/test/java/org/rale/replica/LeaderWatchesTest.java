@@ -41,7 +41,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void whoKnowsNothingIsToldAtOnce() {
+  void initialWatchReturnsCurrentLeaderImmediately() {
     HandDriven node = HandDriven.inCluster();
     assertThat(node.answer(node.submit(new Request.WatchLeader()))).isEqualTo(none(1));
     node.following();
@@ -49,7 +49,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void whoKnowsSomethingElseIsToldAtOnce() {
+  void watchWithDifferentLeaderOrTermReturnsImmediately() {
     HandDriven node = HandDriven.inCluster().following();
     assertThat(node.answer(watch(node, 3, 2))).isEqualTo(leader(2, 2));
     assertThat(node.answer(watch(node, 2, 1))).isEqualTo(leader(2, 2));
@@ -58,7 +58,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void aChangeIsToldInTheTurnInWhichItComes() {
+  void leaderChangeWakesAllWatchersImmediately() {
     HandDriven node = HandDriven.inCluster();
     long token = watch(node, -1, 1);
     long other = watch(node, -1, 1);
@@ -78,7 +78,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void itselfIsTold() {
+  void nodeReportsItselfWhenElected() {
     HandDriven node = HandDriven.inCluster();
     long token = watch(node, -1, 1);
     node.leading();
@@ -87,7 +87,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void aLeaderThatIsSilentIsNoLeader() {
+  void silentLeaderIsReportedAsNoLeader() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(2, 2), 3_600_000));
     for (int heard = 0; heard < 20; heard++) {
@@ -101,7 +101,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void whenItsTimeIsUpItIsToldWhatItKnew() {
+  void timedOutWatchReturnsUnchangedState() {
     HandDriven node = HandDriven.inCluster();
     long token = watch(node, -1, 1);
     node.ticks(HandDriven.PATIENCE - 1);
@@ -123,7 +123,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void S_16_thoseThatWaitCountAsRequestsUnderWay() {
+  void S_16_pendingWatchesCountTowardRequestLimit() {
     HandDriven node = HandDriven.inCluster().following();
     for (int i = 0; i < 100; i++) {
       assertThat(node.answer(watch(node, 2, 2))).isNull();
@@ -139,7 +139,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void aNodeThatLeavesAnswersAndEnds() {
+  void shutdownFailsPendingAndNewWatches() {
     HandDriven node = HandDriven.inCluster().following();
     long token = watch(node, 2, 2);
     node.turn(new ReplicaInput.Leave());
@@ -150,7 +150,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void aNodeThatIsRemovedMeanwhileSaysThat() {
+  void watchFailsWhenNodeIsRemoved() {
     HandDriven node = HandDriven.inCluster().following();
     long token = watch(node, 2, 2);
     Membership others = new Membership(List.of(HandDriven.member(2), HandDriven.member(3)));
@@ -165,7 +165,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void inNoClusterThereIsNothingToWatch() {
+  void watchFailsOnNodeOutsideACluster() {
     HandDriven node = HandDriven.inNoCluster();
     for (Request request : List.of(new Request.WatchLeader(), new Request.WatchLeader(-1, 0))) {
       assertThat(((Failed) node.answer(node.submit(request))).code())
@@ -174,7 +174,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void whereAFoundingIsDueItsLeaderIsAwaited() {
+  void watchDuringBootstrapWaitsForFirstLeader() {
     HandDriven node = HandDriven.listed();
     assertThat(node.answer(node.submit(new Request.WatchLeader()))).isEqualTo(none(0));
     long token = watch(node, -1, 0);
@@ -185,7 +185,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void itIsNeverPassedOn() {
+  void watchIsNeverForwardedToLeader() {
     HandDriven node = HandDriven.inCluster().following();
     watch(node, 2, 2);
     node.ticks(5);

@@ -113,7 +113,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_13_aLeaseEndsWhenItsTimeIsUpByTheLeadersTicksNotBefore() {
+  void S_13_leaseExpiresExactlyAtItsTtlOnLeadersClock() {
     HandDriven node = granted();
     assertThat(
             commit(
@@ -134,7 +134,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_12_aLeaseIsSaidToLastOnlyWhenAMajorityHasConfirmedTheLeaderSince() {
+  void S_12_keepAliveSucceedsOnlyAfterMajorityConfirmsLeader() {
     HandDriven node = granted();
     List<Message.Heartbeat> before = node.messages(2, Message.Heartbeat.class);
     Message.Heartbeat old = before.get(before.size() - 1);
@@ -153,7 +153,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_12_aLeaderThatNobodyConfirmsSaysNothingOfALease() {
+  void S_12_keepAliveFailsWithoutMajorityConfirmation() {
     HandDriven node = granted();
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     node.ticks(HandDriven.PATIENCE + 1);
@@ -161,7 +161,7 @@ final class LessorTest {
   }
 
   @Test
-  void behindTheProposalOfItsEndNoLeaseIsKeptAlive() {
+  void keepAliveFailsOnceExpiryIsProposed() {
     HandDriven node = granted();
     ticks(node, TTL_TICKS - 1);
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
@@ -175,7 +175,7 @@ final class LessorTest {
   }
 
   @Test
-  void aRevokedLeaseIsNotKeptAliveFromItsProposalOn() {
+  void keepAliveFailsOnceRevocationIsProposed() {
     HandDriven node = granted();
     long revoke = submit(node, new StoreCommand.LeaseRevoke(Origin.NONE, LEASE));
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
@@ -186,7 +186,7 @@ final class LessorTest {
   }
 
   @Test
-  void whatIsNoLeaseIsDeniedForCertain() {
+  void keepAliveOfUnknownLeaseFailsOnlyAfterLeaderIsConfirmed() {
     HandDriven node = granted();
     long token = node.submit(new Request.LeaseKeepAlive(99));
     assertThat(node.answer(token)).isNull();
@@ -195,7 +195,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_13_aLeaderThatStoodStillDoesNotCountThatTime() {
+  void S_13_leadersProcessPauseDoesNotCountAgainstTtl() {
     HandDriven node = granted();
     ticks(node, TTL_TICKS - 10);
     // What came meanwhile is read before the clock: nobody knows when it was sent.
@@ -259,7 +259,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_08_whatAFormerLeaderEndedIsGoneBeforeTheNewOneSaysAWord() {
+  void S_08_newLeaderDoesNotRenewLeaseExpiredByPredecessor() {
     HandDriven node = followed(grant(), new StoreCommand.LeaseExpire(LEASE));
     elect(node);
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
@@ -274,7 +274,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_12_theListOfLeasesIsReadBehindARoundAsAnyRead() {
+  void S_12_leaseListingWaitsForMajorityConfirmation() {
     HandDriven node = granted();
     long token = node.submit(new Request.Leases());
     assertThat(node.answer(token)).isNull();
@@ -284,7 +284,7 @@ final class LessorTest {
   }
 
   @Test
-  void aFollowerAsksTheLeader() {
+  void followerForwardsKeepAliveToLeader() {
     HandDriven node = followed(grant());
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     List<PeerMessage.Forward> forwards = node.forwards(2);
@@ -319,7 +319,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_15_aFormerLeaderThatLearnsOfAGrantAndOfItsLeasesEndSaysNoOk() {
+  void S_15_deposedLeaderDoesNotConfirmRetriedGrantOfExpiredLease() {
     HandDriven node = older().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
@@ -342,7 +342,7 @@ final class LessorTest {
   }
 
   @Test
-  void aTransactionOfReadsIsNoEntry() {
+  void readOnlyTransactionAddsNoLogEntry() {
     HandDriven node = older().leading();
     Bytes key = Bytes.utf8("k");
     commit(node, new StoreCommand.Put(Origin.NONE, key, Bytes.utf8("v")));
@@ -363,7 +363,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_16_aTransactionThatFindsNoRoomIsRefusedAsAWhole() {
+  void S_16_transactionExceedingSizeLimitIsRejectedEntirely() {
     HandDriven node = HandDriven.inCluster(HandDriven.THREE, 1_000).leading();
     Bytes value = Bytes.wrap(new byte[400]);
     List<TxnOp> two =
@@ -384,7 +384,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_16_theEndsOfLeasesWithManyKeysAreProposedOneAfterTheOther() throws Exception {
+  void S_16_expiriesOfLargeLeasesAreProposedInBatches() throws Exception {
     HandDriven node = older().leading();
     List<Long> leases = new ArrayList<>();
     for (int i = 0; i < 6; i++) {

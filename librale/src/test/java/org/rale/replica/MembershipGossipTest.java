@@ -41,7 +41,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_aMemberThatWasAwayLetsInWhomTheOthersHaveTakenInAndNoOtherDisk() {
+  void S_06_gossipedMembershipAdmitsNewDiskAndRejectsOldOne() {
     HandDriven node = linked(2);
     assertThat(admits(node, OLD_DISK)).isTrue();
     assertThat(admits(node, NEW_DISK)).isFalse();
@@ -57,7 +57,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void whatComesOverALinkThatIsGoneIsNoNews() {
+  void gossipFromClosedLinkIsIgnored() {
     HandDriven node = HandDriven.inCluster();
     node.link(2);
     node.turn(new ReplicaInput.LinkDown(2), from(2, new Members(20, 2, NEWER)));
@@ -65,7 +65,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void anOlderMembershipIsNoNews() {
+  void olderMembershipIsIgnored() {
     HandDriven node = linked(2);
     node.turn(from(2, new Members(20, 2, NEWER)));
     node.turn(from(2, new Members(19, 2, HandDriven.THREE)));
@@ -77,7 +77,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_17_aFalseMembershipLastsNoLongerThanTheLinkToWhoToldIt() {
+  void S_17_gossipIsDiscardedWhenItsSenderDisconnects() {
     HandDriven node = linked(2);
     node.link(77);
     node.turn(from(77, new Members(Long.MAX_VALUE, Long.MAX_VALUE, NEWER)));
@@ -95,7 +95,7 @@ final class MembershipGossipTest {
    * applied 12 and not yet 13, of term 4. This node's tail is of term 3, and will be cut.
    */
   @Test
-  void aTailThatWillBeCutHidesNoFact() {
+  void uncommittedLogTailDoesNotOverrideGossip() {
     HandDriven node = linked(2);
     node.link(2);
     Entry tail = new Entry(11, 3, new Payload.Empty());
@@ -106,7 +106,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void whoIsLinkedIsToldOfAMembershipThatCameInASnapshot() {
+  void membershipFromSnapshotIsSentToConnectedPeers() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.sent.clear();
@@ -124,7 +124,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void theOwnLogDecidesAsSoonAsItReachesAsFar() {
+  void ownLogOverridesGossipOnceItCatchesUp() {
     HandDriven node = HandDriven.inCluster().following();
     node.turn(from(2, new Members(12, 2, NEWER)));
     Membership next = HandDriven.THREE.without(3);
@@ -141,7 +141,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_aNodeThatWasRemovedKnowsTheOthersByTheDisksTheyHaveByNow() {
+  void S_06_removedNodeStillLearnsPeersCurrentDisks() {
     HandDriven node = linked(2);
     node.turn(from(2, new Members(20, 2, NEWER.without(1))));
     assertThat(node.replica().view().membership()).isEqualTo(NEWER);
@@ -154,7 +154,7 @@ final class MembershipGossipTest {
 
   /** A node in no cluster is told, too: it may be about to read an old log. */
   @Test
-  void S_06_aNodeInNoClusterIsToldToo() {
+  void S_06_membershipIsAlsoSentToNodeOutsideCluster() {
     HandDriven node = HandDriven.inCluster();
     node.link(2);
     node.turn(new ReplicaInput.LinkUp(new Identity(0, 4, 104), 1, HandshakeCodec.VERSION));
@@ -163,7 +163,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_aNewNodeGetsInThoughItsLogBeginsWithTheFormerDisksOfAllOthers() {
+  void S_06_joiningNodeAdmitsCurrentDisksWhileReplayingOldMembership() {
     HandDriven node = HandDriven.inNoCluster();
     Member leader = new Member(2, "node2", "10.0.0.2", 7400, 7401, 888, true);
     Identity renewed = new Identity(HandDriven.CLUSTER, 2, 888);
@@ -185,7 +185,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_whoIsRefusedForItsDiskIsLetInWhenItShowsThatItCameLater() {
+  void S_06_unknownDiskIsAdmittedAfterPresentingNewerMembership() {
     HandDriven node = HandDriven.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     assertThat(admits(node, NEW_DISK)).isTrue();
@@ -193,7 +193,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_nobodyIsIntroducedByAMembershipThatIsOlderOrNamesAnotherDisk() {
+  void S_06_staleMismatchedOrForeignIntroductionIsIgnored() {
     HandDriven node = HandDriven.inCluster();
     node.turn(introduction(NEW_DISK, new Members(9, 1, NEWER)));
     node.turn(introduction(NEW_DISK, new Members(20, 2, HandDriven.THREE)));
@@ -203,7 +203,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_17_anIntroductionThatNoLinkFollowsIsForgotten() {
+  void S_17_introductionExpiresUnlessNodeConnects() {
     HandDriven node = HandDriven.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.ticks(6 * HandDriven.PATIENCE);
@@ -216,7 +216,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void theEndOfTheFormerDisksLinkTakesNoIntroductionAway() {
+  void introductionSurvivesDisconnectOfOldDisk() {
     HandDriven node = linked(3);
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.turn(new ReplicaInput.LinkDown(3));
@@ -228,7 +228,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void whoseLinkBrokeIsToldAgainOverTheOtherOne() {
+  void membershipIsResentWhenOneOfTwoLinksBreaks() {
     HandDriven node = linked(2);
     node.link(2);
     node.sent.clear();
@@ -237,7 +237,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void allWhoAreLinkedAreToldOfAChangeThatIsApplied() {
+  void appliedMembershipChangeIsSentToAllConnectedPeers() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     node.sent.clear();

@@ -47,7 +47,7 @@ final class MembershipHintsTest {
   }
 
   @Test
-  void aFullClusterHasRoomAfterARemoval() {
+  void followingRemoveHintMakesRoomInFullCluster() {
     Membership members = TWO;
     while (members.size() < Membership.MAX_MEMBERS) {
       members = withLearner(members, members.size() + 1);
@@ -63,14 +63,14 @@ final class MembershipHintsTest {
   }
 
   @Test
-  void aMemberThatWasAddedAgainGoesWithAnotherRemoval() {
+  void followingRemoveAgainHintRemovesReaddedMember() {
     HandDriven node = HandDriven.inCluster(withLearner(TWO, 3)).leading();
     assertThat(hint(node, commit(node, new Request.Remove(3, 1)))).contains("REMOVE 3 again");
     assertThat(node.answer(commit(node, new Request.Remove(3)))).isEqualTo(new Response.Removed(3));
   }
 
   @Test
-  void anAddThatBlocksOtherChangesEndsWithARemoval() {
+  void followingRemoveHintCancelsBlockingAdd() {
     HandDriven node = HandDriven.inCluster(withLearner(TWO, 4)).leading();
     node.link(3, 0);
     commit(node, add(3));

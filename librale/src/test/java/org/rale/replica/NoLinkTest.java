@@ -38,14 +38,14 @@ final class NoLinkTest {
   }
 
   @Test
-  void statusDoesNotCallItOk() {
+  void statusReportsMissingLinkToLeader() {
     assertThat(state(HandDriven.inCluster().following())).isEqualTo("ok");
     assertThat(state(HandDriven.inCluster().leading())).isEqualTo("ok");
     assertThat(state(refused())).isEqualTo("no_link");
   }
 
   @Test
-  void aChangeThatFoundNoWayToTheLeaderWasNotMadeAndTheAnswerSaysWhy() {
+  void writeWithoutLinkToLeaderFailsWithTheReason() {
     HandDriven node = refused();
     long client =
         node.submit(

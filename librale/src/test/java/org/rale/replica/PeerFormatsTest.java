@@ -77,7 +77,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aMemberThatKnowsNoFormat3OrWasNeverSeenKeepsTheLeaderFromIt() {
+  void format3IsNotUsedUntilAllMembersSupportIt() {
     HandDriven node = HandDriven.inCluster();
     node.turn(linked(3, OLD));
     node.leading();
@@ -126,7 +126,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aLongValueOrLeaseWaitsForTheLastUpdateAndItsRefusalNamesThatMember() {
+  void largeValueOrTtlIsRejectedNamingMemberThatNeedsUpgrade() {
     HandDriven node = HandDriven.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 86_400_001));
@@ -168,7 +168,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void S_16_aLongDeletionWaitsForTheLastUpdateAndThenTakesSeveralTurns() {
+  void S_16_largeDeletionNeedsAllMembersUpgradedAndRunsIncrementally() {
     HandDriven node = HandDriven.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     fill(node, 100);
@@ -199,7 +199,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aRefusalForTheFormerLimitsSaysSoIfTheLastMemberLinksBeforeTheCommit() {
+  void oldLimitErrorExplainsThatAMemberConnectedTooLate() {
     HandDriven node = HandDriven.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     fill(node, 100);
@@ -224,7 +224,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void onlyAChangeThatPutsAKeyOnALeaseRaisesTheLimitOfLeases() {
+  void onlyAttachingKeyToLeaseTriggersFormatUpgradeForLeaseLimit() {
     HandDriven node = HandDriven.inCluster().leading();
     last++;
     Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 60_000));
@@ -249,7 +249,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aLeaderThatKnowsNoFormat3IsNotAsked() {
+  void format3RequestIsNotForwardedToOlderLeader() {
     HandDriven node = HandDriven.inCluster();
     node.turn(linked(2, OLD));
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));
@@ -259,7 +259,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aLeaderThatThisNodesMembershipDoesNotNameYetIsAskedAllTheSame() {
+  void requestIsForwardedToLeaderMissingFromLocalMembership() {
     HandDriven node =
         HandDriven.inCluster(new Membership(List.of(HandDriven.member(1), HandDriven.member(3))));
     node.turn(linked(2, NEW));
@@ -271,7 +271,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void S_15_whatMayHaveHappenedAtOneLeaderIsNotRefusedForTheNextOnesAge() {
+  void S_15_inDoubtWriteReportsUnknownOutcomeIfNextLeaderIsOlderRelease() {
     HandDriven node = HandDriven.inCluster();
     node.turn(linked(3, OLD));
     node.following();
@@ -286,7 +286,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void S_09_aNodeThatCannotFollowTheLogDoesNotBecomeAMember() {
+  void S_09_nodeTooOldForLogFormatCannotBeAdded() {
     HandDriven node = leadingTwo();
     assertThat(commit(node, transact(node))).isInstanceOf(Response.NestedTxn.class);
     long token = add(node, 3);
@@ -303,7 +303,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void S_09_aNodeThatCannotFollowAnUncommittedEntryDoesNotBecomeAMember() {
+  void S_09_nodeTooOldForUncommittedEntryCannotBeAdded() {
     HandDriven node = leadingTwo();
     long granted = transact(node);
     long token = add(node, 3);
@@ -313,7 +313,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void S_09_aLearnerThatCannotFollowTheLogIsNoVoterWhoeverMadeItALearner() {
+  void S_09_learnerTooOldForLogFormatIsNotPromotedUntilUpgraded() {
     Member third = HandDriven.member(3);
     Member learner =
         new Member(3, third.name(), third.host(), third.ralePort(), third.dstorePort(), 103, false);

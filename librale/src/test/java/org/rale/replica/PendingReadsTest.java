@@ -51,7 +51,7 @@ final class PendingReadsTest {
   }
 
   @Test
-  void aTurnAnswersAllOfAFewReads() {
+  void readsWithinBudgetAreAnsweredInOneTurn() {
     HandDriven node = confirmed(A_TURN);
     assertThat(node.answers).hasSize(A_TURN);
     assertThat(node.replica().isBehind()).isFalse();

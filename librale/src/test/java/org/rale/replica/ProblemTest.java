@@ -39,24 +39,24 @@ final class ProblemTest {
   }
 
   @Test
-  void whereAllIsWellThereIsNone() {
+  void healthyNodeReportsNoProblem() {
     assertThat(problem(HandDriven.inCluster().leading())).isNull();
     assertThat(problem(HandDriven.inCluster().following())).isNull();
   }
 
   @Test
-  void itNamesTheQuorumThatIsMissingAndWhy() {
+  void reportsMissingQuorumWithCause() {
     assertThat(problem(alone())).isEqualTo("no quorum: " + MISSING);
   }
 
   @Test
-  void whereItWasTakenInAndHeardNothingSinceItSaysThat() {
+  void reportsJoinedNodeThatKnowsNoMembersYet() {
     assertThat(problem(HandDriven.inCluster(Membership.NONE)))
         .isEqualTo("no quorum: node 1 has joined a cluster but does not know its members yet");
   }
 
   @Test
-  void whereEnoughAreOnlyNotYetElectedItSaysThat() {
+  void reportsPendingElectionWhenQuorumIsConnected() {
     HandDriven node = alone();
     node.link(2);
     assertThat(problem(node))
@@ -64,7 +64,7 @@ final class ProblemTest {
   }
 
   @Test
-  void aVoterThatStandsStillHasALinkForAWhileAndNothingComesOverIt() {
+  void reportsLastContactOfConnectedButSilentVoter() {
     HandDriven node = alone();
     node.link(2);
     node.paths.put(2, PathInfo.of(PathInfo.Use.TCP, 1_349));
@@ -84,7 +84,7 @@ final class ProblemTest {
   }
 
   @Test
-  void ofFiveSeveralMayBeThere() {
+  void listsOnlineAndMissingVotersOfFiveNodeCluster() {
     Membership five = HandDriven.THREE.with(HandDriven.member(4)).with(HandDriven.member(5));
     HandDriven node = HandDriven.inCluster(five);
     node.link(4);
@@ -95,7 +95,7 @@ final class ProblemTest {
   }
 
   @Test
-  void aLeaderThatHearsNobodySaysSoToWhoWaitsBeforeItsTermEndsAndAfter() {
+  void timedOutRequestsExplainMissingQuorum() {
     HandDriven node = alone();
     long token = node.submit(new Request.Get(Bytes.utf8("k"), false));
     node.ticks(HandDriven.PATIENCE + 1);
@@ -124,7 +124,7 @@ final class ProblemTest {
   }
 
   @Test
-  void aReasonWithCommasAndLinesIsOneField() {
+  void commasAndNewlinesAreStrippedFromProblemField() {
     HandDriven node = HandDriven.inCluster().following();
     String reason = "node 1 is known with another cluster.db, and may\nhave forgotten a vote";
     node.turn(
@@ -143,7 +143,7 @@ final class ProblemTest {
   }
 
   @Test
-  void aNodeInNoClusterSaysWhatToDo() {
+  void nodeOutsideClusterReportsHowToJoin() {
     assertThat(problem(HandDriven.inNoCluster()))
         .startsWith("node 1 is in no cluster; ")
         .contains("ADD")
@@ -154,7 +154,7 @@ final class ProblemTest {
   }
 
   @Test
-  void aFullDiskSaysWhatToDo() {
+  void reportsFullDisk() {
     HandDriven node = HandDriven.inCluster().leading();
     node.put("k", "v", Origin.NONE);
     node.turn(new ReplicaInput.DiskFull(Lack.SPACE, "No space left on device"));

@@ -33,7 +33,7 @@ final class RefusedLinksTest {
   }
 
   @Test
-  void theSameSentenceIsSaidOnceAMinute() {
+  void sameRejectionIsLoggedOnceAMinute() {
     for (int second = 0; second < 60; second++) {
       parts("another disk");
       node.ticks(MINUTE / 60);
@@ -44,7 +44,7 @@ final class RefusedLinksTest {
   }
 
   @Test
-  void anotherSentenceIsSaidAtOnce() {
+  void differentRejectionIsLoggedImmediately() {
     parts("another disk");
     parts("another cluster");
     assertThat(warnings())

@@ -15,7 +15,7 @@ final class RemoveLeaderTest {
   }
 
   @Test
-  void twoThatShallBothGoDoNotHandLeadershipToEachOtherAgainAndAgain() {
+  void newLeaderDelaysOwnRemovalSoOtherRemovalCanProceed() {
     HandDriven node = HandDriven.inCluster().leading();
     node.hear(3, node.refused());
     node.submit(new Request.Remove(1));
@@ -26,7 +26,7 @@ final class RemoveLeaderTest {
   }
 
   @Test
-  void afterAWhileItHandsOver() {
+  void leaderBeingRemovedEventuallyTransfersLeadership() {
     HandDriven node = HandDriven.inCluster().leading();
     node.hear(3, node.refused());
     node.submit(new Request.Remove(1));
@@ -40,7 +40,7 @@ final class RemoveLeaderTest {
 
   /** The request comes in the very turn that makes this node the leader. */
   @Test
-  void aLeaderIsNewFromItsFirstStep() {
+  void ownRemovalIsDelayedEvenInTurnOfElection() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {

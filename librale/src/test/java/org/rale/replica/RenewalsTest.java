@@ -77,7 +77,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void aNewLeaderGoesOnFromTheLastRenewalThatAMajorityKnows() {
+  void newLeaderResumesTtlFromLastRenewalKnownToMajority() {
     summary(1, 9_000);
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, GRANTED_AT, 0, renewal(2, 4_000)));
@@ -85,7 +85,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void anAgeOfMonthsIsPassedOnOnlyInFormat5() {
+  void renewalAgeBeyondIntRangeIsReportedOnlyInFormat5() {
     long year = 365 * 86_400_000L;
     node.hear(
         2, new LeaseMessage.Summary(2, 1, GRANTED_AT, List.of(new Renewal(LEASE, 2, 1, year))));
@@ -104,7 +104,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void ofTwoAgesOfOneRenewalTheHigherCounts() {
+  void higherReportedAgeOfSameRenewalWins() {
     summary(1, 2_000);
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, GRANTED_AT, 0, renewal(1, 7_000)));
@@ -112,7 +112,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void S_12_aNewLeaderEndsNoLeaseByItsOwnMemoryAlone() {
+  void S_12_newLeaderGrantsFullTtlWithoutMajorityReports() {
     summary(1, 60_000);
     elect();
     lead(100);
@@ -121,7 +121,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void S_12_aNodeThatMayHaveForgottenARenewalDoesNotCount() {
+  void S_12_reportOfNodeThatMayHaveForgottenRenewalsIsNotCounted() {
     summary(1, 9_000);
     elect();
     node.hear(3, new LeaseMessage.Report(3, 0, 0, 2, List.of()));
@@ -142,7 +142,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void aNodeThatWasDownThroughoutTheLastTermCounts() {
+  void reportOfNodeThatWasDownForWholeLastTermIsCounted() {
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, GRANTED_AT, 0, renewal(1, 7_000)));
     assertThat(leftMs()).isEqualTo(3_010);
@@ -158,7 +158,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void S_12_aRenewalIsConfirmedWhenAMajorityHasNotedThatVeryOne() {
+  void S_12_eachRenewalNeedsItsOwnMajorityAcknowledgement() {
     elect();
     long first = node.submit(new Request.LeaseKeepAlive(LEASE));
     long second = node.submit(new Request.LeaseKeepAlive(LEASE));
@@ -187,7 +187,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void S_01_aFollowerNotesRenewalsOnlyInItsOwnTermWhenThatIsDurable() {
+  void S_01_followerAcknowledgesRenewalsOnlyInCurrentDurableTerm() {
     node.hear(3, new Message.Heartbeat(3, 0, 0, 1));
     node.hear(2, new LeaseMessage.Renewed(2, 1, List.of(LEASE)));
     node.hear(3, new LeaseMessage.Renewed(3, 1, List.of(LEASE)));
@@ -199,7 +199,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void timeWithoutALeaderDoesNotCount() {
+  void timeWithoutLeaderDoesNotCountAgainstTtl() {
     summary(1, 2_000);
     node.ticks(3_000);
     node.sent.clear();

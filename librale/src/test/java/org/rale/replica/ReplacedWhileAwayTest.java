@@ -64,14 +64,14 @@ final class ReplacedWhileAwayTest {
   }
 
   @Test
-  void theThirdKnowsWhatIsCommitted() {
+  void electionSucceedsWhenMissedReplacementIsInPeersSnapshot() {
     start(new SnapshotMeta(13, 2, LEARNS), LOG.subList(3, 4));
     electsNodeOne();
   }
 
   /** The commit index is not on the disk. That a later membership was proposed is. */
   @Test
-  void S_06_whatStandsBeforeTheLastMembershipOfALogIsCommittedAndIsTold() {
+  void S_06_electionSucceedsWhenMissedReplacementIsOnlyInPeersLog() {
     start(BEFORE, LOG.subList(0, 4));
     electsNodeOne();
   }

@@ -28,7 +28,7 @@ final class ReportsTest {
   }
 
   @Test
-  void aLeaderTellsTheWaysAndWhoLags() {
+  void leaderReportsNetworkPathsAndReplicationLag() {
     HandDriven one = HandDriven.inCluster().leading();
     one.paths.put(2, UDP);
     one.put("k", "v", Origin.NONE);
@@ -44,7 +44,7 @@ final class ReportsTest {
   }
 
   @Test
-  void aFollowerTellsTheWaysAlone() {
+  void followerReportsNetworkPathsButNoLag() {
     HandDriven one = HandDriven.inCluster().following();
     one.paths.put(2, UDP);
     assertThat(node(one, 2).measured())
@@ -53,7 +53,7 @@ final class ReportsTest {
   }
 
   @Test
-  void statusSaysTheSameBehindWhatItSaidBefore() {
+  void statusAppendsPeerMetricsAfterExistingFields() {
     HandDriven one = HandDriven.inCluster().leading();
     one.paths.put(2, UDP);
     one.paths.put(3, PathInfo.of(PathInfo.Use.NONE, PathInfo.UNKNOWN));

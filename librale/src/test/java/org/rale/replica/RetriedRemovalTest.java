@@ -34,7 +34,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  void S_15_aRemoveThatIsTriedAgainNamesTheClusterDbThatWasMeantAtFirst() {
+  void S_15_retriedRemoveNamesOriginalIncarnation() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.submit(new Request.Remove(3));
     Forward first = node.forwards(2).get(0);
@@ -50,7 +50,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  void S_15_aLeaderDoesNotRemoveAnotherClusterDbThanWasMeantAndSaysSo() {
+  void S_15_removeOfOlderIncarnationIsRejectedWithReason() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.hear(3, leader.refused());
 
@@ -68,7 +68,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  void theMemberThatWasMeantIsRemoved() {
+  void removeOfMatchingIncarnationSucceeds() {
     HandDriven leader = HandDriven.inCluster().leading();
     leader.hear(3, leader.refused());
 
@@ -78,7 +78,7 @@ final class RetriedRemovalTest {
   }
 
   @Test
-  void S_15_aNodeIsSaidToBeGoneOnlyWhenItsRemovalIsCommitted() {
+  void S_15_removalIsConfirmedOnlyAfterCommit() {
     HandDriven node = HandDriven.inCluster().following();
     Entry removal = new Entry(11, 2, new Payload.Members(HandDriven.THREE.without(3)));
     node.hear(2, new Message.AppendRequest(2, 1, 10, 1, 10, List.of(removal)));
@@ -103,7 +103,7 @@ final class RetriedRemovalTest {
 
   /** It lags, and does not know the member yet that was just added. */
   @Test
-  void S_15_aRemoveOfWhomTheAskedNodeDidNotKnowIsNotTriedAgainInDoubt() {
+  void S_15_removalOfUnknownMemberIsNotRetried() {
     HandDriven node = HandDriven.inCluster().following();
     long client = node.submit(new Request.Remove(4));
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));

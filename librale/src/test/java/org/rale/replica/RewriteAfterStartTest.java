@@ -25,7 +25,7 @@ final class RewriteAfterStartTest {
   }
 
   @Test
-  void theFileIsNotRewrittenWhileThereIsNoLeaderButForTenSecondsOnly() {
+  void rewriteWaitsUpToTenSecondsForLeader() {
     HandDriven node = HandDriven.withLog(LOG_BYTES);
     assertThat(tick(node, 9)).isEmpty();
     assertThat(tick(node, 2)).hasSize(1);

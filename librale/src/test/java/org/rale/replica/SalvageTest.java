@@ -41,7 +41,7 @@ final class SalvageTest {
   }
 
   @Test
-  void S_21_entriesThatWaitForALongDeletionAreSaved() {
+  void S_21_entriesQueuedBehindLargeDeletionAreSaved() {
     for (int i = 0; i < 2_000; i++) {
       put("k" + i);
     }

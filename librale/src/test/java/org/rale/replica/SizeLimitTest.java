@@ -84,7 +84,7 @@ final class SizeLimitTest {
   }
 
   @Test
-  void whatShrinksAndGrowsAgainBesideOtherWritesNeverGetsOverMaxSize() {
+  void randomConcurrentWritesNeverExceedMaxSize() {
     SplittableRandom random = new SplittableRandom(4);
     int full = 0;
     for (int round = 0; round < 300; round++) {

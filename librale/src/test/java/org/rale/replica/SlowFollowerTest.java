@@ -19,7 +19,7 @@ final class SlowFollowerTest {
   private static final int ENTRY_BYTES = 100_000;
 
   @Test
-  void S_16_whatIsCommittedAndNotAppliedIsBoundedHoweverMuchComesInATurn() {
+  void S_16_applyBacklogStaysBoundedUnderHeavyReplication() {
     HandDriven node = HandDriven.inCluster().following();
     Bytes command =
         StoreCodec.encode(

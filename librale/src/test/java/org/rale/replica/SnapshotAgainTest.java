@@ -68,19 +68,19 @@ final class SnapshotAgainTest {
   }
 
   @Test
-  void S_16_anUndisturbedSnapshotComesToAnEnd() {
+  void S_16_uninterruptedTransferCompletes() {
     ends();
   }
 
   @Test
-  void S_16_oneOfTwoLinksBreaks() {
+  void S_16_transferCompletesWhenOneOfTwoLinksBreaks() {
     cluster.breakOneOfTwoLinks();
     ends();
   }
 
   /** Each node is told that its links are down and up again; nobody leads in between. */
   @Test
-  void S_16_whatHasArrivedBeforeTheLinksBreakIsNotSentAgainHoweverOftenTheyDo() {
+  void S_16_transferResumesWithoutResendingAfterRepeatedLinkBreaks() {
     for (int part = 1; part < BREAKS; part++) {
       int sofar = part * PIECES / BREAKS;
       assertThat(cluster.within(200, () -> pieces() > sofar)).isTrue();
@@ -93,7 +93,7 @@ final class SnapshotAgainTest {
 
   /** Longer than an election takes, and the node has believed in no leader meanwhile. */
   @Test
-  void S_16_whatHasArrivedBeforeACutIsNotSentAgain() {
+  void S_16_transferResumesWithoutResendingAfterPartition() {
     assertThat(cluster.within(200, () -> pieces() > PIECES / 2)).isTrue();
     int before = pieces();
     cluster.cut(3);
@@ -106,7 +106,7 @@ final class SnapshotAgainTest {
 
   /** Then nothing can be committed without node 3, and no other snapshot is ever taken. */
   @Test
-  void S_16_theThirdNodeDiesAsWell() {
+  void S_16_transferCompletesWhenLinksBreakAndOtherFollowerDies() {
     int leader = cluster.node(1).pieces() > 0 ? 1 : 2;
     cluster.stop(3 - leader);
     cluster.breakLinks();
@@ -118,7 +118,7 @@ final class SnapshotAgainTest {
   }
 
   @Test
-  void S_16_anotherLeaderBeginsAnew() {
+  void S_16_newLeaderRestartsTransfer() {
     int leader = cluster.node(1).pieces() > 0 ? 1 : 2;
     int other = 3 - leader;
     cluster.node(leader).give(new ReplicaInput.Submit(1, new Request.Transfer(other), 1_000));
@@ -133,7 +133,7 @@ final class SnapshotAgainTest {
 
   /** Nodes 4 and 5 hold nothing either. */
   @Test
-  void S_16_twoGetItAtOnce() throws MalformedException {
+  void S_16_twoFollowersReceiveSnapshotConcurrently() throws MalformedException {
     HandCluster five = new HandCluster();
     Membership members =
         new Membership(IntStream.rangeClosed(1, 5).mapToObj(HandCluster::member).toList());

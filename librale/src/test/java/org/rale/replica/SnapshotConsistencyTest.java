@@ -19,7 +19,7 @@ import org.rale.replica.snapshot.SnapshotSender;
 /** A snapshot says of itself what it holds. */
 final class SnapshotConsistencyTest {
   @Test
-  void S_14_aSnapshotBegunInTheTurnOfACommitHoldsTheTableOfItsIndex() throws MalformedException {
+  void S_14_snapshotStartedDuringCommitMatchesItsIndex() throws MalformedException {
     HandDriven node = HandDriven.inCluster().leading();
     node.put("k", "v", Origin.NONE);
     node.sync();
@@ -54,7 +54,7 @@ final class SnapshotConsistencyTest {
   }
 
   @Test
-  void S_14_theFirstPieceOfAnotherSnapshotLeavesTheOneThatIsInstalledAlone() {
+  void S_14_newSnapshotDoesNotDisturbInstallInProgress() {
     HandDriven node = HandDriven.inCluster().following();
     node.link(3);
     List<ReplicaInput> turn = new ArrayList<>();
@@ -88,7 +88,7 @@ final class SnapshotConsistencyTest {
   }
 
   @Test
-  void S_14_aByteThatFlipsBetweenTwoNodesNeverBecomesStateAndIsSentAnew() {
+  void S_14_corruptPieceIsRejectedAndSnapshotIsResent() {
     HandDriven node = HandDriven.inCluster().following();
     List<Message.SnapshotPiece> pieces = snapshot(20, 2);
     Message.SnapshotPiece first = pieces.get(0);

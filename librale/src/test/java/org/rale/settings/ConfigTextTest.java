@@ -32,20 +32,20 @@ class ConfigTextTest {
   }
 
   @Test
-  void settingsCommentsAndEmptyLines() {
+  void parsesSettingsAndSkipsCommentsAndBlankLines() {
     assertThat(parse("# c = 1\n\n  a=1\n\tb\t=\t2  \n   # d\nc =3"))
         .containsExactly(line("a", "1", 3), line("b", "2", 4), line("c", "3", 6));
     assertThat(problems).isEmpty();
   }
 
   @Test
-  void lineEndsOfWindowsAndAByteOrderMark() {
+  void acceptsCrlfAndByteOrderMark() {
     assertThat(parse("\uFEFFa = 1\r\nb = 2\r\n"))
         .containsExactly(line("a", "1", 1), line("b", "2", 2));
   }
 
   @Test
-  void aCommentBeginsAfterABlank() {
+  void hashStartsCommentOnlyAfterWhitespace() {
     assertThat(value("v # c")).isEqualTo("v");
     assertThat(value("v#c")).isEqualTo("v#c");
     assertThat(value("# c")).isEmpty();
@@ -53,7 +53,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void quotesKeepWhatTheyHold() {
+  void quotesPreserveSpacesAndSupportEscapes() {
     assertThat(value("\"  v  \"")).isEqualTo("  v  ");
     assertThat(value("'a \"b\" c'")).isEqualTo("a \"b\" c");
     assertThat(value("\"a \\\"b\\\" \\\\ \\n\"")).isEqualTo("a \"b\" \\ \\n");
@@ -85,7 +85,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void everyMistakeIsToldAndTheRestIsRead() {
+  void reportsEverySyntaxErrorAndParsesRemainingLines() {
     assertThat(parse("nonsense\n= 1\na = 'x\nb = 'x' y\nc = 1\n[section]"))
         .containsExactly(line("c", "1", 5));
     assertThat(problems.stream().map(Problem::render))
@@ -116,7 +116,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void anyTextComesToAnEndWithSettingsOrProblems() {
+  void randomTextYieldsWellFormedSettingsOrErrors() {
     String alphabet = "ab=#'\"\\\n\r \t${}:\0ü1";
     Random random = new Random(7);
     for (int round = 0; round < 20_000; round++) {
@@ -139,7 +139,7 @@ class ConfigTextTest {
   }
 
   @Test
-  void outsideQuotesALineMeansWhatItLooksLike() {
+  void invisibleCharactersAreNormalizedOutsideQuotes() {
     for (String c : List.of("\u00a0", "\u202f", "\u3000", "\u200b", "\u200e", "\ufeff", "\u00ad")) {
       assertThat(parse("_\n_a_=_/no/such_ _# c\n_# d\nb =_'x y'_\n".replace("_", c)))
           .containsExactly(line("a", "/no/such", 2), line("b", "x y", 4));

@@ -92,7 +92,7 @@ final class OldCopyTest {
   }
 
   @Test
-  void theDiskOfANodeThatRunsIsPutBackLater() {
+  void restoredOldDiskCopyIsRefusedByCluster() {
     operator.oldCopy.begin(follower());
     write();
     pass(RETURN_MICROS);
@@ -102,7 +102,7 @@ final class OldCopyTest {
 
   /** Its disk may be another one by now than that of which its last life knew. */
   @Test
-  void whatIsDownIsNotCopied() {
+  void faultSkipsNodeThatIsDown() {
     Machine down = follower();
     down.crash(false);
     operator.oldCopy.begin(down);

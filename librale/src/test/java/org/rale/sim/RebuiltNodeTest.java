@@ -99,27 +99,27 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void S_22_itFoundsNothingIfItsFormerPeersCallInTime() {
+  void S_22_wipedNodeFoundsNoClusterIfFormerPeersConnectInTime() {
     play(Case.CALLED_IN_TIME);
   }
 
   @Test
-  void S_22_aLateCallStopsItUntilTheAdministratorDecides() {
+  void S_22_lateContactFromOldClusterHaltsNodeUntilAdministratorDecides() {
     play(Case.CALLED_LATE);
   }
 
   @Test
-  void S_22_oldNodesDoNotStopARestoredOne() {
+  void S_22_oldClusterDoesNotHaltNodeRestoredFromBackup() {
     play(Case.RESTORED);
   }
 
   @Test
-  void S_22_aClusterThatHasRemovedItDoesNotStopItByAdd() {
+  void S_22_addFromFormerClusterDoesNotHaltRemovedNode() {
     play(Case.REMOVED);
   }
 
   @Test
-  void aNodeThatWasRemovedWhileItWasDownClaimsNobody() {
+  void nodeRemovedWhileDownStopsClaimingFormerPeers() {
     World world = running(3);
     world.machine(3).crash(false);
     world.machine(1).life().submit(new Request.Remove(3), 2_000, response -> {});
@@ -131,7 +131,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void requestsDuringTheWaitAreServedAfterIt() {
+  void requestsDuringFoundingDelayAreServedAfterwards() {
     Outsider asked = empty();
     asked.submit(Operator.add(1));
     for (Outsider node : List.of(asked, empty(Machine.member(1)))) {
@@ -142,7 +142,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void theWaitCountsFromTheStart() {
+  void foundingDelayCountsFromProcessStart() {
     Outsider node = empty();
     pass(node, Outsider.FOUNDING_WAIT_MS);
     node.submit(Operator.add(1));
@@ -150,7 +150,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void S_13_aPauseDoesNotUseUpTheWait() {
+  void S_13_processPauseDoesNotShortenFoundingDelay() {
     Outsider node = empty();
     node.deliver(new ReplicaInput.Woke(1_000));
     long add = node.submit(Operator.add(1));
@@ -160,7 +160,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void briefClaimsDoNotAddUp() {
+  void briefClaimsByAnotherClusterDoNotAccumulate() {
     Outsider node = founded();
     claim(node, 2, true);
     pass(node, 11_000);
@@ -169,7 +169,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void S_22_anUnprovenClaimCausesOnlyAWarningWhileItLasts() {
+  void S_22_unprovenClaimByAnotherClusterCausesOnlyTemporaryWarning() {
     Outsider node = founded();
     claim(node, 5, false);
     assertThat(node.ask(PUT)).isInstanceOf(Response.Stored.class);
@@ -182,7 +182,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void S_22_aStoppedNodeGivesUpItsLeadershipAndItsRequestsInProgress() {
+  void S_22_contestedNodeStepsDownAndFailsRequests() {
     Outsider node = founded();
     claim(node, 2, true);
     long add = node.submit(Operator.add(3));
@@ -198,7 +198,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void theMarkerDoesNotOutliveItsCluster() throws IOException {
+  void contestedMarkerDoesNotApplyToNewCluster() throws IOException {
     Outsider node = founded();
     claim(node, 3, true);
     node.storage.delete("cluster.db");
@@ -210,7 +210,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void aFounderThatHasOtherVotersOnlyWarns() {
+  void claimedFounderWithOtherVotersOnlyWarns() {
     World world = running(3);
     Life founder = world.machine(1).life();
     for (int second = 3; second < 8; second++) {
@@ -223,7 +223,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void aStoredClusterIdKeepsNamingItsFounder() {
+  void storedClusterIdStillIdentifiesItsFounder() {
     long id = 0x1234567853ce32a1L;
     assertThat(Founding.isFounder(new Identity(id, 1, 101))).isTrue();
     assertThat(Founding.isFounder(new Identity(id, 2, 102))).isFalse();

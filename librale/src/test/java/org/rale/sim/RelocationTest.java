@@ -45,7 +45,7 @@ final class RelocationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5})
-  void membersMoveOneByOneWithoutACommand(int size) {
+  void newAddressesAreRecordedAutomaticallyOneMemberAtATime(int size) {
     found(size);
     for (int id = 1; id <= size; id++) {
       restartAt(id, elsewhere(id));
@@ -108,7 +108,7 @@ final class RelocationTest {
   }
 
   @Test
-  void theDefaultOfNodeIpReplacesNoAddress() {
+  void defaultLoopbackAddressDoesNotReplaceRecordedAddress() {
     found(1);
     restartAt(1, new Location("127.0.0.1", 7400, 7401));
     assertThat(recorded(1)).isEqualTo(Machine.member(1).location());
@@ -116,7 +116,7 @@ final class RelocationTest {
 
   /** This is how the leader sees a copy of a disk whose original is linked to the third member. */
   @Test
-  void S_23_aMemberThatHasNotReachedTheNewAddressHoldsTheChangeUp() {
+  void S_23_moveWaitsUntilEveryMemberReachesNewAddress() {
     found(3);
     assertThat(ask(1, new Request.Transfer(1))).isEqualTo(new Response.Transferred(1));
     world.network.separate(2, 3);
@@ -131,7 +131,7 @@ final class RelocationTest {
   }
 
   @Test
-  void S_23_aProcessThatWasRefusedAsATwinMovesOnlyOnRequest() {
+  void S_23_nodeRejectedAsDuplicateMovesOnlyOnRequest() {
     found(3);
     Machine copy = world.machine(2);
     copy.crash(false);
@@ -149,7 +149,7 @@ final class RelocationTest {
   }
 
   @Test
-  void aHostNameYieldsToAnAddressOnlyOnRequest() {
+  void hostNameIsReplacedByIpAddressOnlyOnRequest() {
     found(3);
     Location name = new Location("db2.example", 7400, 7401);
     restartAt(2, name);
@@ -161,7 +161,7 @@ final class RelocationTest {
   }
 
   @Test
-  void anAddressAtWhichAnOlderReleaseCallsCausesNoWarning() {
+  void noWarningWhenOlderReleaseStillReachesRecordedAddress() {
     found(3);
     world.network.relink(HandshakeCodec.LOCATIONS_SINCE - 1);
     restartAt(2, elsewhere(2));

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 /** The first seeds of {@code scripts/sim}. */
 final class SimulationTest {
   @Test
-  void theFirstSeedsPass() {
+  void invariantsHoldForFirstThreeSeeds() {
     run(1, 3);
   }
 
   @Test
   @Tag("slow")
-  void moreSeedsPass() {
+  void invariantsHoldForSeeds4To30() {
     run(4, 30);
   }
 

@@ -19,7 +19,7 @@ final class SlowFounderTest {
 
   @ParameterizedTest
   @CsvSource({"50, 10", "400, 100", "400, 5", "1500, 20"})
-  void itBecomesAVoterAlthoughItNeverHasTheLatestEntry(long syncMs, long writeEveryMs) {
+  void slowNodeBecomesVoterDespiteAlwaysLagging(long syncMs, long writeEveryMs) {
     List<Member> founders = IntStream.rangeClosed(1, 3).mapToObj(Machine::member).toList();
     for (Member node : founders) {
       world.machines.add(

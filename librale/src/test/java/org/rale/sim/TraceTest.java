@@ -32,7 +32,7 @@ final class TraceTest {
           node 1 goes back                          | false | false
           nothing goes wrong, and the terms rise    | false | false
           """)
-  void theLastEventsOfTheNodesAndValuesThatTheSentenceNamesAreShown(
+  void traceShowsRecentEventsOfNodesAndValuesNamedInFailure(
       String sentence, boolean second, boolean third) {
     String text = textOf(sentence);
     assertThat(text.contains("node 2 answers")).as(text).isEqualTo(second);

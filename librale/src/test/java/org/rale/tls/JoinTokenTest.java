@@ -20,7 +20,7 @@ class JoinTokenTest {
   }
 
   @Test
-  void isOneShortWordWhoseFormatStays() {
+  void tokenIsOneShortWordInStableFormat() {
     assertThat(ONE.text())
         .matches("rale1[0-9a-z]{60,75}")
         .isEqualTo("rale1fy17uxhcfo03xft8oro22mz4ycj3nozts5q9rrzd6gpgfkxtr3t1fcgtftfs2eo0j2mh5v");
@@ -35,7 +35,7 @@ class JoinTokenTest {
   }
 
   @Test
-  void noticesEveryCutAndEveryWrongCharacter() {
+  void rejectsEveryTruncationAndMistypedCharacter() {
     String text = ONE.text();
     for (int at = 0; at < text.length(); at++) {
       String cut = text.substring(0, at);
@@ -49,7 +49,7 @@ class JoinTokenTest {
   }
 
   @Test
-  void recognizesALaterVersion() {
+  void tokenOfLaterReleaseIsRejectedWithExplanation() {
     assertThatThrownBy(() -> JoinToken.parse("rale2abc")).hasMessageContaining("later release");
   }
 }

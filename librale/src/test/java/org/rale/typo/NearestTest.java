@@ -22,7 +22,7 @@ final class NearestTest {
     "kitten, sitting, 3",
     "path, apth, 1",
   })
-  void editsAreCounted(String one, String other, int edits) {
+  void computesSymmetricEditDistance(String one, String other, int edits) {
     assertThat(Nearest.edits(one, other)).isEqualTo(edits);
     assertThat(Nearest.edits(other, one)).isEqualTo(edits);
   }
@@ -36,12 +36,12 @@ final class NearestTest {
     "sokcet_path, socket_path",
     "ptah, path",
   })
-  void theWordThatWasProbablyMeant(String typed, String meant) {
+  void suggestsClosestKnownWord(String typed, String meant) {
     assertThat(Nearest.to(typed, KNOWN)).hasValue(meant);
   }
 
   @Test
-  void aWordLikeNoOtherHasNone() {
+  void suggestsNothingForDissimilarWord() {
     assertThat(Nearest.to("x", KNOWN)).isEmpty();
     assertThat(Nearest.to("something_else", KNOWN)).isEmpty();
     assertThat(Nearest.to("a".repeat(10_000), KNOWN)).isEmpty();

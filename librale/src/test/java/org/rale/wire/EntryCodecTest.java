@@ -40,7 +40,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void entriesFollowEachOtherWithoutASeparator() throws MalformedException {
+  void concatenatedEntriesRoundTrip() throws MalformedException {
     ByteWriter out = new ByteWriter();
     ENTRIES.forEach(entry -> EntryCodec.writeEntry(out, entry));
     ByteReader in = new ByteReader(out.toBytes());
@@ -53,7 +53,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void termAndVoteComeBack() throws MalformedException {
+  void termAndVoteRoundTrip() throws MalformedException {
     for (HardState state :
         List.of(HardState.INITIAL, new HardState(Long.MAX_VALUE, Limits.MAX_NODE_ID))) {
       ByteWriter out = new ByteWriter();
@@ -63,7 +63,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void snapshotMetaComesBack() throws MalformedException {
+  void snapshotMetadataRoundTrips() throws MalformedException {
     for (SnapshotMeta meta : List.of(SnapshotMeta.NONE, new SnapshotMeta(5, 2, TWO))) {
       ByteWriter out = new ByteWriter();
       EntryCodec.writeSnapshotMeta(out, meta);
@@ -73,7 +73,7 @@ final class EntryCodecTest {
 
   /** Version 1 for ever: what one release wrote, the next must read. */
   @Test
-  void theBytesAreWhatTheyWere() {
+  void encodingMatchesGoldenBytes() {
     ByteWriter out = new ByteWriter();
     EntryCodec.writeEntry(out, new Entry(2, 1, new Payload.Command(Bytes.utf8("ab"))));
     EntryCodec.writeHardState(out, new HardState(3, 4));
@@ -106,7 +106,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void S_17_everyCutIsRefusedAndNeverTakenForSomethingShorter() {
+  void S_17_everyTruncationIsRejected() {
     for (Entry entry : ENTRIES) {
       Bytes bytes = encoded(entry);
       for (int length = 0; length < bytes.length(); length++) {
@@ -119,7 +119,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void S_17_garbageEndsInMalformedExceptionOrInAnEntryNothingElse() {
+  void S_17_corruptedEntryIsRejectedOrDecodesCanonically() {
     Random random = new Random(17);
     byte[] good = encoded(ENTRIES.get(4)).toByteArray();
     int refused = 0;
@@ -161,7 +161,7 @@ final class EntryCodecTest {
   }
 
   @Test
-  void refusesAPayloadOfAnotherKind() {
+  void rejectsUnknownPayloadKind() {
     byte[] bytes = encoded(ENTRIES.get(0)).toByteArray();
     bytes[17] = 3;
     assertThatThrownBy(() -> whole(Bytes.wrap(bytes), EntryCodec::readEntry))

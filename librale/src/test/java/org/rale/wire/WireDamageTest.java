@@ -32,7 +32,7 @@ class WireDamageTest {
   private final WireSamples samples = new WireSamples(11);
 
   @Test
-  void S_17_everyTruncationIsSeen() throws Exception {
+  void S_17_everyTruncationIsDetected() throws Exception {
     for (byte[] frame : frames()) {
       for (int length = 0; length < frame.length; length++) {
         assertThat(LinkCodec.wanted(frame, 0, length)).isGreaterThan(length);
@@ -59,7 +59,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_everyFlippedByteIsSeen() {
+  void S_17_everyFlippedByteIsDetected() {
     for (byte[] frame : frames()) {
       eachFlip(
           frame,
@@ -81,7 +81,7 @@ class WireDamageTest {
    * is that an older version is spoken.
    */
   @Test
-  void S_17_everyFlippedByteOfAHandshakeIsSeenOrHarmless() throws Exception {
+  void S_17_everyFlippedHandshakeByteIsDetectedOrHarmless() throws Exception {
     for (byte[] bytes : handshakes()) {
       eachFlip(
           bytes,
@@ -114,7 +114,7 @@ class WireDamageTest {
 
   /** Garbage with a right checksum: a peer with a bug, not a bad wire. */
   @Test
-  void S_17_sealedGarbageIsRefusedOrWhole() {
+  void S_17_garbageWithValidChecksumIsRejectedOrDecodesCleanly() {
     Random random = new Random(13);
     int refused = 0;
     for (int i = 0; i < 50_000; i++) {
@@ -137,7 +137,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_absurdLengthsTakeNoMemory() throws Exception {
+  void S_17_absurdLengthsAreRejectedWithoutAllocating() throws Exception {
     ByteWriter header = new ByteWriter().i32(Integer.MAX_VALUE).u8(FRAME_RAFT);
     assertThatThrownBy(() -> LinkCodec.wanted(header.array(), 0, header.size()))
         .isInstanceOf(MalformedException.class);
@@ -174,7 +174,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_refusesEntriesThatDoNotFollowEachOther() {
+  void S_17_rejectsEntriesWithInconsistentIndexesOrTerms() {
     Entry third = new Entry(3, 2, new Payload.Empty());
     Entry fourth = new Entry(4, 2, new Payload.Empty());
     Entry fifth = new Entry(5, 2, new Payload.Empty());
@@ -216,7 +216,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_datagramsCarryOnlyWhatMayBeLost() {
+  void S_17_appendRequestCannotTravelInDatagram() {
     Message append = new Message.AppendRequest(1, 1, 0, 0, 0, List.of());
     Datagram datagram =
         new Datagram(samples.identity(), 1, 1, 1, true, Datagram.Stamps.NONE, append);

@@ -25,7 +25,7 @@ class WireRoundTripTest {
   private final ByteWriter writer = new ByteWriter();
 
   @Test
-  void everyHandshakeComesBackTheSame() throws Exception {
+  void everyHandshakeRoundTrips() throws Exception {
     covers(Handshake.class, samples.handshakes());
     for (Handshake handshake : rounds(samples.handshakes())) {
       byte[] bytes = encoded(handshake);
@@ -35,7 +35,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyPeerMessageComesBackTheSame() throws Exception {
+  void everyPeerMessageRoundTrips() throws Exception {
     covers(PeerMessage.class, samples.peerMessages());
     for (PeerMessage message : rounds(samples.peerMessages())) {
       assertThat(overLink(message)).isEqualTo(message);
@@ -43,7 +43,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyRaftMessageComesBackTheSame() throws Exception {
+  void everyRaftMessageRoundTrips() throws Exception {
     covers(Message.class, samples.messages());
     for (Message message : rounds(samples.messages())) {
       assertThat(overLink(new PeerMessage.Raft(message))).isEqualTo(new PeerMessage.Raft(message));
@@ -51,7 +51,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyRequestComesBackTheSame() throws Exception {
+  void everyRequestRoundTrips() throws Exception {
     covers(Request.class, samples.requests());
     for (Request request : rounds(samples.requests())) {
       PeerMessage message = new PeerMessage.Forward(1, 1, 0, 2, request);
@@ -60,7 +60,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyResponseComesBackTheSame() throws Exception {
+  void everyResponseRoundTrips() throws Exception {
     covers(Response.class, samples.responses());
     for (Response response : rounds(samples.responses())) {
       PeerMessage message = new PeerMessage.ForwardReply(1, response);
@@ -69,7 +69,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void everyDatagramFitsItsBoundAndComesBackTheSame() throws Exception {
+  void everyDatagramFitsSizeLimitAndRoundTrips() throws Exception {
     for (int i = 0; i < ROUNDS; i++) {
       Datagram datagram = samples.datagram();
       writer.clear();
@@ -81,7 +81,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void framesFollowEachOtherInOneBuffer() throws Exception {
+  void consecutiveFramesDecodeFromOneBuffer() throws Exception {
     PeerMessage first = samples.peerMessages().get(PeerMessage.Forward.class).get();
     PeerMessage second = new PeerMessage.KeepAlive(true);
     writer.clear();
@@ -97,7 +97,7 @@ class WireRoundTripTest {
   }
 
   @Test
-  void messagesForPeopleAreCutAndNeverInsideACharacter() throws Exception {
+  void longTextIsTruncatedAtCharacterBoundary() throws Exception {
     String sentence = "x" + "é".repeat(WireText.MAX_BYTES);
     Handshake.Refused refused =
         new Handshake.Refused(samples.identity(), Handshake.Refusal.SAME_ID, sentence);
@@ -146,7 +146,7 @@ class WireRoundTripTest {
           Response.BackupPart.class);
 
   @Test
-  void whatIsAnsweredHereIsNotPassedOn() {
+  void localOnlyRequestsCannotBeForwarded() {
     for (Request request :
         List.of(
             new Request.Backup(false),

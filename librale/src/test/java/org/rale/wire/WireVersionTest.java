@@ -58,7 +58,7 @@ class WireVersionTest {
 
   @ParameterizedTest
   @MethodSource("handshakes")
-  void theBytesOfAHandshakeStayAsTheyAre(Handshake handshake, String bytes) {
+  void handshakesMatchGoldenBytes(Handshake handshake, String bytes) {
     assertThat(HexFormat.of().formatHex(handshake(handshake))).isEqualTo(bytes.replace(" ", ""));
   }
 
@@ -158,14 +158,14 @@ class WireVersionTest {
 
   @ParameterizedTest
   @MethodSource("messages")
-  void theBytesOfAFrameStayAsTheyAre(PeerMessage message, String bytes) {
+  void framesMatchGoldenBytes(PeerMessage message, String bytes) {
     ByteWriter out = new ByteWriter();
     LinkCodec.encode(message, out);
     assertThat(hex(out)).isEqualTo(bytes.replace(" ", ""));
   }
 
   @Test
-  void theBytesOfADatagramStayAsTheyAre() {
+  void datagramMatchesGoldenBytes() {
     ByteWriter out = new ByteWriter();
     DatagramCodec.encode(
         new Datagram(
@@ -186,7 +186,7 @@ class WireVersionTest {
   }
 
   @Test
-  void aNewerNodeThatSpeaksOursIsLetIn() throws Exception {
+  void newerNodeThatSupportsOurVersionIsAccepted() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 9;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
@@ -227,7 +227,7 @@ class WireVersionTest {
   }
 
   @Test
-  void aNodeThatSpeaksOnlyOlderVersionsIsTold() {
+  void handshakeWithOnlyOlderVersionsFailsNamingBothRanges() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 3;
     bytes[OLDEST_AT] = 1;
@@ -237,7 +237,7 @@ class WireVersionTest {
   }
 
   @Test
-  void aNodeOfOtherVersionsIsTold() {
+  void handshakeWithOnlyNewerVersionsFailsWithUpgradeHint() {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 11;
     bytes[OLDEST_AT] = 10;
@@ -253,7 +253,7 @@ class WireVersionTest {
   }
 
   @Test
-  void theRefusalOfAnotherVersionIsUnderstood() throws Exception {
+  void refusalFromIncompatibleVersionIsStillDecoded() throws Exception {
     Handshake refused = new Handshake.Refused(IDENTITY, Handshake.Refusal.VERSION, "too old");
     byte[] bytes = handshake(refused);
     bytes[VERSION_AT] = 11;
@@ -276,7 +276,7 @@ class WireVersionTest {
   }
 
   @Test
-  void noTextBeginsALink() {
+  void onlyNonTextMagicByteStartsPeerLink() {
     for (int first = 0; first < 256; first++) {
       boolean begins = HandshakeCodec.beginsLink((byte) first);
       assertThat(begins).isEqualTo(first == 0x8e);

@@ -45,7 +45,7 @@ final class ChangeIdsTest {
   }
 
   @Test
-  void oneIdIsEnoughWhileNoChangeLags() {
+  void oneClientIdSufficesWhileWritesCompleteInOrder() {
     Deque<Origin> open = new ArrayDeque<>();
     List<Origin> all = new ArrayList<>();
     for (int i = 0; i < 3 * WINDOW; i++) {
@@ -61,7 +61,7 @@ final class ChangeIdsTest {
   }
 
   @Test
-  void S_15_aChangeThatManyHaveOvertakenIsMadeAndNotCalledForgotten() throws Exception {
+  void S_15_longOvertakenWriteIsAppliedInsteadOfReportedForgotten() throws Exception {
     Deque<Origin> behind = new ArrayDeque<>();
     List<Origin> all = new ArrayList<>();
     for (int i = 0; i < 10 * WINDOW; i++) {
@@ -93,7 +93,7 @@ final class ChangeIdsTest {
   }
 
   @Test
-  void S_15_theOutcomesOfTransactionsCountForMoreHereAsInTheTable() throws Exception {
+  void S_15_overtakenLargeTransactionKeepsItsOutcomeForRetries() throws Exception {
     List<TxnOp> steps = new ArrayList<>();
     for (int i = 0; i < StoreLimits.MAX_TXN_PARTS; i++) {
       steps.add(new TxnOp.Get(KEY));

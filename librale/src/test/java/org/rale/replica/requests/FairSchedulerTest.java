@@ -117,7 +117,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void theLimitOfALightConnectionDependsOnTheirNumber() {
+  void lightConnectionsAreLimitedOnlyWhenNumerous() {
     List<Client> crowd = clients(100, 5);
     Client one = new Client(1);
     for (int turn = 0; turn < 100; turn++) {
@@ -132,7 +132,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void noConnectionIsLimitedForItsOwnSake() {
+  void connectionsOwnLightUseDoesNotThrottleItsBurst() {
     ConnectionId line = new ConnectionId(0, 1_000);
     FairScheduler.Part single = share.part(line);
     single.setDemand(1);
