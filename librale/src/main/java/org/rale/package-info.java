@@ -36,8 +36,8 @@
  *   <li>S-10: {@code Leading}, {@code CutOff}
  *   <li>S-11: {@code Progress}, {@code DiskLag}; judges {@code ActiveQuorum}, {@code SlowMachines}
  *   <li>S-12: {@code Lessor}, {@code ConnectionQueue}, {@code Proposals}, {@code OldChanges};
- *       judges {@code Linearizability}, {@code Connection}, {@code KeptLeases}, {@code
- *       AbandonedLease}, {@code Watches}
+ *       judges {@code Linearizability}, {@code Connection}, {@code LeaseSafety}, {@code
+ *       AbandonedLease}, {@code WatchCorrectness}
  *   <li>S-13: {@code Ticker}, {@code LoopScheduler}, {@code LeaseSchedule}; judge {@code IdleTicks}
  *   <li>S-14: {@code Transactions}, {@code Snapshots}; judges {@code EqualState}, {@code
  *       ExactlyOnce}

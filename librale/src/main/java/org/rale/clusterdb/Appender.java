@@ -93,7 +93,7 @@ final class Appender {
     try {
       append(writer, positions, batch);
       writer.flush();
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       writer.takeBack(start);
       positions.putBack(first, replaced);
       if (!room.free()) {
@@ -121,7 +121,7 @@ final class Appender {
     }
     try {
       growTo(Layout.grownSize(end));
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       growToFit(end);
     }
   }
@@ -133,7 +133,7 @@ final class Appender {
   private void growToFit(long end) throws NoRoomException, IOException {
     try {
       growTo(Layout.align(end));
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       if (!room.free()) {
         throw new NoRoomException(writer.position(), e);
       }

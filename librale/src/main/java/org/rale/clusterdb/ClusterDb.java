@@ -206,7 +206,7 @@ public final class ClusterDb implements Closeable {
         return false;
       }
       switchTo(running.rewrite(), running.meta(), running.positions());
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       // Only the new file was written, and nothing is written after its rename, so the old file is
       // intact.
       long written = running.rewrite().writer().position();
@@ -289,7 +289,7 @@ public final class ClusterDb implements Closeable {
   private void markContested() throws IOException {
     try {
       Founding.markContested(storage);
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       throw new NoRoomException(bytes(), e);
     }
   }
@@ -311,7 +311,7 @@ public final class ClusterDb implements Closeable {
     try {
       Rewrite rewrite = Rewrite.begin(storage, identity, random.nextLong());
       compaction = new Compaction(rewrite, meta, store, appender.hardState());
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       Rewrite.deleteLeftOver(storage);
       throw new NoRoomException(bytes(), 0, e);
     }
@@ -341,7 +341,7 @@ public final class ClusterDb implements Closeable {
       rewrite = Rewrite.begin(storage, owner, random.nextLong());
       content.write(rewrite);
       switchTo(rewrite, meta, index);
-    } catch (LackException e) {
+    } catch (ResourceExhaustedException e) {
       // Only the new file grows, and nothing grows after its rename, so the old file is intact.
       if (rewrite == null) {
         Rewrite.deleteLeftOver(storage);

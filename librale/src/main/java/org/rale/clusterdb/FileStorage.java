@@ -346,14 +346,14 @@ public final class FileStorage implements Storage {
   }
 
   /**
-   * Returns a LackException if the system lacks space, descriptors or memory, so that the call can
-   * be tried again, and otherwise a plain IOException.
+   * Returns a ResourceExhaustedException if the system lacks space, descriptors or memory, so that
+   * the call can be tried again, and otherwise a plain IOException.
    */
   static IOException lacking(String action, Path path, IOException cause) {
     IOException failure = failed(action, path, cause);
     String words = String.valueOf(failure.getMessage());
     return Lack.toldBy(words)
-        .map(lack -> (IOException) new LackException(lack, words, cause))
+        .map(lack -> (IOException) new ResourceExhaustedException(lack, words, cause))
         .orElse(failure);
   }
 

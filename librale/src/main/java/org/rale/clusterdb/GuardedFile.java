@@ -154,7 +154,7 @@ final class GuardedFile implements Storage.StorageFile {
     try {
       file.write(position, source);
       size = Math.max(size, end);
-    } catch (LackException e) { // A full disk may have taken a part.
+    } catch (ResourceExhaustedException e) { // A full disk may have taken a part.
       size = file.size();
       invalidate(position, end);
       throw e;

@@ -12,7 +12,7 @@ public final class NoRoomException extends IOException {
   private final Lack lack;
   private final String why;
 
-  NoRoomException(long bytes, long written, LackException cause) {
+  NoRoomException(long bytes, long written, ResourceExhaustedException cause) {
     this(
         "after "
             + written
@@ -24,11 +24,11 @@ public final class NoRoomException extends IOException {
   }
 
   /** For the file itself, which could not be extended. */
-  NoRoomException(long bytes, LackException cause) {
+  NoRoomException(long bytes, ResourceExhaustedException cause) {
     this("cluster.db takes " + bytes + " bytes: " + cause.getMessage(), cause);
   }
 
-  private NoRoomException(String why, LackException cause) {
+  private NoRoomException(String why, ResourceExhaustedException cause) {
     super(why, cause);
     this.lack = cause.lack();
     this.why = why;

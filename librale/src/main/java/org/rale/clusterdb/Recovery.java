@@ -102,7 +102,7 @@ final class Recovery {
   record Result(
       Header header,
       Replay replay,
-      Trailing trailing,
+      RetainedLog trailing,
       Recovered.FileUse use,
       long batch,
       long end,
@@ -129,7 +129,7 @@ final class Recovery {
       size = batchEnd;
     }
     makeDurable(size);
-    Trailing trailing = trailing(replay, opening.trailingBytes());
+    RetainedLog trailing = trailing(replay, opening.trailingBytes());
     Recovered.FileUse use =
         new Recovered.FileUse(snapshotEnd - Layout.HEADER_BYTES, batchEnd - snapshotEnd);
     return new Result(header, replay, trailing, use, batch, batchEnd, size, cut);
@@ -206,9 +206,9 @@ final class Recovery {
     return batchEnd;
   }
 
-  private Trailing trailing(Replay replay, long bytes) throws IOException, ClusterDbException {
+  private RetainedLog trailing(Replay replay, long bytes) throws IOException, ClusterDbException {
     try {
-      return Trailing.read(reader, replay, batchEnd, bytes);
+      return RetainedLog.read(reader, replay, batchEnd, bytes);
     } catch (MalformedException e) {
       throw ClusterDbException.damaged(
           name, header.identity().nodeId(), batchEnd, "It holds " + e.getMessage() + ".");

@@ -4,8 +4,8 @@ import org.rale.raft.Event;
 import org.rale.raft.Input;
 import org.rale.raft.Message;
 import org.rale.replica.membership.Bootstrap;
+import org.rale.replica.membership.MemberLocations;
 import org.rale.replica.membership.MembershipGossip;
-import org.rale.replica.membership.Whereabouts;
 import org.rale.replica.node.CutOff;
 import org.rale.replica.node.NodeContext;
 import org.rale.replica.requests.Lessor;
@@ -22,7 +22,7 @@ final class PeerInputs {
   private final RequestRouter requests;
   private final Lessor leases;
   private final MembershipGossip gossip;
-  private final Whereabouts whereabouts;
+  private final MemberLocations memberLocations;
   private final Bootstrap bootstrap;
   private final CutOff cutOff;
   private final Applier applier;
@@ -32,7 +32,7 @@ final class PeerInputs {
       RequestRouter requests,
       Lessor leases,
       MembershipGossip gossip,
-      Whereabouts whereabouts,
+      MemberLocations memberLocations,
       Bootstrap bootstrap,
       CutOff cutOff,
       Applier applier) {
@@ -40,7 +40,7 @@ final class PeerInputs {
     this.requests = requests;
     this.leases = leases;
     this.gossip = gossip;
-    this.whereabouts = whereabouts;
+    this.memberLocations = memberLocations;
     this.bootstrap = bootstrap;
     this.cutOff = cutOff;
     this.applier = applier;
@@ -53,15 +53,15 @@ final class PeerInputs {
       context.links.up(up.peer(), up.version());
       gossip.tell(up.peer().nodeId());
       context.capacities.tell(up.peer().nodeId());
-      whereabouts.tell(up.peer().nodeId());
+      memberLocations.tell(up.peer().nodeId());
       leases.linkUp();
       context.ask(new Input.PeerPriority(up.peer().nodeId(), up.priority()));
     } else if (input instanceof ReplicaInput.Reached reached) {
-      whereabouts.reached(reached.nodeId(), reached.at());
+      memberLocations.reached(reached.nodeId(), reached.at());
     } else if (input instanceof ReplicaInput.LinkDown down) {
       context.links.peer(down.nodeId()).ifPresent(gossip::forget);
       context.links.down(down.nodeId());
-      whereabouts.forget(down.nodeId());
+      memberLocations.forget(down.nodeId());
       context.ask(new Input.Unlinked(down.nodeId()));
       requests.linkDown(down.nodeId());
     } else if (input instanceof ReplicaInput.LinkBroke broke) {
@@ -69,7 +69,7 @@ final class PeerInputs {
       requests.forwarder.linkBroke(broke.nodeId());
       gossip.tell(broke.nodeId());
       context.capacities.tell(broke.nodeId());
-      whereabouts.tell(broke.nodeId());
+      memberLocations.tell(broke.nodeId());
     } else if (input instanceof ReplicaInput.PathChanged changed) {
       context.ask(new Input.PathChanged(changed.nodeId()));
     } else if (input instanceof ReplicaInput.ForwardDropped dropped) {
@@ -86,7 +86,7 @@ final class PeerInputs {
   }
 
   private void linkRefused(ReplicaInput.LinkRefused refused) {
-    whereabouts.refused(refused.refused());
+    memberLocations.refused(refused.refused());
     Refused shown = context.rival.refused(refused.nodeId(), refused.refused());
     // The other node may still have a link of its own to this one: a refusal concerns only the link
     // that this node dialled.
@@ -129,7 +129,7 @@ final class PeerInputs {
     } else if (message instanceof PeerMessage.Capacities report) {
       context.capacities.hear(sender, report);
     } else if (message instanceof PeerMessage.Locations report) {
-      whereabouts.hear(sender, report);
+      memberLocations.hear(sender, report);
     } else if (message instanceof PeerMessage.StateDigest digest) {
       applier.compare(from, digest);
     } else if (!(message instanceof PeerMessage.Parting

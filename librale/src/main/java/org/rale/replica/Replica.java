@@ -19,10 +19,10 @@ import org.rale.raft.Membership;
 import org.rale.raft.RaftStatus;
 import org.rale.replica.membership.Bootstrap;
 import org.rale.replica.membership.GracefulShutdown;
+import org.rale.replica.membership.MemberLocations;
 import org.rale.replica.membership.MemberMoves;
 import org.rale.replica.membership.MembershipCoordinator;
 import org.rale.replica.membership.MembershipGossip;
-import org.rale.replica.membership.Whereabouts;
 import org.rale.replica.node.CutOff;
 import org.rale.replica.node.HeapGuard;
 import org.rale.replica.node.NodeContext;
@@ -52,7 +52,7 @@ public final class Replica {
   private final RequestRouter requests;
   private final Lessor leases;
   private final MembershipGossip gossip;
-  private final Whereabouts whereabouts;
+  private final MemberLocations memberLocations;
   private final MemberMoves moves;
   private final GracefulShutdown shutdown;
   private final CutOff cutOff;
@@ -77,8 +77,8 @@ public final class Replica {
     shutdown = new GracefulShutdown(context, operations);
     cutOff = new CutOff(context);
     bootstrap = new Bootstrap(context, operations);
-    whereabouts = new Whereabouts(context);
-    moves = new MemberMoves(context, operations, formats, bootstrap, whereabouts);
+    memberLocations = new MemberLocations(context);
+    moves = new MemberMoves(context, operations, formats, bootstrap, memberLocations);
     StateHashes stateHashes = new StateHashes();
     reports =
         new Reports(
@@ -90,10 +90,11 @@ public final class Replica {
             context, operations, coordinator, moves, bootstrap, reports, leases, formats, cutOff);
     applier = new Applier(context, requests.proposals, leases, gossip, stateHashes);
     peers =
-        new PeerInputs(context, requests, leases, gossip, whereabouts, bootstrap, cutOff, applier);
+        new PeerInputs(
+            context, requests, leases, gossip, memberLocations, bootstrap, cutOff, applier);
     raftEffects =
         new RaftEffects(context, snapshots, applier, requests, coordinator, shutdown, gossip);
-    whereabouts.update();
+    memberLocations.update();
   }
 
   /** Steps the inputs in their order, and looks up the keys of their GET requests in groups. */
@@ -173,7 +174,7 @@ public final class Replica {
       snapshots.compactIfDue();
     }
     if (context.isViewOld()) {
-      whereabouts.update();
+      memberLocations.update();
       context.out.publish(view());
     }
   }
@@ -225,7 +226,7 @@ public final class Replica {
   public ClusterView view() {
     Membership newest = gossip.newest();
     return context.freshView(
-        newest, gossip.isLeftOut(), departing(), whereabouts.locations(newest));
+        newest, gossip.isLeftOut(), departing(), memberLocations.locations(newest));
   }
 
   /** This node's role: follower, candidate, leader or learner. */

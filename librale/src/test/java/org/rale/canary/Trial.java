@@ -62,7 +62,7 @@ sealed interface Trial {
       return switch (simulator) {
         case "simulation" -> program.run("sim.Simulation", seed);
         case "rules" -> program.run("raft.RandomClusterTest", seed, seed % 2 == 0 ? 3 : 5);
-        case "garbage" -> program.run("raft.GarbageTest", seed);
+        case "garbage" -> program.run("raft.InvalidMessagesTest", seed);
         case "agent" -> program.run("pg.sim.Simulation", seed);
         default -> throw new IllegalArgumentException("unknown simulator: " + simulator);
       };

@@ -10,8 +10,8 @@
  * <ul>
  *   <li>S-04, {@code CompactionTest}: entries that are replaced while the file is rewritten stay in
  *       the new file. The cut must come within the few disk calls of a rewrite.
- *   <li>S-05, {@code CutShortTest}: a file that ends inside its last batch is opened, however short
- *       it is. Nobody copies files in the simulation.
+ *   <li>S-05, {@code TruncatedFileTest}: a file that ends inside its last batch is opened, however
+ *       short it is. Nobody copies files in the simulation.
  *   <li>S-05, {@code RecoveryTest}, {@code PowerLossTest}: a torn tail is not cut. The next batch
  *       is written over it, and its checksum covers the whole batch.
  *   <li>S-06, {@code ReplicationTest}: an answer to a former life of this node, or from a former
@@ -53,7 +53,7 @@
  *   <li>S-15, no test: the outcome of another entry at the same index is taken for that of a
  *       request. It is a second line of defence: a node that stops leading has already let go of
  *       all indexes.
- *   <li>S-16, {@code SnapshotAgainTest}: a node goes on in the middle of a snapshot whose sender
+ *   <li>S-16, {@code SnapshotResumeTest}: a node goes on in the middle of a snapshot whose sender
  *       has begun again. Nothing may be committed in between.
  * </ul>
  *

@@ -54,11 +54,11 @@ final class ClusterDbFileTest {
   }
 
   /** A file of which each read may show another state; whoever writes to it fails. */
-  private static final class Glimpses implements Storage.StorageFile {
+  private static final class ChangingFile implements Storage.StorageFile {
     private final List<byte[]> images;
     private int reads;
 
-    Glimpses(byte[]... images) {
+    ChangingFile(byte[]... images) {
       this.images = List.of(images);
     }
 
@@ -95,7 +95,7 @@ final class ClusterDbFileTest {
   }
 
   private static Survey survey(byte[]... images) throws Exception {
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(images), "virtual/cluster.db")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(images), "virtual/cluster.db")) {
       return file.survey(/* applyLog= */ false);
     }
   }
@@ -154,7 +154,7 @@ final class ClusterDbFileTest {
   @Test
   void reportsIdentityAndContentsOfIntactFile() throws Exception {
     byte[] image = image(LOG);
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(image), "f")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(image), "f")) {
       assertThat(file.identity().nodeId()).isEqualTo(NODE);
       assertThat(file.identity().clusterId()).isEqualTo(Samples.CLUSTER);
       assertThat(file.formatVersion()).isEqualTo(3);
@@ -189,7 +189,7 @@ final class ClusterDbFileTest {
     byte[] image =
         image(
             new DiskTask.Write(0, new Batch(new HardState(1, 1), List.of(put, second, delete), 0)));
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(image), "f")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(image), "f")) {
       Survey.Held held = file.survey(/* applyLog= */ true).held();
       assertThat(held.snapshotKeys()).isZero();
       assertThat(held.table().keys(Bytes.EMPTY, 9)).containsExactly(Bytes.utf8("b"));
@@ -199,7 +199,7 @@ final class ClusterDbFileTest {
         image(
             new DiskTask.Write(
                 0, new Batch(null, List.of(new Entry(1, 1, new Payload.Empty()), odd), 0)));
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(unknown), "f")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(unknown), "f")) {
       ClusterDbException damage = file.survey(/* applyLog= */ true).damage();
       assertThat(damage.kind()).isEqualTo(Kind.DAMAGED);
       assertThat(damage.detail()).contains("entry 2 holds ").contains("the node will stop when");
@@ -216,7 +216,7 @@ final class ClusterDbFileTest {
     byte[] image = image(plus(Samples.compact(9, 1, 3, 40), Samples.write(15, 18, 2)));
     List<FileRecord> records = new ArrayList<>();
     Survey.Reach reach;
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(image), "f")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(image), "f")) {
       reach = file.records(records::add);
     }
     assertThat(reach).isEqualTo(survey(image).reach());
@@ -237,7 +237,7 @@ final class ClusterDbFileTest {
     FileRecord third = records.get(records.size() - 5);
     damaged[(int) third.offset() + 30] ^= 1;
     List<FileRecord> readable = new ArrayList<>();
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(damaged), "f")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(damaged), "f")) {
       assertThatThrownBy(() -> file.records(readable::add))
           .isInstanceOfSatisfying(
               ClusterDbException.class, e -> assertThat(e.offset()).isEqualTo(third.offset()));
@@ -270,15 +270,15 @@ final class ClusterDbFileTest {
   void tailStillBeingWrittenIsNotReportedAsDamage() throws Exception {
     Growing growing = Growing.make();
     // Twice the header, then the first megabyte: all else comes later.
-    byte[][] glimpses = {growing.half, growing.half, growing.half, growing.whole};
-    Survey survey = survey(glimpses);
+    byte[][] versions = {growing.half, growing.half, growing.half, growing.whole};
+    Survey survey = survey(versions);
     assertThat(survey.damage()).isNull();
     assertThat(survey.reach()).isEqualTo(survey(growing.whole).reach());
     assertThat(survey.held().entries()).isEqualTo(survey(growing.whole).held().entries());
     assertThat(survey.held().hardState()).isEqualTo(new HardState(9, 1));
 
     List<FileRecord> records = new ArrayList<>();
-    try (ClusterDbFile file = ClusterDbFile.open(new Glimpses(glimpses), "f")) {
+    try (ClusterDbFile file = ClusterDbFile.open(new ChangingFile(versions), "f")) {
       file.records(records::add);
     }
     assertThat(records)
@@ -306,7 +306,7 @@ final class ClusterDbFileTest {
         Arrays.copyOf(Arrays.copyOf(growing.whole, growing.begin + 800_000), growing.whole.length);
     List<FileRecord> records = new ArrayList<>();
     try (ClusterDbFile file =
-        ClusterDbFile.open(new Glimpses(half, half, half, half, growing.whole), "f")) {
+        ClusterDbFile.open(new ChangingFile(half, half, half, half, growing.whole), "f")) {
       file.records(records::add);
     }
     int again = records.indexOf(new FileRecord.Again(growing.begin, 6));
@@ -329,7 +329,7 @@ final class ClusterDbFileTest {
   @Test
   void unrelatedFileIsRejectedAsNotAClusterDb() {
     for (String text : List.of("hello\n", "x", "HALLELUJA ".repeat(1000), "\0".repeat(9000))) {
-      Glimpses file = new Glimpses(text.getBytes(StandardCharsets.ISO_8859_1));
+      ChangingFile file = new ChangingFile(text.getBytes(StandardCharsets.ISO_8859_1));
       assertThatThrownBy(() -> ClusterDbFile.open(file, "notes.txt"))
           .isInstanceOfSatisfying(
               ClusterDbException.class,

@@ -237,7 +237,7 @@ public final class VirtualStorage implements Storage {
   public StorageFile open(String name, boolean create) throws IOException {
     Fault fault = strike(Kind.OPEN, name, 0, 0);
     if (opensRefused) {
-      throw new LackException(
+      throw new ResourceExhaustedException(
           Lack.FILES, "could not open file \"" + name + "\": Too many open files", null);
     }
     if (!names.containsKey(name)) {
@@ -382,7 +382,7 @@ public final class VirtualStorage implements Storage {
       }
       fault.raise(Kind.WRITE, name);
       if (full) {
-        throw new LackException(
+        throw new ResourceExhaustedException(
             Lack.SPACE, "could not write file \"" + name + "\": No space left on device", null);
       }
     }

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntFunction;
-import org.rale.raft.ElectionWorld.Weather;
+import org.rale.raft.ElectionWorld.Conditions;
 
 /**
  * What timeouts cost and save, over a grid of networks: how long it takes until another node leads
@@ -39,21 +39,21 @@ public final class ElectionBench {
           new Way("fixed, 1000 to 2000 ms", 100, 200, false),
           new Way("adaptive, 100 to 2000 ms", 10, 200, true));
 
-  private record Case(String name, Weather weather) {}
+  private record Case(String name, Conditions conditions) {}
 
   private static final List<Case> CASES =
       List.of(
-          new Case("quiet LAN", new Weather(0.1, 0.1, 0, 0, 0, 0)),
-          new Case("LAN, 1 % loss", new Weather(0.1, 0.3, 0.01, 0.01, 0, 0)),
-          new Case("LAN, 10 % loss", new Weather(0.1, 0.3, 0.1, 0.1, 0, 0)),
-          new Case("LAN, 30 % of datagrams lost", new Weather(0.1, 0.3, 0.3, 0, 0, 0)),
-          new Case("LAN, 30 % loss, links too", new Weather(0.1, 0.3, 0.3, 0.3, 0, 0)),
-          new Case("20 ms way, 10 ms jitter", new Weather(20, 10, 0, 0, 0, 0)),
-          new Case("40 ms way, 20 ms jitter", new Weather(40, 20, 0, 0, 0, 0)),
-          new Case("40 ms way, 100 ms jitter", new Weather(40, 100, 0, 0, 0, 0)),
-          new Case("pauses of 100 ms every 10 s", new Weather(0.1, 0.1, 0, 0, 100, 10_000)),
-          new Case("pauses of 200 ms every 10 s", new Weather(0.1, 0.1, 0, 0, 200, 10_000)),
-          new Case("pauses of 400 ms every 10 s", new Weather(0.1, 0.1, 0, 0, 400, 10_000)));
+          new Case("quiet LAN", new Conditions(0.1, 0.1, 0, 0, 0, 0)),
+          new Case("LAN, 1 % loss", new Conditions(0.1, 0.3, 0.01, 0.01, 0, 0)),
+          new Case("LAN, 10 % loss", new Conditions(0.1, 0.3, 0.1, 0.1, 0, 0)),
+          new Case("LAN, 30 % of datagrams lost", new Conditions(0.1, 0.3, 0.3, 0, 0, 0)),
+          new Case("LAN, 30 % loss, links too", new Conditions(0.1, 0.3, 0.3, 0.3, 0, 0)),
+          new Case("20 ms way, 10 ms jitter", new Conditions(20, 10, 0, 0, 0, 0)),
+          new Case("40 ms way, 20 ms jitter", new Conditions(40, 20, 0, 0, 0, 0)),
+          new Case("40 ms way, 100 ms jitter", new Conditions(40, 100, 0, 0, 0, 0)),
+          new Case("pauses of 100 ms every 10 s", new Conditions(0.1, 0.1, 0, 0, 100, 10_000)),
+          new Case("pauses of 200 ms every 10 s", new Conditions(0.1, 0.1, 0, 0, 200, 10_000)),
+          new Case("pauses of 400 ms every 10 s", new Conditions(0.1, 0.1, 0, 0, 400, 10_000)));
 
   /** A line of the table. */
   record Row(String network, String way, long elections, long medianMs, long p90Ms, long worstMs) {}
@@ -84,23 +84,23 @@ public final class ElectionBench {
       }
     }
     if (args.length > 0) {
-      Files.writeString(Path.of(args[0]), ElectionPicture.of(rows));
+      Files.writeString(Path.of(args[0]), ElectionChart.of(rows));
     }
   }
 
   private static Row row(Case each, Way way) {
-    long[] times = failovers(each.weather(), way);
+    long[] times = failovers(each.conditions(), way);
     return new Row(
         each.name(),
         way.name(),
-        electionsAnHour(each.weather(), way),
+        electionsAnHour(each.conditions(), way),
         times[ROUNDS / 2] / 1_000,
         times[ROUNDS * 9 / 10] / 1_000,
         times[ROUNDS - 1] / 1_000);
   }
 
-  private static long electionsAnHour(Weather weather, Way way) {
-    ElectionWorld world = new ElectionWorld(way.settings(), weather, 1);
+  private static long electionsAnHour(Conditions conditions, Way way) {
+    ElectionWorld world = new ElectionWorld(way.settings(), conditions, 1);
     world.run(10_000_000);
     long before = world.highestTerm();
     world.run(HOUR_MICROS);
@@ -108,10 +108,10 @@ public final class ElectionBench {
   }
 
   /** From the leader's death until another one may read, sorted. */
-  private static long[] failovers(Weather weather, Way way) {
+  private static long[] failovers(Conditions conditions, Way way) {
     List<Long> times = new ArrayList<>();
     for (int round = 0; round < ROUNDS; round++) {
-      ElectionWorld world = new ElectionWorld(way.settings(), weather, 1_000 + round);
+      ElectionWorld world = new ElectionWorld(way.settings(), conditions, 1_000 + round);
       // Long enough for what is learned, and at another moment each time.
       world.run(20_000_000 + round * 7_919L);
       while (world.leader() == 0) {

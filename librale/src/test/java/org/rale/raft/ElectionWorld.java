@@ -29,7 +29,7 @@ final class ElectionWorld {
    * @param pauseMs how long a process stands still, once in a while
    * @param pauseEveryMs how often that happens to each, on average; 0: never
    */
-  record Weather(
+  record Conditions(
       double delayMs,
       double jitterMs,
       double loss,
@@ -57,15 +57,15 @@ final class ElectionWorld {
       new PriorityQueue<>(
           Comparator.<Event>comparingLong(Event::at).thenComparingLong(Event::number));
   private final Random random;
-  private final Weather weather;
+  private final Conditions conditions;
   private final List<Machine> machines = new ArrayList<>();
   private final long[][] linkFreeAt = new long[3][3];
   private long now;
   private long numbers;
 
-  ElectionWorld(RaftSettings[] settings, Weather weather, long seed) {
+  ElectionWorld(RaftSettings[] settings, Conditions conditions, long seed) {
     this.random = new Random(seed);
-    this.weather = weather;
+    this.conditions = conditions;
     List<Member> members = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
       members.add(new Member(id, "n" + id, "10.0.0." + id, 1, 2, Raft.ANY_INCARNATION, true));
@@ -77,7 +77,7 @@ final class ElectionWorld {
           new Machine(new Raft(settings[id - 1], restored, new Random(random.nextLong()))));
       int self = id;
       at(random.nextInt(TICK_MICROS), () -> tick(self));
-      if (weather.pauseEveryMs() > 0) {
+      if (conditions.pauseEveryMs() > 0) {
         at(untilPause(), () -> pause(self));
       }
     }
@@ -139,12 +139,12 @@ final class ElectionWorld {
   }
 
   private long untilPause() {
-    return (long) (-Math.log(1 - random.nextDouble()) * weather.pauseEveryMs() * 1_000);
+    return (long) (-Math.log(1 - random.nextDouble()) * conditions.pauseEveryMs() * 1_000);
   }
 
   private void pause(int id) {
-    machine(id).stoppedUntil = now + weather.pauseMs() * 1_000L;
-    at(untilPause() + weather.pauseMs() * 1_000L, () -> pause(id));
+    machine(id).stoppedUntil = now + conditions.pauseMs() * 1_000L;
+    at(untilPause() + conditions.pauseMs() * 1_000L, () -> pause(id));
   }
 
   /** As the loop of a process: what came is stepped before the clock is read. */
@@ -210,14 +210,15 @@ final class ElectionWorld {
     Message message = send.message();
     boolean overLink =
         message instanceof Message.AppendRequest || message instanceof Message.AppendResponse;
-    long way = (long) (1_000 * (weather.delayMs() + random.nextDouble() * weather.jitterMs())) + 50;
+    long way =
+        (long) (1_000 * (conditions.delayMs() + random.nextDouble() * conditions.jitterMs())) + 50;
     if (!overLink) {
-      if (random.nextDouble() >= weather.loss()) {
+      if (random.nextDouble() >= conditions.loss()) {
         at(way, () -> receive(to, from, message));
       }
       return;
     }
-    while (random.nextDouble() < weather.linkLoss()) {
+    while (random.nextDouble() < conditions.linkLoss()) {
       way += RETRANSMISSION_MICROS;
     }
     long arrives = Math.max(now + way, linkFreeAt[from - 1][to - 1]);

@@ -15,7 +15,7 @@ import org.rale.wire.DatagramCodec;
  * A whole cluster of bare rules, driven at random from one seed: messages are lost, doubled and
  * late, links stand still while datagrams overtake them, disks are slow, nodes crash and come back
  * with what was durable, links break, members come and go, snapshots replace logs. {@link
- * ClusterFacts} checks after every step that nothing impossible happened; {@link #heal} then
+ * ClusterInvariants} checks after every step that nothing impossible happened; {@link #heal} then
  * demands that the cluster works again.
  */
 final class RandomCluster {
@@ -40,7 +40,7 @@ final class RandomCluster {
   /** Ways whose link stands still: what it carries waits, and datagrams pass. */
   private final Set<List<Integer>> stalled = new HashSet<>();
 
-  private final ClusterFacts facts;
+  private final ClusterInvariants facts;
   private final Faults faults;
   private long nextToken = 1;
 
@@ -76,7 +76,7 @@ final class RandomCluster {
   RandomCluster(long seed, int founders) {
     this.random = new Random(seed * 0x9E3779B97F4A7C15L + founders);
     this.founders = founders;
-    this.facts = new ClusterFacts(nodes);
+    this.facts = new ClusterInvariants(nodes);
     this.faults = Faults.draw(random, founders + 2);
     Membership membership = Membership.NONE;
     for (int id = 1; id <= founders; id++) {

@@ -26,7 +26,7 @@ final class AddVoterTest {
 
   @Test
   void S_15_timedOutAddKeepsExistingLearnerAndReportsUnknownOutcome() {
-    Member third = HandDriven.member(3);
+    Member third = ManualReplica.member(3);
     Member learner =
         new Member(
             third.id(),
@@ -37,8 +37,8 @@ final class AddVoterTest {
             103,
             false);
     Membership members =
-        new Membership(List.of(HandDriven.member(1), HandDriven.member(2), learner));
-    HandDriven node = HandDriven.inCluster(members).leading();
+        new Membership(List.of(ManualReplica.member(1), ManualReplica.member(2), learner));
+    ManualReplica node = ManualReplica.inCluster(members).leading();
 
     Request add =
         new Request.Add(
@@ -57,12 +57,13 @@ final class AddVoterTest {
   }
 
   /** Nodes 1 and 2, led by node 1, which was just asked to ADD node 3. */
-  private static HandDriven addingThree() {
-    HandDriven node =
-        HandDriven.inCluster(new Membership(List.of(HandDriven.member(1), HandDriven.member(2))))
+  private static ManualReplica addingThree() {
+    ManualReplica node =
+        ManualReplica.inCluster(
+                new Membership(List.of(ManualReplica.member(1), ManualReplica.member(2))))
             .leading();
     node.turn(new ReplicaInput.LinkDown(3));
-    Member third = HandDriven.member(3);
+    Member third = ManualReplica.member(3);
     node.submit(
         new Request.Add(
             third.id(), third.name(), third.host(), third.ralePort(), third.dstorePort()));
@@ -75,7 +76,7 @@ final class AddVoterTest {
 
   @Test
   void ownStaleRejectionOfNewDiskDoesNotFailAdd() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
 
     node.turn(refusal(node.replica().identity(), Handshake.Refusal.OTHER_INCARNATION));
     assertThat(node.answers).isEmpty();
@@ -88,7 +89,7 @@ final class AddVoterTest {
   /** A link that outlived its machine names a disk that is no more: the next counts. */
   @Test
   void S_06_addRestartsWithNewDiskIfFirstLinkWasStale() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
     node.link(3);
     commit(node);
     assertThat(incarnationOfThree(node)).isEqualTo(103);
@@ -105,15 +106,16 @@ final class AddVoterTest {
     assertThat(incarnationOfThree(node)).isEqualTo(203);
   }
 
-  private static long incarnationOfThree(HandDriven node) {
+  private static long incarnationOfThree(ManualReplica node) {
     return node.replica().raftStatus().membership().member(3).orElseThrow().incarnation();
   }
 
   @Test
   void addFailsWhenNodeRejectsHandshake() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
 
-    node.turn(refusal(new Identity(HandDriven.CLUSTER + 2, 3, 7), Handshake.Refusal.OTHER_CLUSTER));
+    node.turn(
+        refusal(new Identity(ManualReplica.CLUSTER + 2, 3, 7), Handshake.Refusal.OTHER_CLUSTER));
     assertThat(node.answers)
         .singleElement()
         .extracting(answer -> ((Response.Failed) answer.response()).message())
@@ -121,25 +123,25 @@ final class AddVoterTest {
   }
 
   /** Whatever stands in the log is committed, with node 2. */
-  private static void commit(HandDriven node) {
+  private static void commit(ManualReplica node) {
     node.sync();
     node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
     node.sync();
   }
 
   private static Request.Add add(int id) {
-    Member node = HandDriven.member(id);
+    Member node = ManualReplica.member(id);
     return new Request.Add(id, node.name(), node.host(), node.ralePort(), node.dstorePort());
   }
 
   private static Membership voters(int count) {
     return new Membership(
-        java.util.stream.IntStream.rangeClosed(1, count).mapToObj(HandDriven::member).toList());
+        java.util.stream.IntStream.rangeClosed(1, count).mapToObj(ManualReplica::member).toList());
   }
 
   /** Node 2 leads term 2, gets an ADD of this node from node 1, and is replaced by node 3. */
   private static Response addAcrossAChangeOfLeader(int id) {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     long add = node.submit(add(id));
     assertThat(node.forwards(2)).hasSize(1);
@@ -148,7 +150,7 @@ final class AddVoterTest {
     long retry = node.forwards(3).get(0).id();
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 3, 103),
+            new Identity(ManualReplica.CLUSTER, 3, 103),
             new PeerMessage.ForwardReply(retry, new Response.Added(id, true, false))));
     return node.answer(add);
   }
@@ -165,7 +167,7 @@ final class AddVoterTest {
 
   @Test
   void S_15_aNewLeaderConfirmsAPromotionOnlyWhenItIsCommitted() {
-    HandDriven node = HandDriven.inCluster(voters(2));
+    ManualReplica node = ManualReplica.inCluster(voters(2));
     node.link(2);
     Entry promotion = new Entry(11, 1, new Payload.Members(voters(3)));
     node.hear(2, new Message.AppendRequest(1, 1, 10, 1, 10, List.of(promotion)));
@@ -186,24 +188,24 @@ final class AddVoterTest {
   }
 
   /** Returns a leader of three voters whose ADD of node 4 has made it a learner. */
-  private static HandDriven addingFour(int timeoutMs) {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica addingFour(int timeoutMs) {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(new ReplicaInput.Submit(ADD, add(4), timeoutMs));
     node.link(4);
     commit(node);
     return node;
   }
 
-  private static void acknowledge(HandDriven node, int id, long index) {
+  private static void acknowledge(ManualReplica node, int id, long index) {
     node.hear(id, new Message.AppendResponse(2, node.sequence(id), true, index, 0, 0, index));
   }
 
-  private static long last(HandDriven node) {
+  private static long last(ManualReplica node) {
     return node.replica().raftStatus().lastIndex();
   }
 
   /** Lets time pass in which the voters keep up, and node 4 answers only heartbeats. */
-  private static void pass(HandDriven node, int ticks) {
+  private static void pass(ManualReplica node, int ticks) {
     for (int i = 0; i < ticks; i++) {
       node.ticks(1);
       commit(node);
@@ -213,7 +215,7 @@ final class AddVoterTest {
   }
 
   /** Node 4 takes 400 ms, two election timeouts, while so many entries are written. */
-  private static void slowRound(HandDriven node, int writes) {
+  private static void slowRound(ManualReplica node, int writes) {
     long target = last(node);
     for (int i = 0; i < writes; i++) {
       node.put("k", "v", Origin.NONE);
@@ -224,7 +226,7 @@ final class AddVoterTest {
 
   @Test
   void aSlowLearnerThatAlwaysLacksOneEntryIsAdded() {
-    HandDriven node = addingFour(5_000);
+    ManualReplica node = addingFour(5_000);
     for (int round = 0; round < 12; round++) {
       slowRound(node, 1);
     }
@@ -233,17 +235,17 @@ final class AddVoterTest {
 
   @Test
   void learnerThatStaysFarBehindIsRemovedAndAddFails() {
-    HandDriven node = addingFour(5_000);
+    ManualReplica node = addingFour(5_000);
     for (int round = 0; round < 12; round++) {
       slowRound(node, 40);
     }
     assertThat(failure(node, ADD).message()).isEqualTo("node 4 did not catch up in time");
-    assertThat(node.replica().raftStatus().membership()).isEqualTo(HandDriven.THREE);
+    assertThat(node.replica().raftStatus().membership()).isEqualTo(ManualReplica.THREE);
   }
 
   @Test
   void aLearnerThatLacksOneEntryWhenTimeRunsOutStaysAndBecomesAVoter() {
-    HandDriven node = addingFour(1_000);
+    ManualReplica node = addingFour(1_000);
     acknowledge(node, 4, last(node) - 1);
     pass(node, 100);
     assertThat(failure(node, ADD).code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
@@ -263,17 +265,17 @@ final class AddVoterTest {
           members.with(
               new Member(other, "n" + other, "10.0.0." + other, 7400, 7401, 100 + other, false));
     }
-    HandDriven node = HandDriven.inCluster(members).leading();
+    ManualReplica node = ManualReplica.inCluster(members).leading();
     assertThat(node.answer(node.submit(add(id)))).as("it waits for the learner").isNull();
   }
 
-  private static Failed failure(HandDriven node, long token) {
+  private static Failed failure(ManualReplica node, long token) {
     return (Failed) node.answer(token);
   }
 
   @Test
   void removeCancelsAddOfUnreachableNode() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
     long remove = node.submit(new Request.Remove(3));
     node.sync();
     assertThat(node.answers).hasSize(2);
@@ -284,7 +286,7 @@ final class AddVoterTest {
 
   @Test
   void removeCancelsAddOfLaggingLearner() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
     node.link(3, 0);
     commit(node);
     assertThat(node.replica().raftStatus().membership().contains(3)).isTrue();
@@ -299,7 +301,7 @@ final class AddVoterTest {
 
   @Test
   void removeOfOtherNodeTimesOutNamingThePendingAdd() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
     node.link(3, 0);
     commit(node);
     long remove = 99;
@@ -313,30 +315,30 @@ final class AddVoterTest {
   /** What an earlier REMOVE, lost sight of, meant is gone; the ADD is of the disk after it. */
   @Test
   void S_15_retriedRemoveOfOldIncarnationDoesNotCancelAddOfLearner() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
     node.link(3, 0);
     commit(node);
     assertThat(node.replica().raftStatus().membership().contains(3)).isTrue();
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102),
+            new Identity(ManualReplica.CLUSTER, 2, 102),
             new PeerMessage.Forward(5, 5, 0, 1_000, new Request.Remove(3, 3))));
     assertThat(node.answers).isEmpty();
   }
 
   @Test
   void S_15_retriedRemoveOfOldIncarnationDoesNotCancelAddStillConnecting() {
-    HandDriven node = addingThree();
+    ManualReplica node = addingThree();
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102),
+            new Identity(ManualReplica.CLUSTER, 2, 102),
             new PeerMessage.Forward(5, 5, 0, 1_000, new Request.Remove(3, 3))));
     assertThat(node.answers).isEmpty();
   }
 
   @Test
   void anAddThroughAFollowerHasAsMuchTimeAsOneAtTheLeader() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(new ReplicaInput.Submit(ADD, add(4), 4_000));
 
     assertThat(node.forwards(2).get(0).timeoutMs()).isEqualTo(4_000);

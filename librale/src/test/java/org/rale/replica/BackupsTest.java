@@ -26,14 +26,14 @@ import org.rale.wire.EntryCodec;
 final class BackupsTest {
   private static final int IDLE_TICKS = Backups.IDLE_MS / 10;
 
-  private static HandDriven leader() {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica leader() {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.sync();
     return node;
   }
 
   /** Puts so many values of 100 KB, committed by node 2. */
-  private static void fill(HandDriven node, int count) {
+  private static void fill(ManualReplica node, int count) {
     for (int i = 1; i <= count; i++) {
       node.put("k" + i, "v".repeat(100_000), Origin.NONE);
     }
@@ -42,15 +42,15 @@ final class BackupsTest {
     assertThat(node.replica().raftStatus().appliedIndex()).isEqualTo(11 + count);
   }
 
-  private static Response ask(HandDriven node, Request request) {
+  private static Response ask(ManualReplica node, Request request) {
     return node.answer(node.submit(request));
   }
 
-  private static BackupBegun begin(HandDriven node) {
+  private static BackupBegun begin(ManualReplica node) {
     return (BackupBegun) ask(node, new Request.Backup(true));
   }
 
-  private static Response piece(HandDriven node, BackupBegun backup, int piece) {
+  private static Response piece(ManualReplica node, BackupBegun backup, int piece) {
     return ask(node, new Request.BackupPiece(backup.id(), piece));
   }
 
@@ -60,7 +60,7 @@ final class BackupsTest {
     assertThat(((Failed) response).text()).contains(message);
   }
 
-  private static List<BackupPart> fetch(HandDriven node, BackupBegun backup) {
+  private static List<BackupPart> fetch(ManualReplica node, BackupBegun backup) {
     List<BackupPart> parts = new ArrayList<>();
     while (parts.isEmpty() || !parts.get(parts.size() - 1).last()) {
       parts.add((BackupPart) piece(node, backup, parts.size()));
@@ -70,17 +70,17 @@ final class BackupsTest {
 
   @Test
   void backupContainsTableAsOfItsStart() throws Exception {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     fill(node, 9);
     long hash = node.replica().stateHash();
     BackupBegun backup = begin(node);
     assertThat(backup.keys()).isEqualTo(9);
     assertThat(backup.index()).isEqualTo(20);
-    assertThat(backup.clusterId()).isEqualTo(HandDriven.CLUSTER);
+    assertThat(backup.clusterId()).isEqualTo(ManualReplica.CLUSTER);
     assertThat(backup.term()).isEqualTo(2);
     ByteReader meta = new ByteReader(backup.meta());
     assertThat(EntryCodec.readSnapshotMeta(meta))
-        .isEqualTo(new SnapshotMeta(20, 2, HandDriven.THREE));
+        .isEqualTo(new SnapshotMeta(20, 2, ManualReplica.THREE));
 
     BackupPart first = (BackupPart) piece(node, backup, 0);
     node.put("k1", "other", Origin.NONE);
@@ -112,7 +112,7 @@ final class BackupsTest {
 
   @Test
   void onlyCurrentOrNextPieceCanBeFetched() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     fill(node, 3);
     BackupBegun backup = begin(node);
     Response zero = piece(node, backup, 0);
@@ -126,7 +126,7 @@ final class BackupsTest {
 
   @Test
   void lastPieceCanBeRefetchedButNoneBeyondIt() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     BackupBegun backup = begin(node);
     List<BackupPart> parts = fetch(node, backup);
     int last = parts.size() - 1;
@@ -136,7 +136,7 @@ final class BackupsTest {
 
   @Test
   void S_16_openBackupsAreLimitedAndCompletedOnesAreEvicted() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     List<BackupBegun> backups = new ArrayList<>();
     for (int i = 0; i < Backups.MAX; i++) {
       backups.add(begin(node));
@@ -153,7 +153,7 @@ final class BackupsTest {
 
   @Test
   void S_16_onlyIdleBackupsAreDropped() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     BackupBegun kept = begin(node);
     BackupBegun idle = begin(node);
     assertThat(piece(node, kept, 0)).isInstanceOf(BackupPart.class);
@@ -167,7 +167,7 @@ final class BackupsTest {
   /** One that is fetched too slowly is dropped: it keeps a table alive. */
   @Test
   void S_16_aBackupThatIsFetchedTooSlowlyIsDropped() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     BackupBegun slow = begin(node);
     int between = IDLE_TICKS / 2;
     for (int ticks = 0; ticks < Backups.LONGEST_MS / 10; ticks += between) {
@@ -180,7 +180,7 @@ final class BackupsTest {
 
   @Test
   void S_16_pieceRequestsAreSpreadOverEventLoopTurns() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     fill(node, 4);
     List<ReplicaInput> inputs = new ArrayList<>();
     for (int i = 0; i < Backups.MAX; i++) {
@@ -198,7 +198,7 @@ final class BackupsTest {
 
   @Test
   void S_12_nonLocalBackupWaitsForMajorityConfirmation() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     long token = node.submit(new Request.Backup(false));
     node.ticks(2);
     assertThat(node.answer(token)).isNull();
@@ -210,16 +210,16 @@ final class BackupsTest {
 
   @Test
   void onlyLocalBackupWorksWithoutLeader() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     long token = node.submit(new Request.Backup(false));
     assertThat(begin(node).index()).isEqualTo(10);
-    node.ticks(HandDriven.PATIENCE + 2);
+    node.ticks(ManualReplica.PATIENCE + 2);
     assertFailed(node.answer(token), ErrorCode.NO_LEADER, "no leader");
   }
 
   @Test
   void aFollowerBacksUpItsOwnTable() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long token = node.submit(new Request.Backup(false));
     List<Message.ReadIndexRequest> asked = node.messages(2, Message.ReadIndexRequest.class);
     assertThat(asked).hasSize(1);
@@ -231,19 +231,19 @@ final class BackupsTest {
 
   @Test
   void nodeOutsideAClusterRejectsBackup() {
-    HandDriven node = HandDriven.inNoCluster();
+    ManualReplica node = ManualReplica.inNoCluster();
     for (Request request :
         List.of(
             new Request.Backup(true), new Request.Backup(false), new Request.BackupPiece(1, 0))) {
       assertFailed(ask(node, request), ErrorCode.NOT_MEMBER, "in no cluster");
     }
-    HandDriven listed = HandDriven.listed();
+    ManualReplica listed = ManualReplica.listed();
     assertFailed(ask(listed, new Request.Backup(true)), ErrorCode.NOT_MEMBER, "in no cluster yet");
   }
 
   @Test
   void anEmptyTableIsBackedUpToo() throws Exception {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     ImageReader loader = ImageReader.incremental();
     for (BackupPart part : fetch(node, begin(node))) {
       loader.add(part.data());

@@ -21,8 +21,8 @@ final class BootstrapTest {
   private static final long PROMOTION = 3;
 
   /** Node 1 has founded the cluster and leads it, the only voter. */
-  private static HandDriven founded() {
-    HandDriven node = HandDriven.founder();
+  private static ManualReplica founded() {
+    ManualReplica node = ManualReplica.founder();
     node.link(2, 0);
     node.link(3, 0);
     node.sync();
@@ -35,17 +35,17 @@ final class BootstrapTest {
 
   @Test
   void clusterIsFoundedOnlyWhenAllListedNodesAreConnected() {
-    HandDriven node = HandDriven.founder();
+    ManualReplica node = ManualReplica.founder();
     node.link(2, 0);
     assertThat(node.replica().identity().inCluster()).isFalse();
     node.link(3, 0);
     assertThat(node.replica().identity().inCluster()).isTrue();
   }
 
-  private static void times(HandDriven node, String detail, String hint) {
+  private static void times(ManualReplica node, String detail, String hint) {
     long change = node.put("k", "v", Origin.NONE);
     long read = node.submit(new Request.Keys(Bytes.EMPTY, 10));
-    node.ticks(HandDriven.PATIENCE - 1);
+    node.ticks(ManualReplica.PATIENCE - 1);
     assertThat(node.answers).isEmpty();
     node.ticks(1);
     Response.Failed failed =
@@ -61,7 +61,7 @@ final class BootstrapTest {
 
   @Test
   void aRequestThatComesBeforeTheClusterIsThereWaitsForIt() {
-    HandDriven node = HandDriven.founder();
+    ManualReplica node = ManualReplica.founder();
     node.link(2, 0);
     long change = node.put("k", "v", Origin.NONE);
     node.link(3, 0);
@@ -82,7 +82,7 @@ final class BootstrapTest {
 
   @Test
   void foundersTimeoutErrorNamesMissingNodesAndCause() {
-    HandDriven node = HandDriven.founder();
+    ManualReplica node = ManualReplica.founder();
     node.link(2, 0);
     node.turn(new ReplicaInput.LinkFailed(3, "connection refused (10.0.0.3:7401)"));
     times(
@@ -96,14 +96,14 @@ final class BootstrapTest {
   @Test
   void timeoutErrorNamesFounderThatHasNotConnected() {
     times(
-        HandDriven.listed(),
+        ManualReplica.listed(),
         "node 1 at 10.0.0.1 port 7401 founds the cluster of cluster_members, and has not connected",
         "start raled there, and compare the list there with the one here");
   }
 
   @Test
   void timeoutErrorExplainsThatFounderAwaitsOtherNodes() {
-    HandDriven node = HandDriven.listed();
+    ManualReplica node = ManualReplica.listed();
     node.link(1, 0);
     times(
         node,
@@ -114,13 +114,13 @@ final class BootstrapTest {
 
   @Test
   void S_06_wipedNodeReportsWhyClusterRejectsIt() {
-    HandDriven node = HandDriven.listed();
+    ManualReplica node = ManualReplica.listed();
     node.link(1);
     node.turn(
         new ReplicaInput.LinkRefused(
             1,
             new Handshake.Refused(
-                new Identity(HandDriven.CLUSTER, 1, 101),
+                new Identity(ManualReplica.CLUSTER, 1, 101),
                 Handshake.Refusal.OTHER_INCARNATION,
                 "node 2 is known with another cluster.db")));
     times(
@@ -132,7 +132,7 @@ final class BootstrapTest {
 
   @Test
   void S_06_wipedFounderImmediatelyReportsExistingCluster() {
-    HandDriven node = HandDriven.founder();
+    ManualReplica node = ManualReplica.founder();
     node.link(2);
     node.link(3, 0);
     long change = node.put("k", "v", Origin.NONE);
@@ -142,17 +142,17 @@ final class BootstrapTest {
 
   @Test
   void S_06_aFounderThatHasMetAClusterFoundsNoneWhenItsMembersAreEmptiedToo() {
-    HandDriven linked = HandDriven.founder();
+    ManualReplica linked = ManualReplica.founder();
     linked.link(2);
-    HandDriven refused = HandDriven.founder();
+    ManualReplica refused = ManualReplica.founder();
     refused.turn(
         new ReplicaInput.LinkRefused(
             2,
             new Handshake.Refused(
-                new Identity(HandDriven.CLUSTER, 2, 102),
+                new Identity(ManualReplica.CLUSTER, 2, 102),
                 Handshake.Refusal.OTHER_INCARNATION,
                 "node 1 is known with another cluster.db")));
-    for (HandDriven node : List.of(linked, refused)) {
+    for (ManualReplica node : List.of(linked, refused)) {
       node.link(2, 0);
       node.link(3, 0);
       assertThat(node.replica().identity().inCluster()).isFalse();
@@ -165,14 +165,14 @@ final class BootstrapTest {
 
   @Test
   void localReadFailsImmediatelyBeforeClusterExists() {
-    HandDriven node = HandDriven.listed();
+    ManualReplica node = ManualReplica.listed();
     long read = node.submit(new Request.Get(Bytes.utf8("k"), true));
     assertThat(((Response.Failed) node.answer(read)).code()).isEqualTo(ErrorCode.NOT_MEMBER);
   }
 
   @Test
   void S_02_founderAcknowledgesNoWriteWhileItIsTheOnlyVoter() {
-    HandDriven node = founded();
+    ManualReplica node = founded();
     node.put("k", "v", Origin.NONE);
     node.sync();
     assertThat(node.answers).isEmpty();
@@ -189,13 +189,13 @@ final class BootstrapTest {
     node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
     assertThat(node.answers)
         .singleElement()
-        .extracting(HandDriven.Answer::response)
+        .extracting(ManualReplica.Answer::response)
         .isInstanceOf(Response.Stored.class);
   }
 
   @Test
   void waitingFounderPeriodicallyLogsMissingNodes() {
-    HandDriven node = HandDriven.founder();
+    ManualReplica node = ManualReplica.founder();
     node.turn(new ReplicaInput.LinkFailed(3, "connection refused"));
     node.link(2, 0);
     node.ticks(600);

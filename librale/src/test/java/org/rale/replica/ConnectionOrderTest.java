@@ -48,30 +48,30 @@ final class ConnectionOrderTest {
     return new ReplicaInput.Submit(token, CONNECTION, txn, 1_000);
   }
 
-  private static HandDriven leader() {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica leader() {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.sync();
     return node;
   }
 
   /** A majority says that node 1 leads. */
-  private static void confirm(HandDriven node) {
+  private static void confirm(ManualReplica node) {
     node.ticks(2);
     node.hear(2, heartbeatAnswer(node));
   }
 
-  private static String value(HandDriven node, long token) {
+  private static String value(ManualReplica node, long token) {
     Response answer = node.answer(token);
     return answer instanceof Response.Value value ? value.value().toText() : "" + answer;
   }
 
-  private static ErrorCode code(HandDriven node, long token) {
+  private static ErrorCode code(ManualReplica node, long token) {
     return node.answer(token) instanceof Response.Failed failed ? failed.code() : null;
   }
 
   @Test
   void aReadSeesTheChangesBeforeItAndNoneAfterIt() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(get(1), put(2, "one"), get(3), put(4, "two"), readInTransaction(5), get(6));
     node.sync();
     assertThat(node.answers).isEmpty();
@@ -79,7 +79,7 @@ final class ConnectionOrderTest {
     node.hear(2, node.accepted(13));
     assertThat(node.answers)
         .as("entries that were appended behind a read confirm it")
-        .extracting(HandDriven.Answer::token)
+        .extracting(ManualReplica.Answer::token)
         .containsExactly(1L, 2L, 3L, 4L);
     assertThat(code(node, 1)).isEqualTo(ErrorCode.KEY_NOT_FOUND);
     assertThat(value(node, 3)).isEqualTo("one");
@@ -91,7 +91,7 @@ final class ConnectionOrderTest {
 
   @Test
   void aConfirmedReadWaitsForTheChangeBeforeIt() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(put(1, "one"), get(2));
     confirm(node);
     assertThat(node.answers).isEmpty();
@@ -103,7 +103,7 @@ final class ConnectionOrderTest {
 
   @Test
   void readsDoNotWaitForWritesOfOtherConnections() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(put(1, "one"));
     node.turn(
         new ReplicaInput.Submit(2, 8, new Request.Get(Bytes.utf8("a"), false), 1_000),
@@ -115,7 +115,7 @@ final class ConnectionOrderTest {
 
   @Test
   void followerRunsAlternatingReadsAndWritesOneAtATime() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), get(2), put(3, "two"), get(4));
     assertThat(node.forwards(2)).hasSize(1);
     assertThat(node.messages(2, Message.ReadIndexRequest.class)).isEmpty();
@@ -132,16 +132,16 @@ final class ConnectionOrderTest {
 
   private static ReplicaInput reply(long id, Response response) {
     return new ReplicaInput.FromPeer(
-        new Identity(HandDriven.CLUSTER, 2, 102), new PeerMessage.ForwardReply(id, response));
+        new Identity(ManualReplica.CLUSTER, 2, 102), new PeerMessage.ForwardReply(id, response));
   }
 
   @Test
   void queuedRequestTimesOutAtItsOwnDeadline() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one", 3_000), get(2));
     for (int i = 0; i < 105; i++) {
       node.turn(
-          new ReplicaInput.Tick(), HandDriven.heard(2, new Message.Heartbeat(2, 10, 0, i + 2)));
+          new ReplicaInput.Tick(), ManualReplica.heard(2, new Message.Heartbeat(2, 10, 0, i + 2)));
     }
     assertThat(code(node, 2)).isEqualTo(ErrorCode.TIMEOUT);
     assertThat(node.answer(1)).isNull();
@@ -149,19 +149,19 @@ final class ConnectionOrderTest {
 
   @Test
   void readBetweenPipelinedWritesFailsOnLeaderChange() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(put(1, "one"), get(2), put(3, "two"), get(4));
     node.sync();
     node.link(3);
     node.hear(3, new Message.Heartbeat(3, 10, 0, 1));
     assertThat(code(node, 2)).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(String.valueOf(node.answer(2))).contains("sent after this read");
-    assertThat(node.answers).extracting(HandDriven.Answer::token).containsExactly(2L);
+    assertThat(node.answers).extracting(ManualReplica.Answer::token).containsExactly(2L);
   }
 
   @Test
   void readKeepsWaitingWhenPrecedingWriteIsOverwrittenByNewLeader() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(put(1, "one"), get(2));
     confirm(node);
     node.sync();
@@ -178,7 +178,7 @@ final class ConnectionOrderTest {
 
   @Test
   void readFailsWhenFollowingWriteHasUnknownOutcome() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(get(1), put(2, "one", 50));
     node.sync();
     node.ticks(6);
@@ -187,14 +187,14 @@ final class ConnectionOrderTest {
   }
 
   /** The values of the changes that were passed on to the node, in that order. */
-  private static List<String> forwarded(HandDriven node, int to) {
+  private static List<String> forwarded(ManualReplica node, int to) {
     return node.forwards(to).stream()
         .map(forward -> ((Request.Change) forward.request()).command())
         .map(command -> ((StoreCommand.Put) command).value().toText())
         .toList();
   }
 
-  private static void answersForward(HandDriven node, int number, Response response) {
+  private static void answersForward(ManualReplica node, int number, Response response) {
     node.turn(reply(node.forwards(2).get(number).id(), response));
   }
 
@@ -203,12 +203,12 @@ final class ConnectionOrderTest {
   }
 
   private static ReplicaInput leads(int id, long term) {
-    return HandDriven.heard(id, new Message.Heartbeat(term, 10, 0, 1));
+    return ManualReplica.heard(id, new Message.Heartbeat(term, 10, 0, 1));
   }
 
   @Test
   void writeThatWaitedForLinkDoesNotBlockLaterRequests() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(get(1), put(2, "one"));
     node.turn(new ReplicaInput.LinkDown(2));
     long read = node.messages(2, Message.ReadIndexRequest.class).get(0).id();
@@ -224,7 +224,7 @@ final class ConnectionOrderTest {
 
   @Test
   void aChangeDoesNotOvertakeOneThatWaitedForALeader() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.link(2);
     node.turn(put(1, "one"), put(2, "two"));
     node.turn(leads(2, 2), put(3, "three"));
@@ -233,7 +233,7 @@ final class ConnectionOrderTest {
 
   @Test
   void writeDoesNotOvertakeOneSentToPreviousLeader() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"));
     node.turn(leads(3, 3), put(2, "two"));
@@ -242,7 +242,7 @@ final class ConnectionOrderTest {
 
   @Test
   void aChangeDoesNotOvertakeOneThatWaitedForThisNodeToLead() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.link(2);
     node.turn(put(1, "one"));
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
@@ -250,7 +250,7 @@ final class ConnectionOrderTest {
     }
     node.hear(2, new Message.PreVoteResponse(1, 2, Denial.NONE));
     node.sync();
-    node.turn(HandDriven.heard(2, new Message.VoteResponse(2, Denial.NONE, 101)), put(2, "two"));
+    node.turn(ManualReplica.heard(2, new Message.VoteResponse(2, Denial.NONE, 101)), put(2, "two"));
     node.sync();
     node.hear(2, node.accepted(11));
     node.hear(2, node.accepted(13));
@@ -260,7 +260,7 @@ final class ConnectionOrderTest {
 
   @Test
   void rejectedWriteIsRetriedOnlyAfterLaterWritesAreAnswered() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"));
     answersForward(node, 0, turnedAway());
     node.turn(put(3, "three"));
@@ -274,7 +274,7 @@ final class ConnectionOrderTest {
 
   @Test
   void aRefusedChangeFailsWhenALaterOneWasMade() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"), put(3, "three"));
     answersForward(node, 0, turnedAway());
     answersForward(node, 1, new Response.Stored(11, 11, 1));
@@ -287,7 +287,7 @@ final class ConnectionOrderTest {
 
   @Test
   void rejectedWriteFailsWhenLaterWritesOutcomeIsUnknown() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"));
     answersForward(node, 0, turnedAway());
     node.turn(new ReplicaInput.LinkBroke(2));
@@ -298,7 +298,7 @@ final class ConnectionOrderTest {
 
   @Test
   void changesThatALeaderLostAreTriedAgainInTheirOrder() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"), put(2, "two"));
     node.turn(leads(3, 3), put(3, "three"));
@@ -308,12 +308,12 @@ final class ConnectionOrderTest {
 
   @Test
   void forwardedChangesAreInTheLogInTheirOrder() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(new ReplicaInput.Submit(1, new Request.Transfer(2), 1_000));
     node.turn(forward(7, "one"));
     assertThat(node.messages(2, Message.TimeoutNow.class)).hasSize(1);
     while (node.answer(1) == null) {
-      node.turn(new ReplicaInput.Tick(), HandDriven.heard(2, node.accepted(11)));
+      node.turn(new ReplicaInput.Tick(), ManualReplica.heard(2, node.accepted(11)));
     }
     assertThat(node.replica().role()).isEqualTo("leader");
     node.turn(forward(8, "two"));
@@ -321,13 +321,13 @@ final class ConnectionOrderTest {
     assertThat(appended(node)).containsExactly("one", "two");
   }
 
-  private static Message heartbeatAnswer(HandDriven node) {
+  private static Message heartbeatAnswer(ManualReplica node) {
     List<Message.Heartbeat> heartbeats = node.messages(2, Message.Heartbeat.class);
     return new Message.HeartbeatResponse(2, heartbeats.get(heartbeats.size() - 1).round(), -1);
   }
 
   /** The values of the entries that were sent to node 2, in their order. */
-  private static List<String> appended(HandDriven node) {
+  private static List<String> appended(ManualReplica node) {
     return node.messages(2, Message.AppendRequest.class).stream()
         .flatMap(append -> append.entries().stream())
         .filter(entry -> entry.payload() instanceof Payload.Command)
@@ -350,13 +350,13 @@ final class ConnectionOrderTest {
             new StoreCommand.Put(
                 new Origin(1, 1, id, 0, false, 0), Bytes.utf8("a"), Bytes.utf8(value)));
     return new ReplicaInput.FromPeer(
-        new Identity(HandDriven.CLUSTER, 3, 103),
+        new Identity(ManualReplica.CLUSTER, 3, 103),
         new PeerMessage.Forward(id, CONNECTION, 0, 1_000, put));
   }
 
   @Test
   void aReadSeesNoOlderTableThanTheReadBeforeIt() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(put(1, "one", 50), get(2));
     node.sync();
     confirm(node);
@@ -375,7 +375,7 @@ final class ConnectionOrderTest {
 
   @Test
   void readWaitingOnUncommittedIndexRestartsAtNewLeader() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(put(1, "one", 50), get(2));
     node.sync();
     confirm(node);
@@ -387,16 +387,16 @@ final class ConnectionOrderTest {
 
   @Test
   void aConfirmedReadAtAFollowerConfirmsTheReadsBeforeIt() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(get(1), get(2), get(3));
     long second = node.messages(2, Message.ReadIndexRequest.class).get(1).id();
     node.hear(2, new Message.ReadIndexResponse(2, second, 10));
-    assertThat(node.answers).extracting(HandDriven.Answer::token).containsExactly(1L, 2L);
+    assertThat(node.answers).extracting(ManualReplica.Answer::token).containsExactly(1L, 2L);
   }
 
   @Test
   void readsAskedOfTheOldLeaderStartAgainAtTheNewOne() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(get(1));
     node.hear(2, new Message.TimeoutNow(2));
     node.sync();
@@ -414,7 +414,7 @@ final class ConnectionOrderTest {
 
   @Test
   void aChangeIsNotTriedAgainAfterALaterOneWasMade() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"), get(3));
     answersForward(node, 1, new Response.Stored(11, 11, 1));
     node.turn();
@@ -426,7 +426,7 @@ final class ConnectionOrderTest {
 
   @Test
   void inDoubtWritesRejectedByNewLeaderAreRetriedInOrder() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"), put(2, "two"), put(3, "three"));
     node.turn(leads(3, 3));
@@ -434,7 +434,7 @@ final class ConnectionOrderTest {
     for (PeerMessage.Forward forward : node.forwards(3)) {
       answers.add(
           new ReplicaInput.FromPeer(
-              new Identity(HandDriven.CLUSTER, 3, 103),
+              new Identity(ManualReplica.CLUSTER, 3, 103),
               new PeerMessage.ForwardReply(forward.id(), turnedAway())));
     }
     node.turn(answers.toArray(ReplicaInput[]::new));
@@ -445,13 +445,13 @@ final class ConnectionOrderTest {
 
   @Test
   void inDoubtWriteIsNotRetriedIfLaterWriteMayHaveApplied() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"), put(2, "two"));
     node.turn(leads(3, 3));
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 3, 103),
+            new Identity(ManualReplica.CLUSTER, 3, 103),
             new PeerMessage.ForwardReply(node.forwards(3).get(0).id(), turnedAway())));
     node.turn(leads(2, 4));
     assertThat(code(node, 1)).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
@@ -460,14 +460,14 @@ final class ConnectionOrderTest {
 
   @Test
   void confirmedReadAlsoConfirmsEarlierRetriedRead() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(new ReplicaInput.Submit(1, new Request.Transfer(2), 1_000));
     node.turn(put(2, "mine"), get(3));
     node.ticks(1);
     node.hear(2, heartbeatAnswer(node));
     assertThat(node.answer(3)).isNull();
     while (node.answer(1) == null) {
-      node.turn(new ReplicaInput.Tick(), HandDriven.heard(2, node.accepted(11)));
+      node.turn(new ReplicaInput.Tick(), ManualReplica.heard(2, node.accepted(11)));
     }
     node.ticks(1);
     node.turn(get(4));
@@ -476,7 +476,7 @@ final class ConnectionOrderTest {
     confirm(node);
     assertThat(value(node, 3)).isEqualTo("mine");
     assertThat(value(node, 4)).isEqualTo("mine");
-    assertThat(node.answers.stream().map(HandDriven.Answer::token).filter(token -> token > 1))
+    assertThat(node.answers.stream().map(ManualReplica.Answer::token).filter(token -> token > 1))
         .containsExactly(2L, 3L, 4L);
   }
 }

@@ -25,18 +25,18 @@ final class DeposedLeaderTest {
   private static ReplicaInput[] snapshot() {
     DStore table = new DStore();
     table.skip(20);
-    SnapshotMeta meta = new SnapshotMeta(20, 3, HandDriven.THREE);
+    SnapshotMeta meta = new SnapshotMeta(20, 3, ManualReplica.THREE);
     SnapshotSender sender = new SnapshotSender(meta, table.freeze(), 1_000, 0);
     List<ReplicaInput> pieces = new ArrayList<>();
     for (var piece = sender.next(3); piece != null; piece = sender.next(3)) {
-      pieces.add(HandDriven.heard(3, piece));
+      pieces.add(ManualReplica.heard(3, piece));
     }
     return pieces.toArray(ReplicaInput[]::new);
   }
 
   @Test
   void S_15_pendingWriteAndReadAreRetriedAtNewLeader() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     long change = node.put("k", "v", Origin.NONE);
     long read = node.submit(new Request.Get(Bytes.utf8("k"), false));
     node.turn(snapshot());
@@ -47,7 +47,7 @@ final class DeposedLeaderTest {
     assertThat(((Request.Change) again.request()).command().origin().retry()).isTrue();
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 3, 103),
+            new Identity(ManualReplica.CLUSTER, 3, 103),
             new PeerMessage.ForwardReply(again.id(), STORED)));
     assertThat(node.answer(change)).isEqualTo(STORED);
 
@@ -58,12 +58,12 @@ final class DeposedLeaderTest {
 
   @Test
   void S_15_writeTimesOutWithUnknownOutcomeIfNewLeaderIsUnreachable() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     long change = node.put("k", "v", Origin.NONE);
     node.turn(snapshot());
     node.sync();
     node.turn(new ReplicaInput.LinkDown(3));
-    node.ticks(HandDriven.PATIENCE);
+    node.ticks(ManualReplica.PATIENCE);
 
     Response.Failed answer = (Response.Failed) node.answer(change);
     assertThat(answer.code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);

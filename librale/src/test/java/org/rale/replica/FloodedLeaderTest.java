@@ -18,14 +18,14 @@ import org.rale.wire.PeerMessage;
 final class FloodedLeaderTest {
   @Test
   void singleWriteTriggersFloodThrottlingButBackupDoesNot() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.sync();
     node.turn(new ReplicaInput.Submit(1, new Request.Backup(true), 1_000));
     assertThat(node.answer(1)).isInstanceOf(Response.BackupBegun.class);
     node.turn(flood(2, 48));
     assertThat(lastIndex(node)).as("it waits for nobody's changes").isEqualTo(11 + 48);
 
-    HandDriven other = HandDriven.inCluster().leading();
+    ManualReplica other = ManualReplica.inCluster().leading();
     other.sync();
     other.put("a", "b", Origin.NONE);
     other.sync();
@@ -49,13 +49,13 @@ final class FloodedLeaderTest {
     return all;
   }
 
-  private static long lastIndex(HandDriven node) {
+  private static long lastIndex(ManualReplica node) {
     return node.replica().raftStatus().lastIndex();
   }
 
   @Test
   void S_16_floodIsThrottledForLightClientButCompletesInOrder() {
-    HandDriven node = leaderBesideLittle();
+    ManualReplica node = leaderBesideLittle();
     assertThat(node.answer(1)).isInstanceOf(Response.Stored.class);
 
     node.turn(flood(2, 80));
@@ -74,13 +74,13 @@ final class FloodedLeaderTest {
     }
     assertThat(node.answers)
         .allSatisfy(each -> assertThat(each.response()).isInstanceOf(Response.Stored.class));
-    assertThat(node.answers.stream().map(HandDriven.Answer::token).filter(each -> each >= 1_000))
+    assertThat(node.answers.stream().map(ManualReplica.Answer::token).filter(each -> each >= 1_000))
         .isSorted();
   }
 
   @Test
   void floodingConnectionsTakeTurns() {
-    HandDriven node = leaderBesideLittle();
+    ManualReplica node = leaderBesideLittle();
     node.turn(flood(2, 48));
     node.turn(flood(3, 48));
     for (int batch = 0; batch < 2; batch++) {
@@ -92,7 +92,7 @@ final class FloodedLeaderTest {
     assertThat(answersFrom(node, 3_000)).as("the same").isBetween(40L, 44L);
   }
 
-  private static long answersFrom(HandDriven node, long token) {
+  private static long answersFrom(ManualReplica node, long token) {
     return node.answers.stream()
         .filter(each -> each.token() >= token && each.token() < token + 1_000)
         .count();
@@ -105,12 +105,12 @@ final class FloodedLeaderTest {
             new StoreCommand.Put(
                 new Origin(1, 1, id + 1, 0, false, 0), Bytes.utf8("a"), Bytes.utf8("b")));
     return new ReplicaInput.FromPeer(
-        new Identity(HandDriven.CLUSTER, 3, 103),
+        new Identity(ManualReplica.CLUSTER, 3, 103),
         new PeerMessage.Forward(id, connection, 0, 1_000, put));
   }
 
-  private static HandDriven leaderBesideLittle() {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica leaderBesideLittle() {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.sync();
     node.turn(put(1, 1, "little"));
     node.sync();
@@ -120,7 +120,7 @@ final class FloodedLeaderTest {
 
   @Test
   void S_16_aFloodThatAnotherNodeForwardsIsLimited() {
-    HandDriven node = leaderBesideLittle();
+    ManualReplica node = leaderBesideLittle();
     for (int i = 0; i < 80; i++) {
       node.turn(forward(i, 9));
     }
@@ -130,7 +130,7 @@ final class FloodedLeaderTest {
 
     node.hear(2, new Message.Heartbeat(3, 10, 0, 1));
     List<PeerMessage> told =
-        node.sent.stream().filter(each -> each.to() == 3).map(HandDriven.Sent::message).toList();
+        node.sent.stream().filter(each -> each.to() == 3).map(ManualReplica.Sent::message).toList();
     assertThat(told.stream().filter(PeerMessage.ForwardLost.class::isInstance)).hasSize(33);
     assertThat(told.stream().filter(PeerMessage.ForwardReply.class::isInstance))
         .as("those that had not begun were not made")
@@ -139,7 +139,7 @@ final class FloodedLeaderTest {
 
   @Test
   void manyLightForwardedConnectionsAreNotThrottled() {
-    HandDriven node = leaderBesideLittle();
+    ManualReplica node = leaderBesideLittle();
     for (int i = 0; i < 80; i++) {
       node.turn(forward(i, 100 + i));
     }
@@ -148,10 +148,10 @@ final class FloodedLeaderTest {
 
   @Test
   void writeThrottledUntilDeadlineReportsTimeoutNotUnknownOutcome() {
-    HandDriven node = leaderBesideLittle();
+    ManualReplica node = leaderBesideLittle();
     node.turn(flood(2, 80));
     for (int i = 0; node.answers.size() < 81 && i < 200; i++) {
-      node.turn(new ReplicaInput.Tick(), HandDriven.heard(2, node.accepted(12)));
+      node.turn(new ReplicaInput.Tick(), ManualReplica.heard(2, node.accepted(12)));
     }
     assertThat(node.answers.subList(1, 81).stream().map(each -> code(each.response())))
         .filteredOn(ErrorCode.UNKNOWN_OUTCOME::equals)
@@ -167,11 +167,11 @@ final class FloodedLeaderTest {
 
   @Test
   void aFloodAtAFollowerIsLimited() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, 1, "little"));
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102),
+            new Identity(ManualReplica.CLUSTER, 2, 102),
             new PeerMessage.ForwardReply(
                 node.forwards(2).get(0).id(), new Response.Stored(12, 12, 1))));
     node.turn(flood(2, 80));

@@ -21,23 +21,23 @@ final class ForeignMessagesTest {
   private static final long OTHER_CLUSTER = 0xc2;
 
   private static ReplicaInput append(int from, long term) {
-    return HandDriven.heard(
+    return ManualReplica.heard(
         from,
         new Message.AppendRequest(
-            term, 1, 0, 0, 0, List.of(new Entry(1, 1, new Payload.Members(HandDriven.THREE)))));
+            term, 1, 0, 0, 0, List.of(new Entry(1, 1, new Payload.Members(ManualReplica.THREE)))));
   }
 
   @Test
   void S_06_nodeAddedByTwoClustersIgnoresTheSecond() {
-    HandDriven node = HandDriven.inNoCluster();
-    node.link(2, HandDriven.CLUSTER);
+    ManualReplica node = ManualReplica.inNoCluster();
+    node.link(2, ManualReplica.CLUSTER);
     node.link(3, OTHER_CLUSTER);
 
     // The link to node 3 is about to be closed, but this has come over it already.
     node.turn(append(2, 3), append(3, 7));
     node.sync();
 
-    assertThat(node.replica().identity().clusterId()).isEqualTo(HandDriven.CLUSTER);
+    assertThat(node.replica().identity().clusterId()).isEqualTo(ManualReplica.CLUSTER);
     assertThat(node.replica().raftStatus().term()).isEqualTo(3);
     assertThat(node.messages(2, Message.AppendResponse.class)).hasSize(1);
     assertThat(node.messages(3, Message.AppendResponse.class)).isEmpty();
@@ -45,29 +45,29 @@ final class ForeignMessagesTest {
 
   @Test
   void S_06_voteFromDifferentIncarnationOfMemberDoesNotCount() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.link(2);
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
       node.turn(new ReplicaInput.Tick());
     }
-    Identity other = new Identity(HandDriven.CLUSTER, 2, 999);
+    Identity other = new Identity(ManualReplica.CLUSTER, 2, 999);
 
-    node.turn(HandDriven.heard(other, new Message.PreVoteResponse(1, 2, Denial.NONE)));
+    node.turn(ManualReplica.heard(other, new Message.PreVoteResponse(1, 2, Denial.NONE)));
     assertThat(node.replica().raftStatus().term()).isEqualTo(1);
 
     node.hear(2, new Message.PreVoteResponse(1, 2, Denial.NONE));
     node.sync();
-    node.turn(HandDriven.heard(other, new Message.VoteResponse(2, Denial.NONE, 101)));
+    node.turn(ManualReplica.heard(other, new Message.VoteResponse(2, Denial.NONE, 101)));
     assertThat(node.replica().raftStatus().role()).isEqualTo(Role.CANDIDATE);
   }
 
   @Test
   void S_06_followerAcceptsLeaderWhoseDiskReplacementItMissed() {
-    HandDriven node = HandDriven.inCluster();
-    Identity other = new Identity(HandDriven.CLUSTER, 2, 999);
+    ManualReplica node = ManualReplica.inCluster();
+    Identity other = new Identity(ManualReplica.CLUSTER, 2, 999);
     node.turn(new ReplicaInput.LinkUp(other, 1, HandshakeCodec.VERSION));
 
-    node.turn(HandDriven.heard(other, new Message.AppendRequest(2, 1, 10, 1, 10, List.of())));
+    node.turn(ManualReplica.heard(other, new Message.AppendRequest(2, 1, 10, 1, 10, List.of())));
     node.sync();
 
     assertThat(node.replica().raftStatus().leaderId()).isEqualTo(2);
@@ -78,11 +78,11 @@ final class ForeignMessagesTest {
 
   @Test
   void rejectedHandshakeDoesNotCloseExistingLink() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
 
     // Another node answers at the address that the members have for node 3, which dialled itself.
-    Identity stranger = new Identity(HandDriven.CLUSTER, 9, 109);
+    Identity stranger = new Identity(ManualReplica.CLUSTER, 9, 109);
     node.turn(
         new ReplicaInput.LinkRefused(
             3, new Handshake.Refused(stranger, Handshake.Refusal.WRONG_NODE, "not node 3")));

@@ -20,7 +20,7 @@ import org.rale.wire.PeerMessage.ForwardReply;
 
 /** No change is taken before the one before it on its connection was. */
 final class ForwardOrderTest {
-  private static final Identity THREE = new Identity(HandDriven.CLUSTER, 3, 103);
+  private static final Identity THREE = new Identity(ManualReplica.CLUSTER, 3, 103);
 
   private static Request put(long number) {
     return new Request.Change(
@@ -32,22 +32,22 @@ final class ForwardOrderTest {
     return new ReplicaInput.FromPeer(THREE, new Forward(id, connection, after, 1_000, put(id)));
   }
 
-  private static HandDriven leader() {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica leader() {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.link(3);
     node.sync();
     return node;
   }
 
-  private static long lastIndex(HandDriven node) {
+  private static long lastIndex(ManualReplica node) {
     return node.replica().raftStatus().lastIndex();
   }
 
   /** What node 3 was told of it, if anything but success. */
-  private static List<ErrorCode> refusals(HandDriven node, long id) {
+  private static List<ErrorCode> refusals(ManualReplica node, long id) {
     return node.sent.stream()
         .filter(each -> each.to() == 3)
-        .map(HandDriven.Sent::message)
+        .map(ManualReplica.Sent::message)
         .filter(ForwardReply.class::isInstance)
         .map(ForwardReply.class::cast)
         .filter(each -> each.id() == id && each.response() instanceof Response.Failed)
@@ -57,7 +57,7 @@ final class ForwardOrderTest {
 
   @Test
   void S_15_writeIsRejectedUntilItsPredecessorArrives() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(passedOn(6, 9, 5));
     assertThat(refusals(node, 6)).containsExactly(ErrorCode.NO_LEADER);
     assertThat(lastIndex(node)).isEqualTo(11);
@@ -69,24 +69,24 @@ final class ForwardOrderTest {
 
   @Test
   void writeIsAcceptedAfterItsPredecessorWasAnswered() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(passedOn(5, 9, 0));
     node.sync();
     node.hear(2, node.accepted(12));
     assertThat(node.sent)
-        .contains(new HandDriven.Sent(3, new ForwardReply(5, new Response.Stored(12, 12, 1))));
+        .contains(new ManualReplica.Sent(3, new ForwardReply(5, new Response.Stored(12, 12, 1))));
     node.turn(passedOn(6, 9, 5));
     assertThat(lastIndex(node)).isEqualTo(13);
   }
 
   @Test
   void orderIsTrackedPerConnectionAndNode() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(passedOn(5, 9, 0), passedOn(6, 10, 5));
     assertThat(refusals(node, 6)).hasSize(1);
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102), new Forward(6, 9, 5, 1_000, put(9))));
+            new Identity(ManualReplica.CLUSTER, 2, 102), new Forward(6, 9, 5, 1_000, put(9))));
     assertThat(node.sent)
         .filteredOn(each -> each.to() == 2)
         .filteredOn(each -> each.message() instanceof ForwardReply reply && reply.id() == 6)
@@ -96,7 +96,7 @@ final class ForwardOrderTest {
 
   @Test
   void S_15_predecessorsAreForgottenWhenPeerReconnects() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(passedOn(50, 9, 0));
     node.turn(new ReplicaInput.LinkDown(3));
     node.link(3);
@@ -106,7 +106,7 @@ final class ForwardOrderTest {
 
   @Test
   void S_15_predecessorsAreForgottenInNewTerm() {
-    HandDriven node = leader();
+    ManualReplica node = leader();
     node.turn(passedOn(5, 9, 0));
     node.hear(2, new Message.Heartbeat(3, 10, 0, 1));
     node.sync();
@@ -131,7 +131,7 @@ final class ForwardOrderTest {
 
   @Test
   void forwardedWriteNamesItsUnansweredPredecessor() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     List<Forward> sent = node.forwards(2);
     assertThat(sent.get(0).after()).isZero();
@@ -149,7 +149,7 @@ final class ForwardOrderTest {
     node.turn(answered(node.forwards(2).get(2)));
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102),
+            new Identity(ManualReplica.CLUSTER, 2, 102),
             new ForwardReply(fourth.id(), Failures.outOfTurn())));
     rest(node);
     Forward again = node.forwards(2).get(4);
@@ -159,13 +159,13 @@ final class ForwardOrderTest {
 
   @Test
   void S_15_silentlyLostWriteIsResentWithItsSuccessor() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     Forward first = node.forwards(2).get(0);
     Forward second = node.forwards(2).get(1);
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102),
+            new Identity(ManualReplica.CLUSTER, 2, 102),
             new ForwardReply(second.id(), Failures.outOfTurn())));
     rest(node);
     List<Forward> again = node.forwards(2).subList(2, 4);
@@ -178,7 +178,7 @@ final class ForwardOrderTest {
   /** Connections have other numbers in each process of a node, and are no requests. */
   @Test
   void forwardedConnectionIdIsStableAndDistinctFromRequestIds() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(asked(1, "a"), asked(2, "b"));
     node.put("c", "d", Origin.NONE);
     List<Forward> sent = node.forwards(2);
@@ -188,7 +188,7 @@ final class ForwardOrderTest {
   }
 
   /** Longer than what was turned away waits. */
-  private static void rest(HandDriven node) {
+  private static void rest(ManualReplica node) {
     for (int i = 0; i < 10; i++) {
       node.turn(new ReplicaInput.Tick());
       node.hear(2, new Message.Heartbeat(2, 10, 0, 1));
@@ -197,6 +197,6 @@ final class ForwardOrderTest {
 
   private static ReplicaInput answered(Forward forward) {
     PeerMessage reply = new ForwardReply(forward.id(), new Response.Stored(11, 11, 1));
-    return new ReplicaInput.FromPeer(new Identity(HandDriven.CLUSTER, 2, 102), reply);
+    return new ReplicaInput.FromPeer(new Identity(ManualReplica.CLUSTER, 2, 102), reply);
   }
 }

@@ -32,7 +32,8 @@ final class ForwardingTest {
   }
 
   private static ReplicaInput from(int node, PeerMessage message) {
-    return new ReplicaInput.FromPeer(new Identity(HandDriven.CLUSTER, node, 100 + node), message);
+    return new ReplicaInput.FromPeer(
+        new Identity(ManualReplica.CLUSTER, node, 100 + node), message);
   }
 
   private static Origin origin(Forward forward) {
@@ -44,7 +45,7 @@ final class ForwardingTest {
   }
 
   /** Node 3 leads term 3 from now on. */
-  private static void followThree(HandDriven node) {
+  private static void followThree(ManualReplica node) {
     node.link(3);
     node.hear(3, new Message.Heartbeat(3, 10, 0, 1));
     node.sync();
@@ -52,7 +53,7 @@ final class ForwardingTest {
 
   @Test
   void S_15_writeLostByLeaderIsRetriedAtNextLeader() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     Forward first = node.forwards(2).get(0);
     assertThat(origin(first).retry()).isFalse();
@@ -69,7 +70,7 @@ final class ForwardingTest {
 
   @Test
   void requestWithoutConnectionUsesItsIdAsConnectionId() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.put("a", "1", Origin.NONE);
     node.put("b", "2", Origin.NONE);
     assertThat(node.forwards(2))
@@ -79,7 +80,7 @@ final class ForwardingTest {
 
   @Test
   void S_15_retriesPreserveClientsDeduplicationFields() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     Origin own = new Origin(5, 6, 7, 3, false, 9);
     node.put("k", "v", own);
 
@@ -92,11 +93,11 @@ final class ForwardingTest {
 
   @Test
   void S_15_lostWriteReportsUnknownOutcomeOnlyAtDeadline() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
 
-    node.ticks(HandDriven.PATIENCE - 1);
+    node.ticks(ManualReplica.PATIENCE - 1);
     assertThat(node.answer(client)).isNull();
     node.ticks(1);
     assertThat(code(node.answer(client))).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
@@ -104,7 +105,7 @@ final class ForwardingTest {
 
   @Test
   void S_15_forgottenOutcomeIsReturnedWithoutRetry() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
 
     node.turn(from(2, new ForwardReply(node.forwards(2).get(0).id(), FORGOTTEN)));
@@ -114,7 +115,7 @@ final class ForwardingTest {
 
   @Test
   void S_15_inDoubtWriteIsRetriedWhenNewLeaderIsOverloaded() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
     followThree(node);
@@ -132,7 +133,7 @@ final class ForwardingTest {
 
   @Test
   void overloadOnFirstAttemptIsReturnedToClient() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.put("k", "v", Origin.NONE);
     Failed full = Failed.of(ErrorCode.OVERLOADED, "too much waits");
 
@@ -143,18 +144,18 @@ final class ForwardingTest {
 
   @Test
   void S_15_deposedLeaderReportsAppendedWriteAsLostNotFailed() {
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
     leader.turn(from(2, new Forward(77, 77, 0, 1000, put("k", Bytes.utf8("v")))));
 
     followThree(leader);
 
-    assertThat(leader.sent).contains(new HandDriven.Sent(2, new ForwardLost(77)));
+    assertThat(leader.sent).contains(new ManualReplica.Sent(2, new ForwardLost(77)));
     assertThat(leader.sent).noneMatch(each -> each.message() instanceof ForwardReply);
   }
 
   @Test
   void aFollowerRefusesAForwardedChange() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
 
     node.turn(from(3, new Forward(78, 78, 0, 1000, put("k", Bytes.utf8("v")))));
 
@@ -166,17 +167,17 @@ final class ForwardingTest {
 
   @Test
   void S_15_writeNotCommittedInTimeIsReportedLostToForwarder() {
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
     leader.turn(from(2, new Forward(79, 79, 0, 20, put("k", Bytes.utf8("v")))));
 
     leader.ticks(2);
 
-    assertThat(leader.sent).contains(new HandDriven.Sent(2, new ForwardLost(79)));
+    assertThat(leader.sent).contains(new ManualReplica.Sent(2, new ForwardLost(79)));
   }
 
   @Test
   void S_16_writesBeyondForwardingWindowAreQueuedInOrder() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     List<Long> clients =
         IntStream.range(0, 20).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();
     int atOnce = (int) (RequestForwarder.WINDOW_BYTES >> 20) - 1;
@@ -200,14 +201,15 @@ final class ForwardingTest {
 
   @Test
   void S_15_writeStillQueuedAtDeadlineReportsTimeoutNotUnknownOutcome() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     int atOnce = (int) (RequestForwarder.WINDOW_BYTES >> 20) - 1;
     List<Long> clients =
         IntStream.range(0, 12).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();
 
     // The leader is heard all the time, and answers no request.
-    for (int i = 0; i < HandDriven.PATIENCE; i++) {
-      node.turn(new ReplicaInput.Tick(), HandDriven.heard(2, new Message.Heartbeat(2, 10, 0, 1)));
+    for (int i = 0; i < ManualReplica.PATIENCE; i++) {
+      node.turn(
+          new ReplicaInput.Tick(), ManualReplica.heard(2, new Message.Heartbeat(2, 10, 0, 1)));
     }
 
     assertThat(clients.subList(0, atOnce))
@@ -219,7 +221,7 @@ final class ForwardingTest {
 
   @Test
   void newLeaderReceivesBothInFlightAndQueuedWrites() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     for (int i = 0; i < 12; i++) {
       node.submit(put("k" + i, LONG));
     }
@@ -239,7 +241,7 @@ final class ForwardingTest {
 
   @Test
   void S_16_writesOnBrokenLinkAreResentOverRemainingLink() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     for (int i = 0; i < 12; i++) {
       node.submit(put("k" + i, LONG));
     }
@@ -258,7 +260,7 @@ final class ForwardingTest {
 
   @Test
   void S_16_writeDroppedByFullLinkIsResentAsFirstAttempt() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.put("k", "v", Origin.NONE);
     Forward first = node.forwards(2).get(0);
 
@@ -272,12 +274,13 @@ final class ForwardingTest {
 
   @Test
   void S_16_requestsWaitingForLeaderAreBoundedInBytesAndAllAnswered() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     List<Long> clients =
         IntStream.range(0, 90).mapToObj(i -> node.submit(put("k" + i, LONG))).toList();
     long waiting = clients.stream().filter(client -> node.answer(client) == null).count();
     assertThat(waiting << 20)
-        .isBetween(HandDriven.MAX_OPERATION_BYTES / 2, HandDriven.MAX_OPERATION_BYTES * 7 / 8);
+        .isBetween(
+            ManualReplica.MAX_OPERATION_BYTES / 2, ManualReplica.MAX_OPERATION_BYTES * 7 / 8);
     assertThat(node.answers).hasSize(90 - (int) waiting);
     assertThat(node.answers).allMatch(each -> code(each.response()) == ErrorCode.OVERLOADED);
 
@@ -285,7 +288,7 @@ final class ForwardingTest {
     long small = node.submit(put("small", Bytes.utf8("v")));
     assertThat(node.answer(small)).isNull();
 
-    node.ticks(HandDriven.PATIENCE);
+    node.ticks(ManualReplica.PATIENCE);
     assertThat(code(node.answer(small))).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(node.answers).hasSize(91);
     assertThat(node.answer(node.submit(put("again", LONG)))).isNull();
@@ -293,7 +296,7 @@ final class ForwardingTest {
 
   @Test
   void S_16_requestsUnderWayAreBoundedInNumber() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     List<Long> clients =
         IntStream.range(0, 101).mapToObj(i -> node.submit(put("k" + i, Bytes.utf8("v")))).toList();
     assertThat(node.answers).hasSize(1);
@@ -302,7 +305,7 @@ final class ForwardingTest {
 
   @Test
   void S_15_aChangeThatTimesOutInTheTurnOfItsProposalHasAnUnknownOutcome() {
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
 
     leader.turn(new ReplicaInput.Submit(1, put("k", Bytes.utf8("v")), 10), new ReplicaInput.Tick());
 

@@ -19,12 +19,12 @@ final class FullDiskTest {
   /** A tick of 10 ms. */
   private static final int TICKS_A_SECOND = 100;
 
-  private HandDriven node;
+  private ManualReplica node;
   private long last = 11;
 
   @BeforeEach
   void begin() {
-    node = HandDriven.inCluster().leading();
+    node = ManualReplica.inCluster().leading();
   }
 
   /** Writes until a compaction is ordered; how many writes that took. */
@@ -98,10 +98,10 @@ final class FullDiskTest {
 
   @Test
   void refusedClientsAreToldThatTheDiskIsFull() {
-    HandDriven alone = HandDriven.inCluster(new Membership(List.of(HandDriven.member(1))));
+    ManualReplica alone = ManualReplica.inCluster(new Membership(List.of(ManualReplica.member(1))));
     alone.turn(new ReplicaInput.DiskFull(Lack.SPACE, "no room"));
     long token = alone.put("k", "v", Origin.NONE);
-    alone.ticks(HandDriven.PATIENCE + 1);
+    alone.ticks(ManualReplica.PATIENCE + 1);
     Failed failed = (Failed) alone.answer(token);
     assertThat(failed.code()).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(failed.detail()).startsWith("the disk is full: node 1 can neither acknowledge");

@@ -15,8 +15,8 @@ final class GracefulShutdownTest {
   private static final int PATIENCE = 40;
 
   /** Node 1 leads term 2, is leaving, and node 2 has asked for its vote in term 3. */
-  private static HandDriven handingOver() {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica handingOver() {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(new ReplicaInput.Leave());
     assertThat(node.messages(2, Message.TimeoutNow.class)).hasSize(1);
     assertThat(node.replica().mayEnd()).as("it leads still").isFalse();
@@ -27,7 +27,7 @@ final class GracefulShutdownTest {
   /** A leader stays until its successor is heard: its vote makes the election shorter. */
   @Test
   void aLeaderStaysUntilItsSuccessorIsHeard() {
-    HandDriven node = handingOver();
+    ManualReplica node = handingOver();
     assertThat(node.replica().mayEnd()).as("its vote is not on disk").isFalse();
     node.sync();
     assertThat(node.messages(2, Message.VoteResponse.class))
@@ -40,7 +40,7 @@ final class GracefulShutdownTest {
 
   @Test
   void waitForSuccessorIsBounded() {
-    HandDriven node = handingOver();
+    ManualReplica node = handingOver();
     node.sync();
     node.ticks(PATIENCE - 5);
     assertThat(node.replica().mayEnd()).isFalse();
@@ -50,7 +50,7 @@ final class GracefulShutdownTest {
 
   @Test
   void singleNodeStopsImmediately() {
-    HandDriven node = HandDriven.inCluster(new Membership(List.of(HandDriven.member(1))));
+    ManualReplica node = ManualReplica.inCluster(new Membership(List.of(ManualReplica.member(1))));
     while (!node.replica().role().equals("leader")) {
       node.turn(new ReplicaInput.Tick());
       node.sync();
@@ -61,7 +61,7 @@ final class GracefulShutdownTest {
 
   @Test
   void leaderTriesAnotherSuccessorWhenPendingTransferFails() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.submit(new Request.Transfer(3));
     node.turn(new ReplicaInput.Leave());
     assertThat(node.replica().mayEnd()).isFalse();
@@ -74,7 +74,7 @@ final class GracefulShutdownTest {
 
   @Test
   void nodeReelectedDuringShutdownTransfersLeadershipAgain() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.hear(3, node.refused());
     node.turn(new ReplicaInput.Leave());
     assertThat(node.messages(2, Message.TimeoutNow.class)).hasSize(1);
@@ -100,7 +100,7 @@ final class GracefulShutdownTest {
     assertThat(node.messages(3, Message.TimeoutNow.class)).isNotEmpty();
   }
 
-  private static boolean asked(HandDriven node, int id) {
+  private static boolean asked(ManualReplica node, int id) {
     return !node.messages(id, Message.TimeoutNow.class).isEmpty();
   }
 }

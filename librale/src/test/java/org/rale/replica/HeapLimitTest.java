@@ -38,7 +38,7 @@ final class HeapLimitTest {
   private static final String VALUE = "v".repeat(1_854);
   private static final Capacity SMALL_THREE = new Capacity(3, 103, 64 << 20, 4_295, 1_000);
 
-  private HandDriven node = HandDriven.withHeap(HandDriven.THREE, HEAP);
+  private ManualReplica node = ManualReplica.withHeap(ManualReplica.THREE, HEAP);
 
   private void commit() {
     node.sync();
@@ -67,7 +67,7 @@ final class HeapLimitTest {
   private void report(int from, Capacity... nodes) {
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, from, 100 + from),
+            new Identity(ManualReplica.CLUSTER, from, 100 + from),
             new PeerMessage.Capacities(List.of(nodes))));
   }
 
@@ -79,7 +79,7 @@ final class HeapLimitTest {
   private List<PeerMessage> reportsTo(int peer) {
     return node.sent.stream()
         .filter(each -> each.to() == peer)
-        .map(HandDriven.Sent::message)
+        .map(ManualReplica.Sent::message)
         .filter(PeerMessage.Capacities.class::isInstance)
         .toList();
   }
@@ -185,11 +185,11 @@ final class HeapLimitTest {
 
   @Test
   void aNodeThatIsTooSmallForTheDataIsNotAdded() {
-    Membership two = new Membership(List.of(HandDriven.member(1), HandDriven.member(2)));
-    node = HandDriven.withHeap(two, HEAP).leading();
+    Membership two = new Membership(List.of(ManualReplica.member(1), ManualReplica.member(2)));
+    node = ManualReplica.withHeap(two, HEAP).leading();
     fill(3);
     report(3, SMALL_THREE);
-    Member third = HandDriven.member(3);
+    Member third = ManualReplica.member(3);
     long add =
         node.submit(
             new Request.Add(3, third.name(), third.host(), third.ralePort(), third.dstorePort()));
@@ -232,7 +232,8 @@ final class HeapLimitTest {
       large.apply(i, StoreCodec.encode(putOf(i)));
     }
     SnapshotSender sender =
-        new SnapshotSender(new SnapshotMeta(40, 2, HandDriven.THREE), large.freeze(), 1 << 20, 0);
+        new SnapshotSender(
+            new SnapshotMeta(40, 2, ManualReplica.THREE), large.freeze(), 1 << 20, 0);
     node.following();
     for (Message piece = sender.next(2); piece != null; piece = sender.next(2)) {
       node.hear(2, piece);
@@ -283,7 +284,8 @@ final class HeapLimitTest {
       other.apply(90 + i, StoreCodec.encode(putOf(i)));
     }
     SnapshotSender sender =
-        new SnapshotSender(new SnapshotMeta(100, 3, HandDriven.THREE), other.freeze(), 1 << 20, 0);
+        new SnapshotSender(
+            new SnapshotMeta(100, 3, ManualReplica.THREE), other.freeze(), 1 << 20, 0);
 
     node.hear(2, sender.next(3));
     node.hear(2, sender.next(3));
@@ -295,7 +297,8 @@ final class HeapLimitTest {
   @Test
   void S_16_backupsOfLongValuesAreLimitedByTheirBuffers() {
     node =
-        HandDriven.withHeap(HandDriven.THREE, new HeapLimits(64 << 20, 4 << 20, 3 << 20, 10 << 20))
+        ManualReplica.withHeap(
+                ManualReplica.THREE, new HeapLimits(64 << 20, 4 << 20, 3 << 20, 10 << 20))
             .leading();
     put("k", "v".repeat(600_000));
     backup();
@@ -307,7 +310,8 @@ final class HeapLimitTest {
   @Test
   void S_16_overwritesAreRefusedWhileARewriteFillsTheHeap() {
     node =
-        HandDriven.withHeap(HandDriven.THREE, new HeapLimits(128 << 20, 20_295, 10_000, 25_000))
+        ManualReplica.withHeap(
+                ManualReplica.THREE, new HeapLimits(128 << 20, 20_295, 10_000, 25_000))
             .leading();
     fill(10);
     AtomicBoolean rewriting = new AtomicBoolean(true);
@@ -324,7 +328,8 @@ final class HeapLimitTest {
   @Test
   void oneBackupMayUseAllFreeMemoryAndDeletedValuesDoNotCount() {
     node =
-        HandDriven.withHeap(HandDriven.THREE, new HeapLimits(64 << 20, 16 << 20, 3 << 20, 16 << 20))
+        ManualReplica.withHeap(
+                ManualReplica.THREE, new HeapLimits(64 << 20, 16 << 20, 3 << 20, 16 << 20))
             .leading();
     assertThat(put("long", "v".repeat(1 << 20))).isInstanceOf(Response.Stored.class);
     for (int i = 0; i < 40; i++) {

@@ -18,7 +18,7 @@ final class HistoryInSnapshotsTest {
   @ParameterizedTest
   @CsvSource({"5, 1", "6, 4"})
   void snapshotIncludesHistoryOnlyIfPeerSupportsIt(int linkVersion, int format) {
-    HandDriven node = HandDriven.inCluster().speaking(linkVersion).leading();
+    ManualReplica node = ManualReplica.inCluster().speaking(linkVersion).leading();
     node.hear(3, node.refused());
     List<Message.SnapshotPiece> pieces = node.messages(3, Message.SnapshotPiece.class);
     assertThat(pieces.get(pieces.size() - 1).last()).isTrue();
@@ -29,7 +29,7 @@ final class HistoryInSnapshotsTest {
   @ParameterizedTest
   @CsvSource({"5, 1", "6, 4"})
   void dataFileIncludesHistoryUnlessAMemberRunsOlderRelease(int linkVersion, int format) {
-    HandDriven node = HandDriven.withLog(2 << 20).speaking(linkVersion);
+    ManualReplica node = ManualReplica.withLog(2 << 20).speaking(linkVersion);
     node.link(2);
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));
     List<Bytes> pieces = new ArrayList<>();

@@ -24,7 +24,7 @@ import org.rale.request.Response.Failed;
 
 /** WATCH and WAIT at node 1 of three, which has applied everything up to index 10. */
 final class KeyWatchesTest {
-  private final HandDriven node = HandDriven.inCluster().following();
+  private final ManualReplica node = ManualReplica.inCluster().following();
   private long last = 10;
   private long sequence;
 
@@ -120,7 +120,7 @@ final class KeyWatchesTest {
     long token = watch("a", 10);
     apply(put("b", "1"), put("b", "2"));
     node.hear(2, new Message.Heartbeat(2, last, 0, 1));
-    node.ticks(HandDriven.PATIENCE);
+    node.ticks(ManualReplica.PATIENCE);
     assertThat(node.answer(token)).isEqualTo(events(12));
     apply(put("a", "1"));
     assertThat(node.answers).as("once").hasSize(1);
@@ -186,17 +186,17 @@ final class KeyWatchesTest {
 
   @Test
   void watchFromFutureRevisionFailsWithoutLeader() {
-    HandDriven alone = HandDriven.inCluster();
+    ManualReplica alone = ManualReplica.inCluster();
     long token = alone.submit(new Request.Watch(bytes("a"), 11));
-    alone.ticks(HandDriven.PATIENCE);
+    alone.ticks(ManualReplica.PATIENCE);
     assertThat(((Failed) alone.answer(token)).code()).isEqualTo(ErrorCode.NO_LEADER);
   }
 
   @Test
   void watchFromKnownRevisionNeedsNoLeader() {
-    HandDriven alone = HandDriven.inCluster();
+    ManualReplica alone = ManualReplica.inCluster();
     long token = alone.submit(new Request.Watch(bytes("a"), 10));
-    alone.ticks(HandDriven.PATIENCE);
+    alone.ticks(ManualReplica.PATIENCE);
     assertThat(alone.answer(token)).isEqualTo(events(10));
   }
 
@@ -253,7 +253,7 @@ final class KeyWatchesTest {
     for (int i = 0; i < 20; i++) {
       tokens.add(watch("a", 10));
     }
-    String value = "v".repeat((int) HandDriven.READ_BYTES / 2);
+    String value = "v".repeat((int) ManualReplica.READ_BYTES / 2);
     node.hear(
         2,
         new Message.AppendRequest(
@@ -398,7 +398,7 @@ final class KeyWatchesTest {
   void waitForMissingKeyTimesOut() {
     long token = await("a", 0);
     readIndex(10);
-    node.ticks(HandDriven.PATIENCE);
+    node.ticks(ManualReplica.PATIENCE);
     assertThat(failure(token)).isEqualTo(ErrorCode.TIMEOUT);
     assertThat(((Failed) node.answer(token)).message()).isEqualTo("there is no key a yet");
   }
@@ -431,7 +431,7 @@ final class KeyWatchesTest {
 
   @Test
   void shutdownFailsWatchesAwaitingLeader() {
-    HandDriven alone = HandDriven.inCluster();
+    ManualReplica alone = ManualReplica.inCluster();
     long watch = alone.submit(new Request.Watch(bytes("a")));
     long wait = alone.submit(new Request.Wait(bytes("a"), 0));
     alone.turn(new ReplicaInput.Leave());
@@ -444,7 +444,7 @@ final class KeyWatchesTest {
   @Test
   void watchFailsWhenNodeIsRemoved() {
     long token = watch("a", 10);
-    Membership others = new Membership(List.of(HandDriven.member(2), HandDriven.member(3)));
+    Membership others = new Membership(List.of(ManualReplica.member(2), ManualReplica.member(3)));
     node.hear(
         2,
         new Message.AppendRequest(

@@ -31,18 +31,18 @@ final class LeaderWatchesTest {
     return new Response.Leader(-1, term, null);
   }
 
-  private static long watch(HandDriven node, int leaderId, long term) {
+  private static long watch(ManualReplica node, int leaderId, long term) {
     return node.submit(new Request.WatchLeader(leaderId, term));
   }
 
   /** Node 2 leads in that term. */
-  private static void heartbeat(HandDriven node, long term) {
+  private static void heartbeat(ManualReplica node, long term) {
     node.hear(2, new Message.Heartbeat(term, 10, 0, 1));
   }
 
   @Test
   void initialWatchReturnsCurrentLeaderImmediately() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     assertThat(node.answer(node.submit(new Request.WatchLeader()))).isEqualTo(none(1));
     node.following();
     assertThat(node.answer(node.submit(new Request.WatchLeader()))).isEqualTo(leader(2, 2));
@@ -50,7 +50,7 @@ final class LeaderWatchesTest {
 
   @Test
   void watchWithDifferentLeaderOrTermReturnsImmediately() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     assertThat(node.answer(watch(node, 3, 2))).isEqualTo(leader(2, 2));
     assertThat(node.answer(watch(node, 2, 1))).isEqualTo(leader(2, 2));
     assertThat(node.answer(watch(node, -1, 2))).isEqualTo(leader(2, 2));
@@ -59,7 +59,7 @@ final class LeaderWatchesTest {
 
   @Test
   void leaderChangeWakesAllWatchersImmediately() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     long token = watch(node, -1, 1);
     long other = watch(node, -1, 1);
     assertThat(node.answer(token)).isNull();
@@ -71,7 +71,7 @@ final class LeaderWatchesTest {
 
   @Test
   void theSameLeaderInAnotherTermIsAChange() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long token = watch(node, 2, 2);
     heartbeat(node, 3);
     assertThat(node.answer(token)).isEqualTo(leader(2, 3));
@@ -79,7 +79,7 @@ final class LeaderWatchesTest {
 
   @Test
   void nodeReportsItselfWhenElected() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     long token = watch(node, -1, 1);
     node.leading();
     assertThat(node.answer(token)).isNotNull();
@@ -88,7 +88,7 @@ final class LeaderWatchesTest {
 
   @Test
   void silentLeaderIsReportedAsNoLeader() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(2, 2), 3_600_000));
     for (int heard = 0; heard < 20; heard++) {
       heartbeat(node, 2);
@@ -102,9 +102,9 @@ final class LeaderWatchesTest {
 
   @Test
   void timedOutWatchReturnsUnchangedState() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     long token = watch(node, -1, 1);
-    node.ticks(HandDriven.PATIENCE - 1);
+    node.ticks(ManualReplica.PATIENCE - 1);
     assertThat(node.answer(token)).isNull();
     node.ticks(1);
     assertThat(node.answer(token)).isEqualTo(none(1));
@@ -114,7 +114,7 @@ final class LeaderWatchesTest {
 
   @Test
   void S_16_aWatchWaitsForAMinuteAtMostSinceItsClientMayBeGone() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(new ReplicaInput.Submit(7, new Request.WatchLeader(-1, 1), 3_600_000));
     node.ticks(LONGEST_TICKS - 1);
     assertThat(node.answer(7)).isNull();
@@ -124,7 +124,7 @@ final class LeaderWatchesTest {
 
   @Test
   void S_16_pendingWatchesCountTowardRequestLimit() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     for (int i = 0; i < 100; i++) {
       assertThat(node.answer(watch(node, 2, 2))).isNull();
     }
@@ -140,7 +140,7 @@ final class LeaderWatchesTest {
 
   @Test
   void shutdownFailsPendingAndNewWatches() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long token = watch(node, 2, 2);
     node.turn(new ReplicaInput.Leave());
     assertThat(((Failed) node.answer(token)).code()).isEqualTo(ErrorCode.SHUTTING_DOWN);
@@ -151,22 +151,22 @@ final class LeaderWatchesTest {
 
   @Test
   void watchFailsWhenNodeIsRemoved() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long token = watch(node, 2, 2);
-    Membership others = new Membership(List.of(HandDriven.member(2), HandDriven.member(3)));
+    Membership others = new Membership(List.of(ManualReplica.member(2), ManualReplica.member(3)));
     node.hear(
         2,
         new Message.AppendRequest(
             2, 1, 10, 1, 11, List.of(new Entry(11, 2, new Payload.Members(others)))));
     node.sync();
-    node.ticks(HandDriven.PATIENCE);
+    node.ticks(ManualReplica.PATIENCE);
     assertThat(((Failed) node.answer(token)).code()).isEqualTo(ErrorCode.NOT_MEMBER);
     assertThat(((Failed) node.answer(watch(node, 2, 2))).code()).isEqualTo(ErrorCode.NOT_MEMBER);
   }
 
   @Test
   void watchFailsOnNodeOutsideACluster() {
-    HandDriven node = HandDriven.inNoCluster();
+    ManualReplica node = ManualReplica.inNoCluster();
     for (Request request : List.of(new Request.WatchLeader(), new Request.WatchLeader(-1, 0))) {
       assertThat(((Failed) node.answer(node.submit(request))).code())
           .isEqualTo(ErrorCode.NOT_MEMBER);
@@ -175,7 +175,7 @@ final class LeaderWatchesTest {
 
   @Test
   void watchDuringBootstrapWaitsForFirstLeader() {
-    HandDriven node = HandDriven.listed();
+    ManualReplica node = ManualReplica.listed();
     assertThat(node.answer(node.submit(new Request.WatchLeader()))).isEqualTo(none(0));
     long token = watch(node, -1, 0);
     assertThat(node.answer(token)).isNull();
@@ -186,7 +186,7 @@ final class LeaderWatchesTest {
 
   @Test
   void watchIsNeverForwardedToLeader() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     watch(node, 2, 2);
     node.ticks(5);
     assertThat(node.forwards(2)).isEmpty();

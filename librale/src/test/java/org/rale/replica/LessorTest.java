@@ -37,22 +37,22 @@ final class LessorTest {
   private long last = 11;
 
   /** With peers of this version, ids are log indexes and a leader shares no renewals. */
-  private static HandDriven older() {
-    return HandDriven.inCluster().speaking(HandshakeCodec.FORMAT_4_SINCE - 1);
+  private static ManualReplica older() {
+    return ManualReplica.inCluster().speaking(HandshakeCodec.FORMAT_4_SINCE - 1);
   }
 
-  private long submit(HandDriven node, StoreCommand command) {
+  private long submit(ManualReplica node, StoreCommand command) {
     return node.submit(new Request.Change(command));
   }
 
   /** The change is in the log, durable, and acknowledged by node 2. */
-  private Response commit(HandDriven node, StoreCommand command) {
+  private Response commit(ManualReplica node, StoreCommand command) {
     long token = submit(node, command);
     commitNext(node);
     return node.answer(token);
   }
 
-  private void commitNext(HandDriven node) {
+  private void commitNext(ManualReplica node) {
     last++;
     node.sync();
     node.hear(2, node.accepted(last));
@@ -62,14 +62,14 @@ final class LessorTest {
     return new StoreCommand.LeaseGrant(Origin.NONE, TTL_MS);
   }
 
-  private HandDriven granted() {
-    HandDriven node = older().leading();
+  private ManualReplica granted() {
+    ManualReplica node = older().leading();
     assertThat(commit(node, grant())).isEqualTo(new Response.LeaseGranted(LEASE, TTL_MS));
     return node;
   }
 
   /** Ticks, while node 2 acknowledges what it has: so node 1 stays in power. */
-  private void ticks(HandDriven node, int count) {
+  private void ticks(ManualReplica node, int count) {
     for (int i = 0; i < count; i++) {
       node.ticks(1);
       if (i % 5 == 0) {
@@ -78,7 +78,7 @@ final class LessorTest {
     }
   }
 
-  private static void confirm(HandDriven node) {
+  private static void confirm(ManualReplica node) {
     List<Message.Heartbeat> asked = node.messages(2, Message.Heartbeat.class);
     Message.Heartbeat question = asked.get(asked.size() - 1);
     node.hear(
@@ -87,7 +87,7 @@ final class LessorTest {
             question.term(), question.round(), Message.HeartbeatResponse.LOSS_UNKNOWN));
   }
 
-  private static List<Long> expiries(HandDriven node) {
+  private static List<Long> expiries(ManualReplica node) {
     return Stream.of(2, 3)
         .flatMap(peer -> node.messages(peer, Message.AppendRequest.class).stream())
         .flatMap(request -> request.entries().stream())
@@ -114,7 +114,7 @@ final class LessorTest {
 
   @Test
   void S_13_leaseExpiresExactlyAtItsTtlOnLeadersClock() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     assertThat(
             commit(
                 node, new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"), LEASE)))
@@ -135,7 +135,7 @@ final class LessorTest {
 
   @Test
   void S_12_keepAliveSucceedsOnlyAfterMajorityConfirmsLeader() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     List<Message.Heartbeat> before = node.messages(2, Message.Heartbeat.class);
     Message.Heartbeat old = before.get(before.size() - 1);
     ticks(node, 50);
@@ -154,15 +154,15 @@ final class LessorTest {
 
   @Test
   void S_12_keepAliveFailsWithoutMajorityConfirmation() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
-    node.ticks(HandDriven.PATIENCE + 1);
+    node.ticks(ManualReplica.PATIENCE + 1);
     assertThat(((Failed) node.answer(token)).code()).isIn(ErrorCode.NO_LEADER, ErrorCode.TIMEOUT);
   }
 
   @Test
   void keepAliveFailsOnceExpiryIsProposed() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     ticks(node, TTL_TICKS - 1);
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     ticks(node, 1);
@@ -176,7 +176,7 @@ final class LessorTest {
 
   @Test
   void keepAliveFailsOnceRevocationIsProposed() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     long revoke = submit(node, new StoreCommand.LeaseRevoke(Origin.NONE, LEASE));
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     confirm(node);
@@ -187,7 +187,7 @@ final class LessorTest {
 
   @Test
   void keepAliveOfUnknownLeaseFailsOnlyAfterLeaderIsConfirmed() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     long token = node.submit(new Request.LeaseKeepAlive(99));
     assertThat(node.answer(token)).isNull();
     confirm(node);
@@ -196,7 +196,7 @@ final class LessorTest {
 
   @Test
   void S_13_leadersProcessPauseDoesNotCountAgainstTtl() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     ticks(node, TTL_TICKS - 10);
     // What came meanwhile is read before the clock: nobody knows when it was sent.
     node.turn(new ReplicaInput.Woke(15), new ReplicaInput.Tick());
@@ -209,8 +209,8 @@ final class LessorTest {
   }
 
   /** Node 1 follows node 2 in term 2, and gets these entries, all of which are committed. */
-  private HandDriven followed(StoreCommand... commands) {
-    HandDriven node = older().following();
+  private ManualReplica followed(StoreCommand... commands) {
+    ManualReplica node = older().following();
     node.link(3);
     List<Entry> entries = new ArrayList<>();
     entries.add(new Entry(11, 2, new Payload.Empty()));
@@ -224,7 +224,7 @@ final class LessorTest {
   }
 
   /** Node 3 votes for it in term 3; its entry is the next one, and not committed. */
-  private void elect(HandDriven node) {
+  private void elect(ManualReplica node) {
     while (node.messages(3, Message.PreVoteRequest.class).isEmpty()) {
       node.turn(new ReplicaInput.Tick());
     }
@@ -235,13 +235,13 @@ final class LessorTest {
     last++;
   }
 
-  private static void accepted(HandDriven node, long index) {
+  private static void accepted(ManualReplica node, long index) {
     node.hear(3, new Message.AppendResponse(3, node.sequence(3), true, index, 0, 0, index));
   }
 
   @Test
   void S_08_aNewLeaderGivesEachLeaseItsFullTimeFromItsFirstCommittedEntryOn() {
-    HandDriven node = followed(grant());
+    ManualReplica node = followed(grant());
     elect(node);
     node.ticks(15);
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
@@ -260,7 +260,7 @@ final class LessorTest {
 
   @Test
   void S_08_newLeaderDoesNotRenewLeaseExpiredByPredecessor() {
-    HandDriven node = followed(grant(), new StoreCommand.LeaseExpire(LEASE));
+    ManualReplica node = followed(grant(), new StoreCommand.LeaseExpire(LEASE));
     elect(node);
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     accepted(node, last);
@@ -275,7 +275,7 @@ final class LessorTest {
 
   @Test
   void S_12_leaseListingWaitsForMajorityConfirmation() {
-    HandDriven node = granted();
+    ManualReplica node = granted();
     long token = node.submit(new Request.Leases());
     assertThat(node.answer(token)).isNull();
     confirm(node);
@@ -285,7 +285,7 @@ final class LessorTest {
 
   @Test
   void followerForwardsKeepAliveToLeader() {
-    HandDriven node = followed(grant());
+    ManualReplica node = followed(grant());
     long token = node.submit(new Request.LeaseKeepAlive(LEASE));
     List<PeerMessage.Forward> forwards = node.forwards(2);
     assertThat(forwards)
@@ -294,7 +294,7 @@ final class LessorTest {
     assertThat(node.answer(token)).isNull();
     node.turn(
         new ReplicaInput.FromPeer(
-            new Identity(HandDriven.CLUSTER, 2, 102),
+            new Identity(ManualReplica.CLUSTER, 2, 102),
             new PeerMessage.ForwardReply(
                 forwards.get(0).id(), new Response.LeaseKept(LEASE, TTL_MS))));
     assertThat(node.answer(token)).isEqualTo(new Response.LeaseKept(LEASE, TTL_MS));
@@ -302,7 +302,7 @@ final class LessorTest {
 
   @Test
   void S_15_aGrantThatIsSentAgainGivesTheSameLeaseAndKeepsItAlive() {
-    HandDriven node = older().leading();
+    ManualReplica node = older().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
     StoreCommand again = first.withOrigin(origin.asRetry());
@@ -320,7 +320,7 @@ final class LessorTest {
 
   @Test
   void S_15_deposedLeaderDoesNotConfirmRetriedGrantOfExpiredLease() {
-    HandDriven node = older().leading();
+    ManualReplica node = older().leading();
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand first = new StoreCommand.LeaseGrant(origin, TTL_MS);
     assertThat(commit(node, first)).isEqualTo(new Response.LeaseGranted(LEASE, TTL_MS));
@@ -334,7 +334,7 @@ final class LessorTest {
     // Node 2 leads in term 3: what was not committed yet is, and the lease has ended.
     List<Entry> opening = List.of(new Entry(last + 1, 3, new Payload.Empty()));
     node.turn(
-        HandDriven.heard(2, new Message.AppendRequest(3, 1, last, 2, last, opening)),
+        ManualReplica.heard(2, new Message.AppendRequest(3, 1, last, 2, last, opening)),
         new ReplicaInput.Tick());
     node.sync();
     assertThat(node.answer(again)).as("node 2 is asked").isNull();
@@ -343,7 +343,7 @@ final class LessorTest {
 
   @Test
   void readOnlyTransactionAddsNoLogEntry() {
-    HandDriven node = older().leading();
+    ManualReplica node = older().leading();
     Bytes key = Bytes.utf8("k");
     commit(node, new StoreCommand.Put(Origin.NONE, key, Bytes.utf8("v")));
     long token =
@@ -364,7 +364,7 @@ final class LessorTest {
 
   @Test
   void S_16_transactionExceedingSizeLimitIsRejectedEntirely() {
-    HandDriven node = HandDriven.inCluster(HandDriven.THREE, 1_000).leading();
+    ManualReplica node = ManualReplica.inCluster(ManualReplica.THREE, 1_000).leading();
     Bytes value = Bytes.wrap(new byte[400]);
     List<TxnOp> two =
         List.of(new TxnOp.Put(Bytes.utf8("a"), value, 0), new TxnOp.Put(Bytes.utf8("b"), value, 0));
@@ -385,7 +385,7 @@ final class LessorTest {
 
   @Test
   void S_16_expiriesOfLargeLeasesAreProposedInBatches() throws Exception {
-    HandDriven node = older().leading();
+    ManualReplica node = older().leading();
     List<Long> leases = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       leases.add(((Response.LeaseGranted) commit(node, grant())).lease());

@@ -22,27 +22,28 @@ final class MembershipGossipTest {
   /** Node 3 as it came back: with another disk, at another address. */
   private static final Member REPLACED = new Member(3, "node3", "10.9.9.9", 7400, 7401, 999, true);
 
-  private static final Membership NEWER = HandDriven.THREE.with(REPLACED);
-  private static final Identity OLD_DISK = new Identity(HandDriven.CLUSTER, 3, 103);
-  private static final Identity NEW_DISK = new Identity(HandDriven.CLUSTER, 3, 999);
+  private static final Membership NEWER = ManualReplica.THREE.with(REPLACED);
+  private static final Identity OLD_DISK = new Identity(ManualReplica.CLUSTER, 3, 103);
+  private static final Identity NEW_DISK = new Identity(ManualReplica.CLUSTER, 3, 999);
 
   private static ReplicaInput from(int node, PeerMessage message) {
-    return new ReplicaInput.FromPeer(new Identity(HandDriven.CLUSTER, node, 100 + node), message);
+    return new ReplicaInput.FromPeer(
+        new Identity(ManualReplica.CLUSTER, node, 100 + node), message);
   }
 
-  private static HandDriven linked(int id) {
-    HandDriven node = HandDriven.inCluster();
+  private static ManualReplica linked(int id) {
+    ManualReplica node = ManualReplica.inCluster();
     node.link(id);
     return node;
   }
 
-  private static boolean admits(HandDriven node, Identity peer) {
+  private static boolean admits(ManualReplica node, Identity peer) {
     return Admission.judge(node.replica().view(), peer).isEmpty();
   }
 
   @Test
   void S_06_gossipedMembershipAdmitsNewDiskAndRejectsOldOne() {
-    HandDriven node = linked(2);
+    ManualReplica node = linked(2);
     assertThat(admits(node, OLD_DISK)).isTrue();
     assertThat(admits(node, NEW_DISK)).isFalse();
 
@@ -53,12 +54,12 @@ final class MembershipGossipTest {
     assertThat(node.replica().view().peer(3)).contains(REPLACED);
     assertThat(node.replica().raftStatus().membership())
         .as("the rules go by the log alone (S-09)")
-        .isEqualTo(HandDriven.THREE);
+        .isEqualTo(ManualReplica.THREE);
   }
 
   @Test
   void gossipFromClosedLinkIsIgnored() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.link(2);
     node.turn(new ReplicaInput.LinkDown(2), from(2, new Members(20, 2, NEWER)));
     assertThat(admits(node, NEW_DISK)).isFalse();
@@ -66,19 +67,19 @@ final class MembershipGossipTest {
 
   @Test
   void olderMembershipIsIgnored() {
-    HandDriven node = linked(2);
+    ManualReplica node = linked(2);
     node.turn(from(2, new Members(20, 2, NEWER)));
-    node.turn(from(2, new Members(19, 2, HandDriven.THREE)));
+    node.turn(from(2, new Members(19, 2, ManualReplica.THREE)));
     assertThat(admits(node, NEW_DISK)).isTrue();
 
-    HandDriven ahead = linked(2);
+    ManualReplica ahead = linked(2);
     ahead.turn(from(2, new Members(10, 1, NEWER)), from(2, new Members(9, 1, NEWER)));
     assertThat(admits(ahead, NEW_DISK)).as("its own log reaches as far").isFalse();
   }
 
   @Test
   void S_17_gossipIsDiscardedWhenItsSenderDisconnects() {
-    HandDriven node = linked(2);
+    ManualReplica node = linked(2);
     node.link(77);
     node.turn(from(77, new Members(Long.MAX_VALUE, Long.MAX_VALUE, NEWER)));
     node.turn(from(2, new Members(20, 2, NEWER.without(3))));
@@ -96,7 +97,7 @@ final class MembershipGossipTest {
    */
   @Test
   void uncommittedLogTailDoesNotOverrideGossip() {
-    HandDriven node = linked(2);
+    ManualReplica node = linked(2);
     node.link(2);
     Entry tail = new Entry(11, 3, new Payload.Empty());
     node.hear(2, new Message.AppendRequest(3, 1, 10, 1, 10, List.of(tail)));
@@ -107,7 +108,7 @@ final class MembershipGossipTest {
 
   @Test
   void membershipFromSnapshotIsSentToConnectedPeers() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.sent.clear();
     DStore table = new DStore();
@@ -125,9 +126,9 @@ final class MembershipGossipTest {
 
   @Test
   void ownLogOverridesGossipOnceItCatchesUp() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(from(2, new Members(12, 2, NEWER)));
-    Membership next = HandDriven.THREE.without(3);
+    Membership next = ManualReplica.THREE.without(3);
     List<Entry> entries =
         List.of(
             new Entry(11, 2, new Payload.Empty()),
@@ -142,7 +143,7 @@ final class MembershipGossipTest {
 
   @Test
   void S_06_removedNodeStillLearnsPeersCurrentDisks() {
-    HandDriven node = linked(2);
+    ManualReplica node = linked(2);
     node.turn(from(2, new Members(20, 2, NEWER.without(1))));
     assertThat(node.replica().view().membership()).isEqualTo(NEWER);
     assertThat(admits(node, NEW_DISK)).isTrue();
@@ -155,25 +156,25 @@ final class MembershipGossipTest {
   /** A node in no cluster is told, too: it may be about to read an old log. */
   @Test
   void S_06_membershipIsAlsoSentToNodeOutsideCluster() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.link(2);
     node.turn(new ReplicaInput.LinkUp(new Identity(0, 4, 104), 1, HandshakeCodec.VERSION));
-    Members inForce = new Members(10, 1, HandDriven.THREE);
+    Members inForce = new Members(10, 1, ManualReplica.THREE);
     assertThat(told(node)).containsExactly(new Told(2, inForce), new Told(4, inForce));
   }
 
   @Test
   void S_06_joiningNodeAdmitsCurrentDisksWhileReplayingOldMembership() {
-    HandDriven node = HandDriven.inNoCluster();
+    ManualReplica node = ManualReplica.inNoCluster();
     Member leader = new Member(2, "node2", "10.0.0.2", 7400, 7401, 888, true);
-    Identity renewed = new Identity(HandDriven.CLUSTER, 2, 888);
+    Identity renewed = new Identity(ManualReplica.CLUSTER, 2, 888);
     Membership now = new Membership(List.of(leader, REPLACED));
     node.turn(new ReplicaInput.LinkUp(renewed, 1, HandshakeCodec.VERSION));
     node.turn(new ReplicaInput.FromPeer(renewed, new Members(20, 2, now)));
     assertThat(node.replica().view().membership().members()).as("it is in no cluster").isEmpty();
 
     Member before = new Member(1, "node1", "10.0.0.1", 7400, 7401, 555, true);
-    Membership founders = HandDriven.THREE.with(before);
+    Membership founders = ManualReplica.THREE.with(before);
     Entry founding = new Entry(1, 1, new Payload.Members(founders));
     Message first = new Message.AppendRequest(2, 1, 0, 0, 0, List.of(founding));
     node.turn(new ReplicaInput.FromPeer(renewed, new PeerMessage.Raft(first)));
@@ -186,7 +187,7 @@ final class MembershipGossipTest {
 
   @Test
   void S_06_unknownDiskIsAdmittedAfterPresentingNewerMembership() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     assertThat(admits(node, NEW_DISK)).isTrue();
     assertThat(admits(node, OLD_DISK)).isFalse();
@@ -194,9 +195,9 @@ final class MembershipGossipTest {
 
   @Test
   void S_06_staleMismatchedOrForeignIntroductionIsIgnored() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(introduction(NEW_DISK, new Members(9, 1, NEWER)));
-    node.turn(introduction(NEW_DISK, new Members(20, 2, HandDriven.THREE)));
+    node.turn(introduction(NEW_DISK, new Members(20, 2, ManualReplica.THREE)));
     node.turn(introduction(new Identity(0xbad, 3, 999), new Members(20, 2, NEWER)));
     node.turn(introduction(new Identity(0, 3, 999), new Members(20, 2, NEWER)));
     assertThat(admits(node, NEW_DISK)).isFalse();
@@ -204,20 +205,20 @@ final class MembershipGossipTest {
 
   @Test
   void S_17_introductionExpiresUnlessNodeConnects() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
-    node.ticks(6 * HandDriven.PATIENCE);
+    node.ticks(6 * ManualReplica.PATIENCE);
     assertThat(admits(node, NEW_DISK)).isFalse();
 
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.turn(new ReplicaInput.LinkUp(NEW_DISK, 1, HandshakeCodec.VERSION));
-    node.ticks(6 * HandDriven.PATIENCE);
+    node.ticks(6 * ManualReplica.PATIENCE);
     assertThat(admits(node, NEW_DISK)).isTrue();
   }
 
   @Test
   void introductionSurvivesDisconnectOfOldDisk() {
-    HandDriven node = linked(3);
+    ManualReplica node = linked(3);
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.turn(new ReplicaInput.LinkDown(3));
     assertThat(admits(node, NEW_DISK)).isTrue();
@@ -229,16 +230,16 @@ final class MembershipGossipTest {
 
   @Test
   void membershipIsResentWhenOneOfTwoLinksBreaks() {
-    HandDriven node = linked(2);
+    ManualReplica node = linked(2);
     node.link(2);
     node.sent.clear();
     node.turn(new ReplicaInput.LinkBroke(2));
-    assertThat(told(node)).containsExactly(new Told(2, new Members(10, 1, HandDriven.THREE)));
+    assertThat(told(node)).containsExactly(new Told(2, new Members(10, 1, ManualReplica.THREE)));
   }
 
   @Test
   void appliedMembershipChangeIsSentToAllConnectedPeers() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.sent.clear();
     List<Entry> entries =
@@ -255,7 +256,7 @@ final class MembershipGossipTest {
 
   private record Told(int node, Members members) {}
 
-  private static List<Told> told(HandDriven node) {
+  private static List<Told> told(ManualReplica node) {
     return node.sent.stream()
         .filter(each -> each.message() instanceof Members)
         .map(each -> new Told(each.to(), (Members) each.message()))

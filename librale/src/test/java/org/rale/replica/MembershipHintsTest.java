@@ -13,10 +13,10 @@ import org.rale.request.Response.Failed;
 /** Follows the hints of refusals that real daemons can't easily be made to give. */
 final class MembershipHintsTest {
   private static final Membership TWO =
-      new Membership(List.of(HandDriven.member(1), HandDriven.member(2)));
+      new Membership(List.of(ManualReplica.member(1), ManualReplica.member(2)));
 
   private static Membership withLearner(Membership members, int id) {
-    Member node = HandDriven.member(id);
+    Member node = ManualReplica.member(id);
     return members.with(
         new Member(
             id,
@@ -29,12 +29,12 @@ final class MembershipHintsTest {
   }
 
   private static Request add(int id) {
-    Member node = HandDriven.member(id);
+    Member node = ManualReplica.member(id);
     return new Request.Add(id, node.name(), node.host(), node.ralePort(), node.dstorePort());
   }
 
   /** Submits the request, and lets node 2 acknowledge what it appends. */
-  private static long commit(HandDriven node, Request request) {
+  private static long commit(ManualReplica node, Request request) {
     long token = node.submit(request);
     node.sync();
     node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
@@ -42,7 +42,7 @@ final class MembershipHintsTest {
     return token;
   }
 
-  private static String hint(HandDriven node, long token) {
+  private static String hint(ManualReplica node, long token) {
     return ((Failed) node.answer(token)).hint();
   }
 
@@ -53,7 +53,7 @@ final class MembershipHintsTest {
       members = withLearner(members, members.size() + 1);
     }
     int next = Membership.MAX_MEMBERS + 1;
-    HandDriven node = HandDriven.inCluster(members).leading();
+    ManualReplica node = ManualReplica.inCluster(members).leading();
     assertThat(hint(node, commit(node, add(next)))).isEqualTo("REMOVE one first");
 
     assertThat(node.answer(commit(node, new Request.Remove(3)))).isEqualTo(new Response.Removed(3));
@@ -64,14 +64,14 @@ final class MembershipHintsTest {
 
   @Test
   void followingRemoveAgainHintRemovesReaddedMember() {
-    HandDriven node = HandDriven.inCluster(withLearner(TWO, 3)).leading();
+    ManualReplica node = ManualReplica.inCluster(withLearner(TWO, 3)).leading();
     assertThat(hint(node, commit(node, new Request.Remove(3, 1)))).contains("REMOVE 3 again");
     assertThat(node.answer(commit(node, new Request.Remove(3)))).isEqualTo(new Response.Removed(3));
   }
 
   @Test
   void followingRemoveHintCancelsBlockingAdd() {
-    HandDriven node = HandDriven.inCluster(withLearner(TWO, 4)).leading();
+    ManualReplica node = ManualReplica.inCluster(withLearner(TWO, 4)).leading();
     node.link(3, 0);
     commit(node, add(3));
     long blocked = 99;

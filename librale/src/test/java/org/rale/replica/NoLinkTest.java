@@ -16,20 +16,20 @@ import org.rale.wire.Identity;
 final class NoLinkTest {
   private static final String WHY = "node 1 is known with another cluster.db";
 
-  private static HandDriven refused() {
-    HandDriven node = HandDriven.inCluster().following();
+  private static ManualReplica refused() {
+    ManualReplica node = ManualReplica.inCluster().following();
     node.turn(
         new ReplicaInput.LinkDown(2),
         new ReplicaInput.LinkRefused(
             2,
             new Handshake.Refused(
-                new Identity(HandDriven.CLUSTER, 2, 102),
+                new Identity(ManualReplica.CLUSTER, 2, 102),
                 Handshake.Refusal.OTHER_INCARNATION,
                 WHY)));
     return node;
   }
 
-  private static String state(HandDriven node) {
+  private static String state(ManualReplica node) {
     return node.replica().status().fields().stream()
         .filter(field -> field.name().equals("state"))
         .map(field -> field.value())
@@ -39,19 +39,19 @@ final class NoLinkTest {
 
   @Test
   void statusReportsMissingLinkToLeader() {
-    assertThat(state(HandDriven.inCluster().following())).isEqualTo("ok");
-    assertThat(state(HandDriven.inCluster().leading())).isEqualTo("ok");
+    assertThat(state(ManualReplica.inCluster().following())).isEqualTo("ok");
+    assertThat(state(ManualReplica.inCluster().leading())).isEqualTo("ok");
     assertThat(state(refused())).isEqualTo("no_link");
   }
 
   @Test
   void writeWithoutLinkToLeaderFailsWithTheReason() {
-    HandDriven node = refused();
+    ManualReplica node = refused();
     long client =
         node.submit(
             new Request.Change(
                 new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), Bytes.utf8("v"))));
-    for (int i = 0; i < HandDriven.PATIENCE && node.answer(client) == null; i++) {
+    for (int i = 0; i < ManualReplica.PATIENCE && node.answer(client) == null; i++) {
       node.hear(2, new org.rale.raft.Message.Heartbeat(2, 10, 0, 1));
       node.ticks(1);
     }

@@ -34,37 +34,38 @@ final class PeerFormatsTest {
   private long last = 11;
 
   private static ReplicaInput linked(int id, int version) {
-    return new ReplicaInput.LinkUp(new Identity(HandDriven.CLUSTER, id, 100 + id), 1, version);
+    return new ReplicaInput.LinkUp(new Identity(ManualReplica.CLUSTER, id, 100 + id), 1, version);
   }
 
-  private static long transact(HandDriven node) {
+  private static long transact(ManualReplica node) {
     Step put = new Step.Put(Bytes.utf8("k"), 0, Bytes.EMPTY, false);
     return node.submit(
         new Request.Change(new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(put)))));
   }
 
-  private static long add(HandDriven node, int id) {
-    Member each = HandDriven.member(id);
+  private static long add(ManualReplica node, int id) {
+    Member each = ManualReplica.member(id);
     return node.submit(
         new Request.Add(id, each.name(), each.host(), each.ralePort(), each.dstorePort()));
   }
 
-  private Response commit(HandDriven node, long token) {
+  private Response commit(ManualReplica node, long token) {
     last++;
     node.sync();
     node.hear(2, node.accepted(last));
     return node.answer(token);
   }
 
-  private Response commitAndNote(HandDriven node, long token) {
+  private Response commitAndNote(ManualReplica node, long token) {
     commit(node, token);
     node.noteRenewals(2);
     return node.answer(token);
   }
 
-  private static HandDriven leadingTwo() {
-    HandDriven node =
-        HandDriven.inCluster(new Membership(List.of(HandDriven.member(1), HandDriven.member(2))))
+  private static ManualReplica leadingTwo() {
+    ManualReplica node =
+        ManualReplica.inCluster(
+                new Membership(List.of(ManualReplica.member(1), ManualReplica.member(2))))
             .leading();
     node.turn(new ReplicaInput.LinkDown(3));
     return node;
@@ -78,7 +79,7 @@ final class PeerFormatsTest {
 
   @Test
   void format3IsNotUsedUntilAllMembersSupportIt() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(linked(3, OLD));
     node.leading();
     node.turn(linked(3, OLD));
@@ -94,7 +95,7 @@ final class PeerFormatsTest {
 
   @Test
   void leaseIdsAreLogIndexesUntilAllMembersKnowFormat4() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 5_000));
     node.turn(linked(3, HandshakeCodec.FORMAT_4_SINCE - 1));
     assertThat(commit(node, node.submit(grant))).isEqualTo(new Response.LeaseGranted(12, 5_000));
@@ -109,7 +110,7 @@ final class PeerFormatsTest {
 
   @Test
   void aClusterWithALeaseMovesToFormat4WhenItsLastMemberIsUpdated() {
-    HandDriven node = HandDriven.inCluster().speaking(NEW).leading();
+    ManualReplica node = ManualReplica.inCluster().speaking(NEW).leading();
     commit(node, node.submit(new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 5_000))));
     node.turn(linked(2, HandshakeCodec.FORMAT_4_SINCE), new ReplicaInput.Tick());
     assertThat(node.replica().raftStatus().lastIndex()).isEqualTo(last);
@@ -127,7 +128,7 @@ final class PeerFormatsTest {
 
   @Test
   void largeValueOrTtlIsRejectedNamingMemberThatNeedsUpgrade() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 86_400_001));
     for (Request request : List.of(longValue(), grant)) {
@@ -147,13 +148,13 @@ final class PeerFormatsTest {
 
   @Test
   void anOlderLeaderIsNotSentALongValue() {
-    HandDriven node =
-        HandDriven.inCluster().speaking(HandshakeCodec.FORMAT_5_SINCE - 1).following();
+    ManualReplica node =
+        ManualReplica.inCluster().speaking(HandshakeCodec.FORMAT_5_SINCE - 1).following();
     refused(node.answer(node.submit(longValue())), ErrorCode.NOT_SUPPORTED, "member is updated");
     assertThat(node.forwards(2)).isEmpty();
   }
 
-  private void fill(HandDriven node, int transactions) {
+  private void fill(ManualReplica node, int transactions) {
     for (int i = 0; i < transactions; i++) {
       List<Step> puts = new ArrayList<>();
       while (puts.size() < 128) {
@@ -169,7 +170,7 @@ final class PeerFormatsTest {
 
   @Test
   void S_16_largeDeletionNeedsAllMembersUpgradedAndRunsIncrementally() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     fill(node, 100);
     Request delete = nested(List.of(new Step.Delete(KeyRange.ALL, false)));
@@ -200,7 +201,7 @@ final class PeerFormatsTest {
 
   @Test
   void oldLimitErrorExplainsThatAMemberConnectedTooLate() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     fill(node, 100);
     long delete = node.submit(nested(List.of(new Step.Delete(KeyRange.ALL, false))));
@@ -210,7 +211,7 @@ final class PeerFormatsTest {
 
   @Test
   void theFormatDoesNotRiseByItselfWhileAMemberIsDown() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     fill(node, 100);
     node.turn(new ReplicaInput.LinkDown(3));
     String why = "node 3 is not connected";
@@ -225,7 +226,7 @@ final class PeerFormatsTest {
 
   @Test
   void onlyAttachingKeyToLeaseTriggersFormatUpgradeForLeaseLimit() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     last++;
     Request grant = new Request.Change(new StoreCommand.LeaseGrant(Origin.NONE, 60_000));
     long lease = ((Response.LeaseGranted) commitAndNote(node, node.submit(grant))).lease();
@@ -239,7 +240,7 @@ final class PeerFormatsTest {
   @Test
   void aNodeOfVersion5IsNotToldOfSlowDisks() {
     for (int version : List.of(NEW, NEW + 1)) {
-      HandDriven node = HandDriven.inCluster().speaking(version).following();
+      ManualReplica node = ManualReplica.inCluster().speaking(version).following();
       List<Entry> entries = List.of(new Entry(11, 2, new Payload.Empty()));
       node.hear(2, new Message.AppendRequest(2, 1, 10, 1, 10, entries));
       node.ticks(5);
@@ -250,7 +251,7 @@ final class PeerFormatsTest {
 
   @Test
   void format3RequestIsNotForwardedToOlderLeader() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(linked(2, OLD));
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));
     node.sync();
@@ -260,8 +261,9 @@ final class PeerFormatsTest {
 
   @Test
   void requestIsForwardedToLeaderMissingFromLocalMembership() {
-    HandDriven node =
-        HandDriven.inCluster(new Membership(List.of(HandDriven.member(1), HandDriven.member(3))));
+    ManualReplica node =
+        ManualReplica.inCluster(
+            new Membership(List.of(ManualReplica.member(1), ManualReplica.member(3))));
     node.turn(linked(2, NEW));
     node.hear(2, new Message.Heartbeat(2, 10, 0, 1));
     node.sync();
@@ -272,7 +274,7 @@ final class PeerFormatsTest {
 
   @Test
   void S_15_inDoubtWriteReportsUnknownOutcomeIfNextLeaderIsOlderRelease() {
-    HandDriven node = HandDriven.inCluster();
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(linked(3, OLD));
     node.following();
     long token = transact(node);
@@ -281,13 +283,13 @@ final class PeerFormatsTest {
     node.hear(3, new Message.Heartbeat(3, 10, 0, 1));
     node.sync();
     assertThat(node.answer(token)).isNull();
-    node.ticks(HandDriven.PATIENCE);
+    node.ticks(ManualReplica.PATIENCE);
     assertThat(((Failed) node.answer(token)).code()).isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
   }
 
   @Test
   void S_09_nodeTooOldForLogFormatCannotBeAdded() {
-    HandDriven node = leadingTwo();
+    ManualReplica node = leadingTwo();
     assertThat(commit(node, transact(node))).isInstanceOf(Response.NestedTxn.class);
     long token = add(node, 3);
     node.turn(linked(3, OLD));
@@ -304,7 +306,7 @@ final class PeerFormatsTest {
 
   @Test
   void S_09_nodeTooOldForUncommittedEntryCannotBeAdded() {
-    HandDriven node = leadingTwo();
+    ManualReplica node = leadingTwo();
     long granted = transact(node);
     long token = add(node, 3);
     node.turn(linked(3, OLD));
@@ -314,12 +316,12 @@ final class PeerFormatsTest {
 
   @Test
   void S_09_learnerTooOldForLogFormatIsNotPromotedUntilUpgraded() {
-    Member third = HandDriven.member(3);
+    Member third = ManualReplica.member(3);
     Member learner =
         new Member(3, third.name(), third.host(), third.ralePort(), third.dstorePort(), 103, false);
-    HandDriven node =
-        HandDriven.inCluster(
-                new Membership(List.of(HandDriven.member(1), HandDriven.member(2), learner)))
+    ManualReplica node =
+        ManualReplica.inCluster(
+                new Membership(List.of(ManualReplica.member(1), ManualReplica.member(2), learner)))
             .leading();
     assertThat(commit(node, transact(node))).isInstanceOf(Response.NestedTxn.class);
     node.turn(linked(3, OLD));
@@ -335,7 +337,7 @@ final class PeerFormatsTest {
     assertThat(node.replica().raftStatus().membership().isVoter(3)).isTrue();
   }
 
-  private Message.AppendResponse caughtUp(HandDriven node) {
+  private Message.AppendResponse caughtUp(ManualReplica node) {
     return new Message.AppendResponse(2, node.sequence(3), true, last, 0, 0, last);
   }
 }

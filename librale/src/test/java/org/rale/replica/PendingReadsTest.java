@@ -12,7 +12,7 @@ import org.rale.request.Request;
 /** Reads at a leader, which node 2 confirms. */
 final class PendingReadsTest {
   /** Answers of 512 bytes that a turn gives: one more than fit, for the last one may pass. */
-  private static final int A_TURN = (int) (HandDriven.READ_BYTES / 512) + 1;
+  private static final int A_TURN = (int) (ManualReplica.READ_BYTES / 512) + 1;
 
   private static ReplicaInput[] gets(int count) {
     return IntStream.rangeClosed(1, count)
@@ -23,8 +23,8 @@ final class PendingReadsTest {
         .toArray(ReplicaInput[]::new);
   }
 
-  private static HandDriven confirmed(int reads) {
-    HandDriven node = HandDriven.inCluster().leading();
+  private static ManualReplica confirmed(int reads) {
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.sync();
     node.turn(gets(reads));
     node.ticks(2);
@@ -36,7 +36,7 @@ final class PendingReadsTest {
 
   @Test
   void S_16_aTurnAnswersABoundedNumberOfReadsAndTheNextOneGoesOnInOrder() {
-    HandDriven node = confirmed(3 * A_TURN);
+    ManualReplica node = confirmed(3 * A_TURN);
     assertThat(node.answers).hasSize(A_TURN);
     assertThat(node.replica().isBehind()).isTrue();
 
@@ -44,7 +44,7 @@ final class PendingReadsTest {
     assertThat(node.answers).hasSize(2 * A_TURN);
     node.turn();
     assertThat(node.answers)
-        .extracting(HandDriven.Answer::token)
+        .extracting(ManualReplica.Answer::token)
         .containsExactlyElementsOf(
             IntStream.rangeClosed(1, 3 * A_TURN).mapToObj(Long::valueOf).toList());
     assertThat(node.replica().isBehind()).isFalse();
@@ -52,7 +52,7 @@ final class PendingReadsTest {
 
   @Test
   void readsWithinBudgetAreAnsweredInOneTurn() {
-    HandDriven node = confirmed(A_TURN);
+    ManualReplica node = confirmed(A_TURN);
     assertThat(node.answers).hasSize(A_TURN);
     assertThat(node.replica().isBehind()).isFalse();
   }

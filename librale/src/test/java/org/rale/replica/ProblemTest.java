@@ -21,7 +21,7 @@ final class ProblemTest {
       "2 of 3 voters must be online and only node 1 is;"
           + " no link to node 2: connection refused (10.0.0.2:7401); no link to node 3";
 
-  private static @Nullable String problem(HandDriven node) {
+  private static @Nullable String problem(ManualReplica node) {
     var fields = node.replica().status().fields();
     String last =
         fields.get(fields.size() - 1).name().equals("problem")
@@ -32,16 +32,16 @@ final class ProblemTest {
     return last;
   }
 
-  private static HandDriven alone() {
-    HandDriven node = HandDriven.inCluster();
+  private static ManualReplica alone() {
+    ManualReplica node = ManualReplica.inCluster();
     node.turn(new ReplicaInput.LinkFailed(2, "connection refused (10.0.0.2:7401)"));
     return node;
   }
 
   @Test
   void healthyNodeReportsNoProblem() {
-    assertThat(problem(HandDriven.inCluster().leading())).isNull();
-    assertThat(problem(HandDriven.inCluster().following())).isNull();
+    assertThat(problem(ManualReplica.inCluster().leading())).isNull();
+    assertThat(problem(ManualReplica.inCluster().following())).isNull();
   }
 
   @Test
@@ -51,13 +51,13 @@ final class ProblemTest {
 
   @Test
   void reportsJoinedNodeThatKnowsNoMembersYet() {
-    assertThat(problem(HandDriven.inCluster(Membership.NONE)))
+    assertThat(problem(ManualReplica.inCluster(Membership.NONE)))
         .isEqualTo("no quorum: node 1 has joined a cluster but does not know its members yet");
   }
 
   @Test
   void reportsPendingElectionWhenQuorumIsConnected() {
-    HandDriven node = alone();
+    ManualReplica node = alone();
     node.link(2);
     assertThat(problem(node))
         .isEqualTo("no leader: enough voters are linked and an election should follow at once");
@@ -65,14 +65,14 @@ final class ProblemTest {
 
   @Test
   void reportsLastContactOfConnectedButSilentVoter() {
-    HandDriven node = alone();
+    ManualReplica node = alone();
     node.link(2);
     node.paths.put(2, PathInfo.of(PathInfo.Use.TCP, 1_349));
     node.paths.put(3, PathInfo.of(PathInfo.Use.NONE, 9_000));
     assertThat(problem(node))
         .isEqualTo("no leader: enough voters are linked; node 2 was last heard 1349 ms ago");
     long token = node.submit(new Request.Get(Bytes.utf8("k"), false));
-    node.ticks(HandDriven.PATIENCE + 1);
+    node.ticks(ManualReplica.PATIENCE + 1);
     assertThat(node.answer(token))
         .isEqualTo(
             new Response.Failed(
@@ -85,8 +85,9 @@ final class ProblemTest {
 
   @Test
   void listsOnlineAndMissingVotersOfFiveNodeCluster() {
-    Membership five = HandDriven.THREE.with(HandDriven.member(4)).with(HandDriven.member(5));
-    HandDriven node = HandDriven.inCluster(five);
+    Membership five =
+        ManualReplica.THREE.with(ManualReplica.member(4)).with(ManualReplica.member(5));
+    ManualReplica node = ManualReplica.inCluster(five);
     node.link(4);
     assertThat(problem(node))
         .isEqualTo(
@@ -96,9 +97,9 @@ final class ProblemTest {
 
   @Test
   void timedOutRequestsExplainMissingQuorum() {
-    HandDriven node = alone();
+    ManualReplica node = alone();
     long token = node.submit(new Request.Get(Bytes.utf8("k"), false));
-    node.ticks(HandDriven.PATIENCE + 1);
+    node.ticks(ManualReplica.PATIENCE + 1);
     assertThat(node.answer(token))
         .isEqualTo(
             new Response.Failed(
@@ -108,10 +109,10 @@ final class ProblemTest {
                 "start the others, or check the network between them",
                 0));
 
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
     leader.turn(new ReplicaInput.LinkDown(2), new ReplicaInput.LinkDown(3));
     long put = leader.put("k", "v", Origin.NONE);
-    leader.ticks(HandDriven.PATIENCE + 1);
+    leader.ticks(ManualReplica.PATIENCE + 1);
     assertThat(leader.answer(put))
         .isInstanceOfSatisfying(
             Response.Failed.class,
@@ -125,14 +126,14 @@ final class ProblemTest {
 
   @Test
   void commasAndNewlinesAreStrippedFromProblemField() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     String reason = "node 1 is known with another cluster.db, and may\nhave forgotten a vote";
     node.turn(
         new ReplicaInput.LinkDown(2),
         new ReplicaInput.LinkRefused(
             2,
             new Handshake.Refused(
-                new Identity(HandDriven.CLUSTER, 2, 102),
+                new Identity(ManualReplica.CLUSTER, 2, 102),
                 Handshake.Refusal.OTHER_INCARNATION,
                 reason)));
     assertThat(problem(node))
@@ -144,18 +145,18 @@ final class ProblemTest {
 
   @Test
   void nodeOutsideClusterReportsHowToJoin() {
-    assertThat(problem(HandDriven.inNoCluster()))
+    assertThat(problem(ManualReplica.inNoCluster()))
         .startsWith("node 1 is in no cluster; ")
         .contains("ADD")
         .doesNotContain(",");
-    HandDriven founder = HandDriven.founder();
+    ManualReplica founder = ManualReplica.founder();
     founder.link(2, 0);
     assertThat(problem(founder)).contains("missing nodes of cluster_members: node 3 at 10.0.0.3");
   }
 
   @Test
   void reportsFullDisk() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.put("k", "v", Origin.NONE);
     node.turn(new ReplicaInput.DiskFull(Lack.SPACE, "No space left on device"));
     assertThat(problem(node)).startsWith("the disk is full: node 1 can neither acknowledge");

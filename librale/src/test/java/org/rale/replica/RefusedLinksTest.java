@@ -13,11 +13,11 @@ import org.rale.wire.Identity;
 final class RefusedLinksTest {
   private static final int MINUTE = 6_000;
 
-  private final HandDriven node = HandDriven.inNoCluster();
+  private final ManualReplica node = ManualReplica.inNoCluster();
 
   /** Node 2 dials, is welcomed, and says why it will not have this node. */
   private void parts(String reason) {
-    Identity two = new Identity(HandDriven.CLUSTER, 2, 102);
+    Identity two = new Identity(ManualReplica.CLUSTER, 2, 102);
     node.turn(new ReplicaInput.LinkUp(two, 1, HandshakeCodec.VERSION));
     node.turn(
         new ReplicaInput.LinkRefused(

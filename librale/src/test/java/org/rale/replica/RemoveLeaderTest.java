@@ -10,13 +10,13 @@ import org.rale.request.Request;
 
 /** REMOVE of node 1, given to node 1, which leads. */
 final class RemoveLeaderTest {
-  private static boolean handsOver(HandDriven node) {
+  private static boolean handsOver(ManualReplica node) {
     return !node.messages(2, Message.TimeoutNow.class).isEmpty();
   }
 
   @Test
   void newLeaderDelaysOwnRemovalSoOtherRemovalCanProceed() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.hear(3, node.refused());
     node.submit(new Request.Remove(1));
     assertThat(handsOver(node)).isFalse();
@@ -27,7 +27,7 @@ final class RemoveLeaderTest {
 
   @Test
   void leaderBeingRemovedEventuallyTransfersLeadership() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.hear(3, node.refused());
     node.submit(new Request.Remove(1));
     for (int i = 0; i < 60 && !handsOver(node); i++) {
@@ -41,7 +41,7 @@ final class RemoveLeaderTest {
   /** The request comes in the very turn that makes this node the leader. */
   @Test
   void ownRemovalIsDelayedEvenInTurnOfElection() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
       node.ticks(1);
@@ -49,7 +49,7 @@ final class RemoveLeaderTest {
     node.hear(2, new Message.PreVoteResponse(2, 3, Denial.NONE));
     node.sync();
     node.turn(
-        HandDriven.heard(2, new Message.VoteResponse(3, Denial.NONE, 101)),
+        ManualReplica.heard(2, new Message.VoteResponse(3, Denial.NONE, 101)),
         new ReplicaInput.Submit(99, new Request.Remove(1), 1_000));
     assertThat(node.replica().raftStatus().role()).isEqualTo(Role.LEADER);
     assertThat(handsOver(node)).isFalse();

@@ -10,11 +10,11 @@ import org.rale.request.Response;
 
 /** REMOVE of node 2, given to a leader that was just elected by it and has not heard node 3. */
 final class RemoveVoterTest {
-  private HandDriven node;
+  private ManualReplica node;
 
   @BeforeEach
   void ask() {
-    node = HandDriven.inCluster().leading();
+    node = ManualReplica.inCluster().leading();
     node.turn(new ReplicaInput.Submit(1, new Request.Remove(2), 10_000));
   }
 
@@ -33,7 +33,7 @@ final class RemoveVoterTest {
 
   @Test
   void aLeaderRemovesNobodyBeforeAQuorumOfTheOthersHasAnsweredOnceMore() {
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
     leader.hear(3, leader.refused());
     leader.ticks(5);
     leader.turn(new ReplicaInput.Submit(1, new Request.Remove(2), 10_000));

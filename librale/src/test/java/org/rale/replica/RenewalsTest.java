@@ -25,7 +25,7 @@ final class RenewalsTest {
   /** The index of the grant. The next one opens term 3. */
   private static final long GRANTED_AT = 13;
 
-  private final HandDriven node = HandDriven.inCluster().following();
+  private final ManualReplica node = ManualReplica.inCluster().following();
 
   /** Node 1 has restarted in term 1. It follows node 2 in term 2, which has granted the lease. */
   RenewalsTest() {

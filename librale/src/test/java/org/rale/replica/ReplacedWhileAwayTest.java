@@ -21,13 +21,13 @@ final class ReplacedWhileAwayTest {
   private static final Membership FOUR =
       new Membership(
           List.of(
-              HandCluster.member(1),
-              HandCluster.member(2),
-              HandCluster.member(3),
-              HandCluster.member(4)));
+              ReplicaCluster.member(1),
+              ReplicaCluster.member(2),
+              ReplicaCluster.member(3),
+              ReplicaCluster.member(4)));
 
   private static final Membership GONE = FOUR.without(1);
-  private static final Membership LEARNS = GONE.with(HandCluster.member(1, NEW_DISK, false));
+  private static final Membership LEARNS = GONE.with(ReplicaCluster.member(1, NEW_DISK, false));
   private static final SnapshotMeta BEFORE = new SnapshotMeta(10, 1, FOUR);
 
   private static final List<Entry> LOG =
@@ -35,10 +35,11 @@ final class ReplacedWhileAwayTest {
           new Entry(11, 2, new Payload.Empty()),
           new Entry(12, 2, new Payload.Members(GONE)),
           new Entry(13, 2, new Payload.Members(LEARNS)),
-          new Entry(14, 2, new Payload.Members(GONE.with(HandCluster.member(1, NEW_DISK, true)))),
+          new Entry(
+              14, 2, new Payload.Members(GONE.with(ReplicaCluster.member(1, NEW_DISK, true)))),
           new Entry(15, 3, new Payload.Empty()));
 
-  private final HandCluster cluster = new HandCluster();
+  private final ReplicaCluster cluster = new ReplicaCluster();
 
   private static DStore table(SnapshotMeta meta) {
     DStore table = new DStore();

@@ -17,19 +17,19 @@ import org.rale.request.Response.Field;
 final class ReportsTest {
   private static final PathInfo UDP = new PathInfo(PathInfo.Use.UDP, 213, 80, 40, 4, 12);
 
-  private static NodeInfo node(HandDriven node, int id) {
+  private static NodeInfo node(ManualReplica node, int id) {
     Response.Nodes nodes = (Response.Nodes) node.answer(node.submit(new Request.ListNodes()));
     return nodes.nodes().stream().filter(each -> each.id() == id).findFirst().orElseThrow();
   }
 
-  private static Map<String, String> status(HandDriven node) {
+  private static Map<String, String> status(ManualReplica node) {
     return node.replica().status().fields().stream()
         .collect(Collectors.toMap(Field::name, Field::value));
   }
 
   @Test
   void leaderReportsNetworkPathsAndReplicationLag() {
-    HandDriven one = HandDriven.inCluster().leading();
+    ManualReplica one = ManualReplica.inCluster().leading();
     one.paths.put(2, UDP);
     one.put("k", "v", Origin.NONE);
 
@@ -45,7 +45,7 @@ final class ReportsTest {
 
   @Test
   void followerReportsNetworkPathsButNoLag() {
-    HandDriven one = HandDriven.inCluster().following();
+    ManualReplica one = ManualReplica.inCluster().following();
     one.paths.put(2, UDP);
     assertThat(node(one, 2).measured())
         .isEqualTo(new NodeInfo(2, "", "", 1, 1, "", true, 0, false, UDP, -1, -1).measured());
@@ -54,7 +54,7 @@ final class ReportsTest {
 
   @Test
   void statusAppendsPeerMetricsAfterExistingFields() {
-    HandDriven one = HandDriven.inCluster().leading();
+    ManualReplica one = ManualReplica.inCluster().leading();
     one.paths.put(2, UDP);
     one.paths.put(3, PathInfo.of(PathInfo.Use.NONE, PathInfo.UNKNOWN));
     List<String> names = one.replica().status().fields().stream().map(Field::name).toList();

@@ -26,16 +26,17 @@ final class RetriedRemovalTest {
   private static final long OLDER = 3;
 
   private static ReplicaInput from(int node, PeerMessage message) {
-    return new ReplicaInput.FromPeer(new Identity(HandDriven.CLUSTER, node, 100 + node), message);
+    return new ReplicaInput.FromPeer(
+        new Identity(ManualReplica.CLUSTER, node, 100 + node), message);
   }
 
-  private static int members(HandDriven node) {
+  private static int members(ManualReplica node) {
     return node.replica().raftStatus().membership().size();
   }
 
   @Test
   void S_15_retriedRemoveNamesOriginalIncarnation() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.submit(new Request.Remove(3));
     Forward first = node.forwards(2).get(0);
     assertThat(first.request()).isEqualTo(new Request.Remove(3));
@@ -51,12 +52,12 @@ final class RetriedRemovalTest {
 
   @Test
   void S_15_removeOfOlderIncarnationIsRejectedWithReason() {
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
     leader.hear(3, leader.refused());
 
     leader.turn(from(2, new Forward(5, 5, 0, 1_000, new Request.Remove(3, OLDER))));
 
-    HandDriven.Sent last = leader.sent.get(leader.sent.size() - 1);
+    ManualReplica.Sent last = leader.sent.get(leader.sent.size() - 1);
     assertThat(((ForwardReply) last.message()).response())
         .isInstanceOfSatisfying(
             Response.Failed.class,
@@ -69,7 +70,7 @@ final class RetriedRemovalTest {
 
   @Test
   void removeOfMatchingIncarnationSucceeds() {
-    HandDriven leader = HandDriven.inCluster().leading();
+    ManualReplica leader = ManualReplica.inCluster().leading();
     leader.hear(3, leader.refused());
 
     leader.turn(from(2, new Forward(5, 5, 0, 1_000, new Request.Remove(3, KNOWN))));
@@ -79,8 +80,8 @@ final class RetriedRemovalTest {
 
   @Test
   void S_15_removalIsConfirmedOnlyAfterCommit() {
-    HandDriven node = HandDriven.inCluster().following();
-    Entry removal = new Entry(11, 2, new Payload.Members(HandDriven.THREE.without(3)));
+    ManualReplica node = ManualReplica.inCluster().following();
+    Entry removal = new Entry(11, 2, new Payload.Members(ManualReplica.THREE.without(3)));
     node.hear(2, new Message.AppendRequest(2, 1, 10, 1, 10, List.of(removal)));
     node.sync();
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {
@@ -91,7 +92,8 @@ final class RetriedRemovalTest {
     node.hear(2, new Message.VoteResponse(3, Denial.NONE, 101));
     node.sync();
     assertThat(node.replica().raftStatus().role()).isEqualTo(Role.LEADER);
-    HandDriven.Sent removed = new HandDriven.Sent(2, new ForwardReply(6, new Response.Removed(3)));
+    ManualReplica.Sent removed =
+        new ManualReplica.Sent(2, new ForwardReply(6, new Response.Removed(3)));
 
     node.turn(from(2, new Forward(6, 6, 0, 1_000, new Request.Remove(3, KNOWN))));
     node.ticks(1);
@@ -104,7 +106,7 @@ final class RetriedRemovalTest {
   /** It lags, and does not know the member yet that was just added. */
   @Test
   void S_15_removalOfUnknownMemberIsNotRetried() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     long client = node.submit(new Request.Remove(4));
     node.turn(from(2, new ForwardLost(node.forwards(2).get(0).id())));
     node.ticks(2);

@@ -15,7 +15,7 @@ final class RewriteAfterStartTest {
   /** A tick of 10 ms. */
   private static final int TICKS_A_SECOND = 100;
 
-  private static List<Long> tick(HandDriven node, int seconds) {
+  private static List<Long> tick(ManualReplica node, int seconds) {
     List<Long> compactions = new ArrayList<>();
     for (int i = 0; i < seconds * TICKS_A_SECOND; i++) {
       node.turn(new ReplicaInput.Tick());
@@ -26,14 +26,14 @@ final class RewriteAfterStartTest {
 
   @Test
   void rewriteWaitsUpToTenSecondsForLeader() {
-    HandDriven node = HandDriven.withLog(LOG_BYTES);
+    ManualReplica node = ManualReplica.withLog(LOG_BYTES);
     assertThat(tick(node, 9)).isEmpty();
     assertThat(tick(node, 2)).hasSize(1);
   }
 
   @Test
   void theFileIsRewrittenAsSoonAsThereIsALeader() {
-    HandDriven node = HandDriven.withLog(LOG_BYTES);
+    ManualReplica node = ManualReplica.withLog(LOG_BYTES);
     node.turn(new ReplicaInput.Tick());
     assertThat(node.syncAllButCompactions()).isEmpty();
     node.link(2);

@@ -30,7 +30,7 @@ final class SalvageTest {
 
   @Test
   void S_21_theVoteAndUncommittedEntriesAreSaved() {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.put("k", "v", Origin.NONE);
 
     Salvage salvage = node.replica().salvage();
@@ -49,7 +49,7 @@ final class SalvageTest {
     append(new StoreCommand.NestedTxn(Origin.NONE, new Step.Branch(List.of(delete))));
     put("last");
     long last = 10L + log.size();
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.hear(2, new Message.AppendRequest(2, 1, 10, 1, last, log));
     node.sync();
     assertThat(node.replica().appliedIndex()).isEqualTo(last - 1);

@@ -15,7 +15,7 @@ import org.rale.request.Response;
 final class SizeLimitTest {
   private static final long MAX = 1_000;
 
-  private final HandDriven node = HandDriven.inCluster(HandDriven.THREE, MAX).leading();
+  private final ManualReplica node = ManualReplica.inCluster(ManualReplica.THREE, MAX).leading();
   private long last = 11;
 
   SizeLimitTest() {

@@ -20,7 +20,7 @@ final class SlowFollowerTest {
 
   @Test
   void S_16_applyBacklogStaysBoundedUnderHeavyReplication() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     Bytes command =
         StoreCodec.encode(
             new StoreCommand.Put(
@@ -37,7 +37,7 @@ final class SlowFollowerTest {
         sequence++;
         node.replica()
             .step(
-                HandDriven.heard(
+                ManualReplica.heard(
                     2,
                     new Message.AppendRequest(
                         2, sequence, last, last == 10 ? 1 : 2, last + 10, entries)));

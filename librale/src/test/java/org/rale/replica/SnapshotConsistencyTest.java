@@ -20,12 +20,12 @@ import org.rale.replica.snapshot.SnapshotSender;
 final class SnapshotConsistencyTest {
   @Test
   void S_14_snapshotStartedDuringCommitMatchesItsIndex() throws MalformedException {
-    HandDriven node = HandDriven.inCluster().leading();
+    ManualReplica node = ManualReplica.inCluster().leading();
     node.put("k", "v", Origin.NONE);
     node.sync();
 
     // Node 3 needs what is gone, and node 2's answer commits: both in one turn.
-    node.turn(HandDriven.heard(3, node.refused()), HandDriven.heard(2, node.accepted(12)));
+    node.turn(ManualReplica.heard(3, node.refused()), ManualReplica.heard(2, node.accepted(12)));
 
     long index = node.messages(3, Message.SnapshotPiece.class).get(0).meta().index();
     // The sender waits for an answer before the last pieces.
@@ -43,7 +43,7 @@ final class SnapshotConsistencyTest {
   private static List<Message.SnapshotPiece> snapshot(long index, long term) {
     DStore table = new DStore();
     table.skip(index);
-    SnapshotMeta meta = new SnapshotMeta(index, term, HandDriven.THREE);
+    SnapshotMeta meta = new SnapshotMeta(index, term, ManualReplica.THREE);
     SnapshotSender sender = new SnapshotSender(meta, table.freeze(), 1_000, 0);
     List<Message.SnapshotPiece> pieces = new ArrayList<>();
     for (var piece = sender.next(term); piece != null; piece = sender.next(term)) {
@@ -55,11 +55,11 @@ final class SnapshotConsistencyTest {
 
   @Test
   void S_14_newSnapshotDoesNotDisturbInstallInProgress() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     List<ReplicaInput> turn = new ArrayList<>();
-    snapshot(20, 2).forEach(piece -> turn.add(HandDriven.heard(2, piece)));
-    turn.add(HandDriven.heard(3, snapshot(30, 3).get(0)));
+    snapshot(20, 2).forEach(piece -> turn.add(ManualReplica.heard(2, piece)));
+    turn.add(ManualReplica.heard(3, snapshot(30, 3).get(0)));
 
     node.turn(turn.toArray(ReplicaInput[]::new));
     node.sync();
@@ -70,8 +70,8 @@ final class SnapshotConsistencyTest {
 
   @Test
   void S_11_aNodeWhoseDiskHangsDoesNotAnswerForPiecesOfASnapshot() {
-    HandDriven node = HandDriven.inCluster().following();
-    SnapshotMeta meta = new SnapshotMeta(20, 2, HandDriven.THREE);
+    ManualReplica node = ManualReplica.inCluster().following();
+    SnapshotMeta meta = new SnapshotMeta(20, 2, ManualReplica.THREE);
     Message.SnapshotPiece second = new Message.SnapshotPiece(2, meta, 1, false, 0, Bytes.EMPTY);
     Message.SnapshotResponse wantsFirst = new Message.SnapshotResponse(2, 20, 0, false);
     node.hear(2, second);
@@ -89,7 +89,7 @@ final class SnapshotConsistencyTest {
 
   @Test
   void S_14_corruptPieceIsRejectedAndSnapshotIsResent() {
-    HandDriven node = HandDriven.inCluster().following();
+    ManualReplica node = ManualReplica.inCluster().following();
     List<Message.SnapshotPiece> pieces = snapshot(20, 2);
     Message.SnapshotPiece first = pieces.get(0);
     byte[] flipped = first.data().toByteArray();

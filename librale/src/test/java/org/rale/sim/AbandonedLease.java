@@ -5,7 +5,7 @@ import org.rale.request.Request;
 /**
  * After the faults of some runs, a holder stops renewing its lease while one leader follows
  * another. The lease must end within its ttl, the time without a leader and a grace, however many
- * leaders there are. {@link KeptLeases} judges that it does not end early.
+ * leaders there are. {@link LeaseSafety} judges that it does not end early.
  */
 final class AbandonedLease {
   private static final long SALT = 0x6162_616e_646f_6eL;
@@ -28,40 +28,42 @@ final class AbandonedLease {
   /** Returns whether this run had such a lease. It leaves the cluster in no particular state. */
   boolean judge() {
     long ttlMs = dice.between(3_000, 8_000);
-    Tenant tenant =
-        dice.chance(0.15) && world.isComplete(3) ? Tenant.grant(world, dice, ttlMs) : null;
-    if (tenant == null) {
+    SingleLeaseClient leaseClient =
+        dice.chance(0.15) && world.isComplete(3)
+            ? SingleLeaseClient.grant(world, dice, ttlMs)
+            : null;
+    if (leaseClient == null) {
       return false;
     }
-    world.saw(Seen.LEASE_ABANDONED);
-    tenant.keepAlive(dice.between(50_000, 1_000_000));
-    Life first = world.leader();
-    Life away = dice.pick(world.members());
+    world.saw(CoveragePoint.LEASE_ABANDONED);
+    leaseClient.keepAlive(dice.between(50_000, 1_000_000));
+    NodeProcess first = world.leader();
+    NodeProcess away = dice.pick(world.members());
     boolean missesRenewals = first != null && away != first && dice.chance(0.6);
     if (missesRenewals) {
       // It hears heartbeats and counts the time, and its log stays complete, so it may lead next.
       world.network.cutLinks(first.id(), away.id());
     }
     run(dice.between(0, 2_500_000));
-    tenant.abandon();
+    leaseClient.abandon();
     run(300_000);
     if (missesRenewals) {
       first.machine.pause(1_000_000);
       world.network.mend();
     }
     long allowed = (long) (ttlMs * 1000 / SLOWEST_CLOCK) + GRACE_MICROS;
-    long renewedAt = tenant.renewedAt();
+    long renewedAt = leaseClient.renewedAt();
     long led = world.schedule.now() - renewedAt;
     // A third leader would have the renewals that the second one missed.
     long untilChange = missesRenewals ? Long.MAX_VALUE : 0;
-    while (!world.judges.leases.hasExpired(tenant.lease())) {
+    while (!world.judges.leases.hasExpired(leaseClient.lease())) {
       run(STEP_MICROS);
-      if (tenant.renewedAt() > renewedAt) {
+      if (leaseClient.renewedAt() > renewedAt) {
         // The holder's last request had waited at a node without a link to the leader.
-        renewedAt = tenant.renewedAt();
+        renewedAt = leaseClient.renewedAt();
         led = 0;
       }
-      Life leader = world.leader();
+      NodeProcess leader = world.leader();
       if (leader == null || !leader.status().ready() || leader.machine.isPaused()) {
         continue;
       }
@@ -69,7 +71,7 @@ final class AbandonedLease {
       if (led > allowed) {
         throw new SimFailure(
             "lease "
-                + tenant.lease()
+                + leaseClient.lease()
                 + " of "
                 + ttlMs
                 + " ms has outlived its holder by "
@@ -85,7 +87,7 @@ final class AbandonedLease {
     return true;
   }
 
-  private void depose(Life leader) {
+  private void depose(NodeProcess leader) {
     switch (dice.below(3)) {
       case 0 -> leader.submit(new Request.Transfer(0), 1_000, response -> {});
       case 1 -> leader.machine.pause(dice.between(300_000, 1_500_000));

@@ -38,9 +38,9 @@ final class ActiveQuorum {
   private final World world;
 
   /** For each leader, what is not durable on its own disk, the oldest first. */
-  private final Map<Life, List<Appended>> unsynced = new WeakHashMap<>();
+  private final Map<NodeProcess, List<Appended>> unsynced = new WeakHashMap<>();
 
-  private final Map<Life, Long> syncedAt = new WeakHashMap<>();
+  private final Map<NodeProcess, Long> syncedAt = new WeakHashMap<>();
 
   private long pausedAt = Long.MIN_VALUE / 2;
 
@@ -50,13 +50,13 @@ final class ActiveQuorum {
    */
   private record Proved(List<Integer> voters, Map<Integer, Long> times) {}
 
-  private final Map<Life, Proved> proved = new WeakHashMap<>();
+  private final Map<NodeProcess, Proved> proved = new WeakHashMap<>();
 
   ActiveQuorum(World world) {
     this.world = world;
   }
 
-  void look(Life leader, RaftStatus status) {
+  void look(NodeProcess leader, RaftStatus status) {
     if (status.role() != Role.LEADER) {
       proved.remove(leader);
       unsynced.remove(leader);
@@ -106,7 +106,7 @@ final class ActiveQuorum {
   /**
    * Whether the leader's disk has lacked an entry for so long that the others committed at once.
    */
-  private boolean isOvertakenFor(Life leader, RaftStatus status, long micros) {
+  private boolean isOvertakenFor(NodeProcess leader, RaftStatus status, long micros) {
     long now = world.schedule.now();
     List<Appended> all = unsynced.computeIfAbsent(leader, first -> new ArrayList<>());
     if (all.isEmpty() || all.get(all.size() - 1).index() < status.lastIndex()) {
@@ -134,7 +134,7 @@ final class ActiveQuorum {
   }
 
   /** A way that comes and goes may have been open between two looks. */
-  void delivered(Life leader, ReplicaInput input) {
+  void delivered(NodeProcess leader, ReplicaInput input) {
     Proved known = proved.get(leader);
     if (known == null) {
       return;
@@ -151,12 +151,12 @@ final class ActiveQuorum {
             || raft.message() instanceof Message.Syncing);
   }
 
-  private boolean mayProve(Life leader, int voter) {
+  private boolean mayProve(NodeProcess leader, int voter) {
     Machine machine = world.machine(voter);
-    Life life = machine.life();
-    return life == leader
-        || (life != null
-            && (world.network.isNewest() || !life.disk().hangs())
+    NodeProcess process = machine.process();
+    return process == leader
+        || (process != null
+            && (world.network.isNewest() || !process.disk().hangs())
             && !machine.isPaused()
             && world.network.carries(leader.id(), voter));
   }

@@ -23,12 +23,12 @@ final class AppliedLog {
   record Applied(Entry entry, long term) {}
 
   private final Coverage coverage;
-  private final Reference reference;
+  private final ReferenceModel reference;
 
   /** Entry {@code i} stands at {@code i - 1}. */
   private final List<Applied> log = new ArrayList<>();
 
-  private final Map<Life, Long> lookedAt = new WeakHashMap<>();
+  private final Map<NodeProcess, Long> lookedAt = new WeakHashMap<>();
 
   /**
    * Committed entries that nobody has applied yet, by index. A node that crashes may be the first
@@ -41,46 +41,46 @@ final class AppliedLog {
 
   private long highestTerm;
 
-  AppliedLog(Coverage coverage, Reference reference) {
+  AppliedLog(Coverage coverage, ReferenceModel reference) {
     this.coverage = coverage;
     this.reference = reference;
   }
 
-  void look(Life life, RaftStatus status) {
+  void look(NodeProcess process, RaftStatus status) {
     highestTerm = Math.max(highestTerm, status.term());
     for (long index = last() + 1; index <= status.commitIndex(); index++) {
-      unapplied.computeIfAbsent(index, life.shadow()::at);
+      unapplied.computeIfAbsent(index, process.expectedLog()::at);
     }
-    long from = lookedAt.getOrDefault(life, 0L);
+    long from = lookedAt.getOrDefault(process, 0L);
     if (from == status.appliedIndex()) {
       return;
     }
     for (long index = from + 1; index <= status.appliedIndex(); index++) {
-      Entry entry = life.shadow().at(index);
+      Entry entry = process.expectedLog().at(index);
       if (entry != null) {
-        compare(life, entry);
+        compare(process, entry);
       } else if (unapplied.containsKey(index)) {
-        take(life, unapplied.get(index));
+        take(process, unapplied.get(index));
       }
     }
-    lookedAt.put(life, status.appliedIndex());
+    lookedAt.put(process, status.appliedIndex());
   }
 
-  private void compare(Life life, Entry entry) {
+  private void compare(NodeProcess process, Entry entry) {
     Applied first = at(entry.index());
     if (first == null) {
-      take(life, entry);
+      take(process, entry);
     } else if (!first.entry().equals(entry)) {
       throw new SimFailure(
-          "node " + life.id() + " applies " + entry + ", others had " + first.entry());
+          "node " + process.id() + " applies " + entry + ", others had " + first.entry());
     }
   }
 
-  private void take(Life life, Entry entry) {
+  private void take(NodeProcess process, Entry entry) {
     if (entry.index() != log.size() + 1) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " applies "
               + entry
               + ", and nobody has applied "
@@ -90,7 +90,7 @@ final class AppliedLog {
     unapplied.remove(entry.index());
     reference.apply(entry);
     if (entry.payload() instanceof Payload.Members members) {
-      coverage.saw(Seen.MEMBERSHIP);
+      coverage.saw(CoveragePoint.MEMBERSHIP);
       memberships.put(entry.index(), members.membership());
     }
   }

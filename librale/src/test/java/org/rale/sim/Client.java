@@ -109,7 +109,7 @@ final class Client {
   private void next() {
     if (!ending) {
       if (!open.isEmpty()) {
-        world.saw(Seen.PIPELINED);
+        world.saw(CoveragePoint.PIPELINED);
       }
       Call call = draw("k" + dice.below(world.plan.keys()));
       open.add(call);
@@ -172,18 +172,18 @@ final class Client {
   }
 
   private void attempt(Call call) {
-    List<Life> up = new ArrayList<>(dice.chance(0.95) ? world.inCluster() : world.running());
+    List<NodeProcess> up = new ArrayList<>(dice.chance(0.95) ? world.inCluster() : world.running());
     if (up.isEmpty()) {
       world.schedule.after(100_000, () -> attempt(call));
       return;
     }
     if (call.attempts > 0) {
-      world.saw(Seen.RETRY);
+      world.saw(CoveragePoint.RETRY);
       if (up.size() > 1) {
-        up.removeIf(life -> life.machine == call.asked);
+        up.removeIf(process -> process.machine == call.asked);
       }
     }
-    Life asked = dice.pick(up);
+    NodeProcess asked = dice.pick(up);
     call.asked = asked.machine;
     // Some have no patience: their time is up in the turn in which the request comes.
     int timeoutMs = (int) (dice.chance(0.15) ? dice.between(1, 30) : dice.between(20, 3_000));
@@ -248,11 +248,11 @@ final class Client {
       known.remove(now.op.key);
       read(now, false, 0);
     } else if (failed.code() == ErrorCode.UNKNOWN_OUTCOME || now.uncertain) {
-      world.saw(Seen.UNKNOWN_OUTCOME);
+      world.saw(CoveragePoint.UNKNOWN_OUTCOME);
       unknown(now);
     } else {
       if (failed.code() == ErrorCode.STORE_FULL) {
-        world.saw(Seen.STORE_FULL);
+        world.saw(CoveragePoint.STORE_FULL);
       }
       // It is certain that this did not happen: nobody may ever see it.
       history.remove(now.op);

@@ -27,27 +27,27 @@ final class Clone {
   }
 
   /** The process of the copy, while it runs. */
-  @Nullable Life life() {
+  @Nullable NodeProcess process() {
     Machine now = machine;
-    return now == null ? null : now.life();
+    return now == null ? null : now.process();
   }
 
   void begin(Machine original) {
-    Life running = original.life();
+    NodeProcess running = original.process();
     if (machine != null
         || running == null
         || original.isBroken()
         || !running.replica().identity().inCluster()) {
       return;
     }
-    world.saw(Seen.CLONE);
+    world.saw(CoveragePoint.CLONE);
     world.trace.add("node", original.id, "is copied, and the copy is started beside it");
     Machine copy = new Machine(original);
     machine = copy;
     copy.start();
-    Life life = copy.life();
+    NodeProcess process = copy.process();
     // The only voter needs nobody's consent: two of it are a limit of the design.
-    if (life == null || life.status().membership().voters().size() < 2) {
+    if (process == null || process.status().membership().voters().size() < 2) {
       end(copy);
       return;
     }
@@ -56,8 +56,8 @@ final class Clone {
   }
 
   private void ask(Machine copy) {
-    Life life = copy.life();
-    if (machine != copy || life == null) {
+    NodeProcess process = copy.process();
+    if (machine != copy || process == null) {
       return;
     }
     Bytes key = Bytes.utf8("k0");
@@ -65,7 +65,7 @@ final class Clone {
         dice.chance(0.5)
             ? new Request.Get(key, false)
             : new Request.Change(new StoreCommand.Put(Origin.NONE, key, Bytes.utf8("clone")));
-    life.submit(request, 300, response -> requireFailure(request, response));
+    process.submit(request, 300, response -> requireFailure(request, response));
     world.schedule.after(ASK_MICROS, () -> ask(copy));
   }
 
@@ -76,9 +76,9 @@ final class Clone {
   }
 
   /** After each turn of a node. */
-  void look(Life life, RaftStatus status) {
-    if (life == life() && status.role() == Role.LEADER) {
-      throw new SimFailure("a clone of node " + life.id() + " leads term " + status.term());
+  void look(NodeProcess process, RaftStatus status) {
+    if (process == process() && status.role() == Role.LEADER) {
+      throw new SimFailure("a clone of node " + process.id() + " leads term " + status.term());
     }
   }
 

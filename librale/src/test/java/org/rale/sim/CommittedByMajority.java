@@ -17,12 +17,12 @@ final class CommittedByMajority {
     this.world = world;
   }
 
-  void look(Life life, RaftStatus before, RaftStatus status) {
+  void look(NodeProcess process, RaftStatus before, RaftStatus status) {
     long commit = status.commitIndex();
     if (status.role() != Role.LEADER || commit <= before.commitIndex()) {
       return;
     }
-    Entry entry = life.shadow().at(commit);
+    Entry entry = process.expectedLog().at(commit);
     boolean leads = before.role() == Role.LEADER && before.term() == status.term();
     if (entry == null || !leads) {
       return;
@@ -30,7 +30,7 @@ final class CommittedByMajority {
     if (entry.term() != status.term()) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " leads term "
               + status.term()
               + " and commits by counting "
@@ -41,7 +41,7 @@ final class CommittedByMajority {
     if (!held) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " commits "
               + entry
               + ", which no majority of "
@@ -61,7 +61,7 @@ final class CommittedByMajority {
   }
 
   private static boolean holds(Machine machine, Entry entry) {
-    Shadow shadow = machine.shadow();
-    return machine.hasForgotten() || (shadow != null && shadow.holds(entry));
+    ExpectedLog expectedLog = machine.expectedLog();
+    return machine.hasForgotten() || (expectedLog != null && expectedLog.holds(entry));
   }
 }

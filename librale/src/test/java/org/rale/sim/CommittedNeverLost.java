@@ -14,18 +14,18 @@ final class CommittedNeverLost {
   /** The last such entry of each. */
   private final Map<Machine, Entry> kept = new WeakHashMap<>();
 
-  void look(Life life, RaftStatus status) {
-    if (life.machine.hasForgotten()) {
+  void look(NodeProcess process, RaftStatus status) {
+    if (process.machine.hasForgotten()) {
       return;
     }
-    Shadow log = life.shadow();
-    Entry before = kept.get(life.machine);
+    ExpectedLog log = process.expectedLog();
+    Entry before = kept.get(process.machine);
     if (before != null
         && before.index() > log.snapshotIndex()
         && !before.equals(log.at(before.index()))) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " has lost "
               + before
               + ", which was committed and on its disk; it has "
@@ -33,7 +33,7 @@ final class CommittedNeverLost {
     }
     Entry now = log.at(Math.min(status.commitIndex(), log.durable()));
     if (now != null && (before == null || now.index() > before.index())) {
-      kept.put(life.machine, now);
+      kept.put(process.machine, now);
     }
   }
 }

@@ -58,7 +58,7 @@ final class Connection {
   private final long number;
   private final World world;
   private final Dice dice;
-  private final Life life;
+  private final NodeProcess process;
   private final long high;
   private final long low;
   private final List<Sent> sent = new ArrayList<>();
@@ -76,11 +76,11 @@ final class Connection {
   private long sequence;
   private boolean over;
 
-  Connection(long number, World world, Dice dice, Life life, double breaks) {
+  Connection(long number, World world, Dice dice, NodeProcess process, double breaks) {
     this.number = number;
     this.world = world;
     this.dice = dice;
-    this.life = life;
+    this.process = process;
     this.breaks = breaks;
     this.high = dice.number() | 1;
     this.low = dice.number();
@@ -99,11 +99,11 @@ final class Connection {
 
   /** Whether nothing is sent any more, and all answers came that will come. */
   boolean isDone() {
-    return life.isDead() || (over && open == 0);
+    return process.isDead() || (over && open == 0);
   }
 
   private void send() {
-    if (over || life.isDead()) {
+    if (over || process.isDead()) {
       return;
     }
     for (int i = 1 + dice.below(8); i > 0 && open < MOST_OPEN; i--) {
@@ -118,9 +118,9 @@ final class Connection {
   }
 
   private void breakOne() {
-    Life leader = world.leader();
+    NodeProcess leader = world.leader();
     if (leader != null) {
-      world.network.loseOne(life.id(), leader.id());
+      world.network.loseOne(process.id(), leader.id());
     }
   }
 
@@ -131,7 +131,7 @@ final class Connection {
     sent.add(one);
     open++;
     int timeoutMs = (int) (dice.chance(0.1) ? dice.between(1, 60) : dice.between(200, 3_000));
-    life.submit(
+    process.submit(
         number,
         one.request,
         timeoutMs,
@@ -210,7 +210,7 @@ final class Connection {
         throw failure(one, "was applied at " + index + ", before " + after);
       }
       if (failed.message().startsWith(OVERTAKEN)) {
-        world.saw(Seen.OVERTAKEN);
+        world.saw(CoveragePoint.OVERTAKEN);
       }
       return after;
     }
@@ -238,7 +238,7 @@ final class Connection {
       throw failure(one, "was told what is no answer to a read");
     } else if (failed.code() != ErrorCode.KEY_NOT_FOUND) {
       if (failed.message().startsWith(DISPLACED)) {
-        world.saw(Seen.DISPLACED);
+        world.saw(CoveragePoint.DISPLACED);
       }
       return after;
     }
@@ -254,7 +254,7 @@ final class Connection {
               + revision);
     }
     if (one.besideChanges) {
-      world.saw(Seen.READ_IN_PLACE);
+      world.saw(CoveragePoint.READ_IN_PLACE);
     }
     return place;
   }
@@ -277,7 +277,7 @@ final class Connection {
         "connection "
             + number
             + " to node "
-            + life.id()
+            + process.id()
             + ": "
             + one.request
             + " "

@@ -60,8 +60,9 @@ final class Connections {
     if (ending) {
       return;
     }
-    List<Life> up = world.inCluster();
-    List<Life> leaders = up.stream().filter(each -> each.status().role() == Role.LEADER).toList();
+    List<NodeProcess> up = world.inCluster();
+    List<NodeProcess> leaders =
+        up.stream().filter(each -> each.status().role() == Role.LEADER).toList();
     if (up.isEmpty()) {
       world.schedule.after(100_000, this::connect);
       return;
@@ -69,13 +70,13 @@ final class Connections {
     if (breaks > 0) {
       leaders = up.stream().filter(each -> each.status().role() == Role.FOLLOWER).toList();
     }
-    List<Life> replaced = leaders.stream().filter(each -> each != world.leader()).toList();
-    Life life =
+    List<NodeProcess> replaced = leaders.stream().filter(each -> each != world.leader()).toList();
+    NodeProcess process =
         dice.pick(
             !replaced.isEmpty() && dice.chance(0.5)
                 ? replaced
                 : !leaders.isEmpty() && dice.chance(0.8) ? leaders : up);
-    Connection connection = new Connection(all.size() + 1L, world, dice.split(), life, breaks);
+    Connection connection = new Connection(all.size() + 1L, world, dice.split(), process, breaks);
     all.add(connection);
     connection.begin();
     next(connection);

@@ -14,17 +14,17 @@ final class ElectionSafety {
     this.coverage = coverage;
   }
 
-  void look(Life life, RaftStatus before, RaftStatus status) {
+  void look(NodeProcess process, RaftStatus before, RaftStatus status) {
     if (status.role() == Role.LEADER) {
-      Integer first = leaders.putIfAbsent(status.term(), life.id());
+      Integer first = leaders.putIfAbsent(status.term(), process.id());
       if (first == null) {
-        coverage.saw(Seen.ELECTION);
-      } else if (first != life.id()) {
+        coverage.saw(CoveragePoint.ELECTION);
+      } else if (first != process.id()) {
         throw new SimFailure(
-            "nodes " + first + " and " + life.id() + " both lead term " + status.term());
+            "nodes " + first + " and " + process.id() + " both lead term " + status.term());
       }
     } else if (before.role() == Role.LEADER && before.term() == status.term()) {
-      coverage.saw(Seen.STEPPED_DOWN);
+      coverage.saw(CoveragePoint.STEPPED_DOWN);
     }
   }
 }

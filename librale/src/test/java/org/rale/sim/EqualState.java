@@ -10,19 +10,20 @@ final class EqualState {
 
   private final Map<Long, First> byIndex = new HashMap<>();
 
-  void look(Life life, RaftStatus status, long hash, long revision) {
-    if (life.replica().revision() != revision) {
+  void look(NodeProcess process, RaftStatus status, long hash, long revision) {
+    if (process.replica().revision() != revision) {
       throw new SimFailure(
           "node %d has revision %d at index %d, not %d"
-              .formatted(life.id(), life.replica().revision(), status.appliedIndex(), revision));
+              .formatted(
+                  process.id(), process.replica().revision(), status.appliedIndex(), revision));
     }
-    First first = byIndex.putIfAbsent(status.appliedIndex(), new First(hash, life.id()));
+    First first = byIndex.putIfAbsent(status.appliedIndex(), new First(hash, process.id()));
     if (first != null && first.hash() != hash) {
       throw new SimFailure(
           "nodes "
               + first.node()
               + " and "
-              + life.id()
+              + process.id()
               + " have different tables at index "
               + status.appliedIndex());
     }

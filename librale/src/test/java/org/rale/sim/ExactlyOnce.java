@@ -9,19 +9,19 @@ import org.rale.request.Response;
 
 /**
  * A change is applied once, however often it is sent (S-15): what anybody is told of it is what the
- * {@link Reference} made of it, which applies each change once.
+ * {@link ReferenceModel} made of it, which applies each change once.
  */
 final class ExactlyOnce {
-  private final Reference reference;
+  private final ReferenceModel reference;
 
-  ExactlyOnce(Reference reference) {
+  ExactlyOnce(ReferenceModel reference) {
     this.reference = reference;
   }
 
   /** Some node told somebody that the value stands, or stood, there. */
   void told(String key, String value, long revision, long created, long version) {
     Item now = new Item(Bytes.utf8(value), revision, created, version);
-    Item right = Reference.withoutLease(reference.at(Bytes.utf8(key), revision));
+    Item right = ReferenceModel.withoutLease(reference.at(Bytes.utf8(key), revision));
     if (!now.equals(right)) {
       throw new SimFailure(key + " is said to be " + now + ", and should be " + right);
     }

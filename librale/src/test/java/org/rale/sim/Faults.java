@@ -27,7 +27,7 @@ final class Faults {
   /** Everything is whole again. */
   void end() {
     ending = true;
-    world.network.becomePerfect();
+    world.network.becomeReliable();
     for (Machine machine : world.machines) {
       machine.storage().heal();
       machine.slowSyncs(0);
@@ -77,7 +77,7 @@ final class Faults {
     machine.startIn(dice.latency(600_000));
   }
 
-  private void hit(@Nullable Life leader) {
+  private void hit(@Nullable NodeProcess leader) {
     if (leader == null) {
       return;
     }
@@ -90,12 +90,12 @@ final class Faults {
   }
 
   private void stick(Machine machine) {
-    Life life = machine.life();
-    if (life != null) {
+    NodeProcess process = machine.process();
+    if (process != null) {
       long micros = dice.between(ELECTION_MICROS, 8 * ELECTION_MICROS);
-      world.saw(Seen.STUCK_SYNC);
+      world.saw(CoveragePoint.STUCK_SYNC);
       world.trace.add("node", machine.id, "has a disk that hangs for", micros, "us");
-      life.disk().stick(micros);
+      process.disk().stick(micros);
     }
   }
 
@@ -127,7 +127,7 @@ final class Faults {
 
   /** It is found at the next start, or when a compaction reads the place; often soon. */
   private void rot(Machine machine) {
-    if (operator.maySpareDiskOf(machine) && machine.rot() && dice.chance(0.7)) {
+    if (operator.canLoseDiskOf(machine) && machine.rot() && dice.chance(0.7)) {
       crash(machine, dice.chance(0.5));
     }
   }

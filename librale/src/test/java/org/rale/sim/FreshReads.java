@@ -10,7 +10,7 @@ import org.rale.request.Response;
  * at just the wrong time.
  */
 final class FreshReads {
-  void answered(Life life, Request request, long appliedBefore, Response response) {
+  void answered(NodeProcess process, Request request, long appliedBefore, Response response) {
     // Whether a lease lasts the leader says, whoever is asked.
     boolean reads =
         request.isRead()
@@ -23,11 +23,11 @@ final class FreshReads {
             || (request instanceof Request.Read read && read.local());
     boolean told =
         !(response instanceof Response.Failed failed) || failed.code() == ErrorCode.KEY_NOT_FOUND;
-    long applied = life.replica().raftStatus().appliedIndex();
+    long applied = process.replica().raftStatus().appliedIndex();
     if (reads && !local && told && applied < appliedBefore) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " answers "
               + request
               + " from a table at index "

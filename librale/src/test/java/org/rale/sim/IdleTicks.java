@@ -12,7 +12,7 @@ import org.rale.replica.ReplicaInput;
  * nodes are woken for each tick all the same, to see whether that is true.
  */
 final class IdleTicks {
-  private final Life life;
+  private final NodeProcess process;
   private final boolean watches;
 
   /** How many of the next ticks the node called idle. */
@@ -24,8 +24,8 @@ final class IdleTicks {
   /**
    * @param watches whether this node is woken for each tick
    */
-  IdleTicks(Life life, boolean watches) {
-    this.life = life;
+  IdleTicks(NodeProcess process, boolean watches) {
+    this.process = process;
     this.watches = watches;
   }
 
@@ -47,7 +47,7 @@ final class IdleTicks {
     boolean paused = !ticks.due().isEmpty() && ticks.due().get(0) instanceof ReplicaInput.Woke;
     if (inputs.isEmpty() && act != null && passed > 0 && passed <= left && !paused) {
       throw new SimFailure(
-          "node " + life.id() + " called " + left + " ticks idle, and does in them: " + act);
+          "node " + process.id() + " called " + left + " ticks idle, and does in them: " + act);
     }
     requireAlert(idle);
     act = null;
@@ -57,14 +57,14 @@ final class IdleTicks {
 
   /** A follower that sleeps, and stands still without noticing it, still protects its leader. */
   private void requireAlert(long idle) {
-    RaftSettings settings = life.machine.config().raft();
-    long unnoticed = life.status().silentTicks() + idle + settings.pauseTicks();
+    RaftSettings settings = process.machine.config().raft();
+    long unnoticed = process.status().silentTicks() + idle + settings.pauseTicks();
     if (idle > 0
-        && life.status().role() != Role.LEADER
+        && process.status().role() != Role.LEADER
         && unnoticed >= settings.electionTicksMin()) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " may take "
               + unnoticed
               + " ticks of its own sleep for silence of its leader");

@@ -14,8 +14,8 @@ final class IndexOrder {
    */
   private static final long FOUNDING = 1;
 
-  void look(Life life, RaftStatus before, RaftStatus status) {
-    Shadow log = life.shadow();
+  void look(NodeProcess process, RaftStatus before, RaftStatus status) {
+    ExpectedLog log = process.expectedLog();
     long snapshot = log.durableSnapshot();
     long applied = status.appliedIndex();
     long durable = Math.max(log.durable(), snapshot);
@@ -27,7 +27,7 @@ final class IndexOrder {
         || (!log.isBeingReplaced() && status.durableIndex() > Math.max(durable, FOUNDING))) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " has snapshot "
               + snapshot
               + ", applied "
@@ -45,7 +45,7 @@ final class IndexOrder {
     if (!entered && (applied < before.appliedIndex() || commit < before.commitIndex())) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " goes back: applied "
               + before.appliedIndex()
               + " to "
@@ -57,7 +57,12 @@ final class IndexOrder {
     }
     if (status.term() < before.term()) {
       throw new SimFailure(
-          "node " + life.id() + " goes back from term " + before.term() + " to " + status.term());
+          "node "
+              + process.id()
+              + " goes back from term "
+              + before.term()
+              + " to "
+              + status.term());
     }
   }
 }

@@ -17,7 +17,7 @@ import org.rale.wire.PeerMessage;
 final class Introductions {
   private static final long MOMENT_MICROS = 50_000;
 
-  private record Trial(Life host, Life guest) {}
+  private record Trial(NodeProcess host, NodeProcess guest) {}
 
   private final World world;
   private final List<Trial> open = new ArrayList<>();
@@ -32,8 +32,8 @@ final class Introductions {
     begun = true;
   }
 
-  void refused(Life dialler, ReplicaInput.LinkRefused refused) {
-    Life dialled = world.machine(refused.nodeId()).life();
+  void refused(NodeProcess dialler, ReplicaInput.LinkRefused refused) {
+    NodeProcess dialled = world.machine(refused.nodeId()).process();
     if (!begun || dialled == null || refused.refused().refusal() != Refusal.OTHER_INCARNATION) {
       return;
     }
@@ -57,15 +57,15 @@ final class Introductions {
     }
   }
 
-  void sent(Life from, int to, PeerMessage message) {
-    Life host = message instanceof PeerMessage.Members ? host(from, to) : null;
+  void sent(NodeProcess from, int to, PeerMessage message) {
+    NodeProcess host = message instanceof PeerMessage.Members ? host(from, to) : null;
     if (host != null) {
-      world.saw(Seen.INTRODUCED);
+      world.saw(CoveragePoint.INTRODUCED);
       host.deliver(new ReplicaInput.FromPeer(from.clusterView().self(), message));
     }
   }
 
-  private @Nullable Life host(Life guest, int id) {
+  private @Nullable NodeProcess host(NodeProcess guest, int id) {
     return open.stream()
         .filter(trial -> trial.guest() == guest && trial.host().id() == id)
         .map(Trial::host)

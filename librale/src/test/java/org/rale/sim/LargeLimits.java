@@ -45,9 +45,9 @@ final class LargeLimits {
     if (!dice.chance(0.08) || world.plan.maxSizeBytes() != 0 || !world.isComplete(3)) {
       return;
     }
-    world.saw(Seen.LARGE_LIMITS);
+    world.saw(CoveragePoint.LARGE_LIMITS);
     world.network.mend();
-    machines = world.members().stream().map(life -> life.machine).toList();
+    machines = world.members().stream().map(process -> process.machine).toList();
     boolean older = !world.judges.reference.hasLargeLimits() && dice.chance(0.7);
     if (older) {
       world.network.relink(HandshakeCodec.FORMAT_5_SINCE - 1);
@@ -63,7 +63,7 @@ final class LargeLimits {
     List<StoreCommand> beyond =
         new ArrayList<>(List.of(puts(lease, 1), longValue(), grant(FORMER.leaseTtlMs() + 1)));
     if (older) {
-      world.saw(Seen.FORMER_LIMITS);
+      world.saw(CoveragePoint.FORMER_LIMITS);
       beyond.forEach(this::requireRefusal);
       world.network.relink(HandshakeCodec.VERSION);
     }
@@ -166,7 +166,7 @@ final class LargeLimits {
     for (int attempt = 0; attempt < 50; attempt++) {
       await("a leader", this::isSettled);
       Response[] answer = new Response[1];
-      Life asked = dice.pick(world.members());
+      NodeProcess asked = dice.pick(world.members());
       asked.submit(new Request.Change(command.withOrigin(origin)), 5_000, each -> answer[0] = each);
       disturb(asked);
       await("an answer", () -> answer[0] != null);
@@ -189,23 +189,23 @@ final class LargeLimits {
         || (failed.code() == ErrorCode.NOT_SUPPORTED && !world.network.isNewest());
   }
 
-  private void disturb(Life spared) {
-    Life life = dice.pick(world.members());
+  private void disturb(NodeProcess spared) {
+    NodeProcess process = dice.pick(world.members());
     if (!faulty || !dice.chance(0.25)) {
       return;
     }
-    if (life == spared) {
-      life.submit(new Request.Transfer(0), 1_000, response -> {});
+    if (process == spared) {
+      process.submit(new Request.Transfer(0), 1_000, response -> {});
     } else {
       world.schedule.runUntil(world.schedule.now() + dice.between(0, 50_000));
-      life.machine.crash(dice.chance(0.5));
-      life.machine.startIn(dice.between(0, 500_000));
+      process.machine.crash(dice.chance(0.5));
+      process.machine.startIn(dice.between(0, 500_000));
     }
   }
 
   /** Whether all members run, and are linked to a leader. */
   private boolean isSettled() {
-    Life leader = world.leader();
+    NodeProcess leader = world.leader();
     return leader != null
         && machines.stream().allMatch(Machine::isUp)
         && world.members().stream()
@@ -214,7 +214,9 @@ final class LargeLimits {
 
   private long hashes() {
     return world.members().stream()
-        .map(life -> life.replica().isApplying() ? life.id() : life.replica().stateHash())
+        .map(
+            process ->
+                process.replica().isApplying() ? process.id() : process.replica().stateHash())
         .distinct()
         .count();
   }

@@ -11,26 +11,26 @@ import org.rale.raft.Role;
  * in their place (S-07).
  */
 final class LeaderAppendOnly {
-  private final Map<Life, Long> cuts = new WeakHashMap<>();
+  private final Map<NodeProcess, Long> cuts = new WeakHashMap<>();
 
-  void look(Life life, RaftStatus before, RaftStatus status) {
-    Entry inVain = life.shadow().cutInVain();
+  void look(NodeProcess process, RaftStatus before, RaftStatus status) {
+    Entry inVain = process.expectedLog().truncatedWithoutConflict();
     if (inVain != null) {
       throw new SimFailure(
-          "node " + life.id() + " cuts its log at " + inVain + ", with which nothing conflicts");
+          "node " + process.id() + " cuts its log at " + inVain + ", with which nothing conflicts");
     }
-    long now = life.shadow().cuts();
+    long now = process.expectedLog().cuts();
     if (now == 0) {
       return;
     }
-    Long last = cuts.put(life, now);
+    Long last = cuts.put(process, now);
     boolean led =
         before.role() == Role.LEADER
             && status.role() == Role.LEADER
             && before.term() == status.term();
     if (led && now > (last == null ? 0 : last)) {
       throw new SimFailure(
-          "node " + life.id() + " leads term " + status.term() + " and cuts its own log");
+          "node " + process.id() + " leads term " + status.term() + " and cuts its own log");
     }
   }
 }

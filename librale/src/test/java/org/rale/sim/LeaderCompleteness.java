@@ -13,11 +13,11 @@ import org.rale.raft.Role;
 final class LeaderCompleteness {
   private final Set<Long> terms = new HashSet<>();
 
-  void look(Life life, RaftStatus status, AppliedLog applied) {
+  void look(NodeProcess process, RaftStatus status, AppliedLog applied) {
     if (status.role() != Role.LEADER || !terms.add(status.term())) {
       return;
     }
-    Shadow log = life.shadow();
+    ExpectedLog log = process.expectedLog();
     for (long index = log.snapshotIndex() + 1; index <= applied.last(); index++) {
       AppliedLog.Applied committed = applied.at(index);
       if (committed == null || committed.term() >= status.term()) {
@@ -27,7 +27,7 @@ final class LeaderCompleteness {
       if (!committed.entry().equals(mine)) {
         throw new SimFailure(
             "node "
-                + life.id()
+                + process.id()
                 + " leads term "
                 + status.term()
                 + " and has "

@@ -19,7 +19,7 @@ final class LeaseHolder {
   private final int id;
   private final World world;
   private final Dice dice;
-  private final Caller caller;
+  private final RetryingClient caller;
   private final List<Long> leases = new ArrayList<>();
   private int values;
   private boolean ending;
@@ -29,7 +29,7 @@ final class LeaseHolder {
     this.id = id;
     this.world = world;
     this.dice = dice;
-    this.caller = new Caller(world, dice);
+    this.caller = new RetryingClient(world, dice);
   }
 
   void begin() {
@@ -69,7 +69,7 @@ final class LeaseHolder {
         (response, sent) -> {
           if (response instanceof Response.LeaseGranted granted) {
             leases.add(granted.lease());
-            world.saw(Seen.LEASE_GRANTED);
+            world.saw(CoveragePoint.LEASE_GRANTED);
             world.judges.leases.kept(granted.lease(), sent, granted.ttlMs());
           }
           begin();
@@ -81,7 +81,7 @@ final class LeaseHolder {
         new Request.LeaseKeepAlive(lease),
         (response, sent) -> {
           if (response instanceof Response.LeaseKept kept) {
-            world.saw(Seen.LEASE_KEPT);
+            world.saw(CoveragePoint.LEASE_KEPT);
             world.judges.leases.kept(kept.lease(), sent, kept.ttlMs());
           }
           denied(response, lease);
@@ -110,7 +110,7 @@ final class LeaseHolder {
 
   private void denied(@Nullable Response response, long lease) {
     if (response instanceof Response.Failed failed && failed.code() == ErrorCode.LEASE_NOT_FOUND) {
-      world.saw(Seen.LEASE_DENIED);
+      world.saw(CoveragePoint.LEASE_DENIED);
       world.judges.leases.denied(lease);
       leases.remove(lease);
     }
@@ -123,7 +123,7 @@ final class LeaseHolder {
         new Request.Change(new StoreCommand.LeaseRevoke(caller.origin(), lease)),
         (response, sent) -> {
           if (response instanceof Response.LeaseRevoked done) {
-            world.saw(Seen.LEASE_REVOKED);
+            world.saw(CoveragePoint.LEASE_REVOKED);
             world.judges.once.revoked(done);
           }
           begin();

@@ -19,8 +19,8 @@ final class Link {
 
   /** One direction. */
   private final class Lane {
-    final Life from;
-    final Life to;
+    final NodeProcess from;
+    final NodeProcess to;
     final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     long lastReady;
     long stuckSince = -1;
@@ -30,7 +30,7 @@ final class Link {
     /** Where the sender was last told to have dialled the receiver. */
     @Nullable Location reached;
 
-    Lane(Life from, Life to) {
+    Lane(NodeProcess from, NodeProcess to) {
       this.from = from;
       this.to = to;
     }
@@ -101,8 +101,8 @@ final class Link {
     }
   }
 
-  final Life lower;
-  final Life upper;
+  final NodeProcess lower;
+  final NodeProcess upper;
   private final World world;
   private final Dice dice;
   private final Identity lowerIdentity;
@@ -112,7 +112,7 @@ final class Link {
   private boolean closing;
   private int lanesClosed;
 
-  Link(World world, Life lower, Life upper) {
+  Link(World world, NodeProcess lower, NodeProcess upper) {
     this.world = world;
     this.dice = world.dice.split();
     this.lower = lower;
@@ -123,28 +123,28 @@ final class Link {
     this.down = new Lane(upper, lower);
   }
 
-  Life other(Life life) {
-    return life == lower ? upper : lower;
+  NodeProcess other(NodeProcess process) {
+    return process == lower ? upper : lower;
   }
 
   /** Whether the process is still who it was when the link was made. */
-  boolean isOf(Life life) {
-    return identity(life).equals(life.clusterView().self());
+  boolean isOf(NodeProcess process) {
+    return identity(process).equals(process.clusterView().self());
   }
 
   /** As the handshake named it. */
-  private Identity identity(Life life) {
-    return life == lower ? lowerIdentity : upperIdentity;
+  private Identity identity(NodeProcess process) {
+    return process == lower ? lowerIdentity : upperIdentity;
   }
 
-  void send(Life from, PeerMessage message) {
+  void send(NodeProcess from, PeerMessage message) {
     if (!closing) {
       (from == lower ? up : down).send(message);
     }
   }
 
   /** This end has dialled its own connection, or has dialled it again at another address. */
-  void dialled(Life from, Location at) {
+  void dialled(NodeProcess from, Location at) {
     Lane lane = from == lower ? up : down;
     if (!closing && !at.equals(lane.reached)) {
       lane.reached = at;
@@ -155,7 +155,7 @@ final class Link {
   /** There are two connections between nodes, one dialled by each; one of them breaks. */
   void loseOne() {
     if (!closing) {
-      world.saw(Seen.ONE_LINK_BROKEN);
+      world.saw(CoveragePoint.ONE_LINK_BROKEN);
       world.trace.add("one of two links between", lower.id(), "and", upper.id(), "breaks");
       up.loseOne();
       down.loseOne();
@@ -165,7 +165,7 @@ final class Link {
   void close() {
     if (!closing) {
       closing = true;
-      world.saw(Seen.LINK_BROKEN);
+      world.saw(CoveragePoint.LINK_BROKEN);
       world.trace.add("link between", lower.id(), "and", upper.id(), "breaks");
       up.close();
       down.close();

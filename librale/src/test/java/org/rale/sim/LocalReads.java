@@ -17,13 +17,13 @@ import org.rale.request.Response;
 final class LocalReads {
   private record Read(Bytes key, @Nullable Item item) {}
 
-  private final Reference reference;
+  private final ReferenceModel reference;
   private final Coverage coverage;
 
   /** Those of the turn that runs. */
   private final List<Read> reads = new ArrayList<>();
 
-  LocalReads(Reference reference, Coverage coverage) {
+  LocalReads(ReferenceModel reference, Coverage coverage) {
     this.reference = reference;
     this.coverage = coverage;
   }
@@ -43,30 +43,30 @@ final class LocalReads {
   }
 
   /** The turn is over, in which the node may have applied more. */
-  void look(Life life, RaftStatus before, RaftStatus status) {
+  void look(NodeProcess process, RaftStatus before, RaftStatus status) {
     for (Read read : reads) {
-      judge(life, read, before.appliedIndex(), status.appliedIndex());
+      judge(process, read, before.appliedIndex(), status.appliedIndex());
     }
     reads.clear();
   }
 
-  private void judge(Life life, Read read, long from, long to) {
-    coverage.saw(Seen.LOCAL_READ);
+  private void judge(NodeProcess process, Read read, long from, long to) {
+    coverage.saw(CoveragePoint.LOCAL_READ);
     for (long index = from; index <= to; index++) {
       if (java.util.Objects.equals(
-          Reference.withoutLease(reference.at(read.key(), index)), read.item())) {
+          ReferenceModel.withoutLease(reference.at(read.key(), index)), read.item())) {
         boolean newest =
             java.util.Objects.equals(
-                Reference.withoutLease(reference.at(read.key(), Long.MAX_VALUE)), read.item());
+                ReferenceModel.withoutLease(reference.at(read.key(), Long.MAX_VALUE)), read.item());
         if (!newest) {
-          coverage.saw(Seen.STALE_READ);
+          coverage.saw(CoveragePoint.STALE_READ);
         }
         return;
       }
     }
     throw new SimFailure(
         "node "
-            + life.id()
+            + process.id()
             + " has applied up to "
             + to
             + " and reads "

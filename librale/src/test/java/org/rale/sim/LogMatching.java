@@ -10,22 +10,23 @@ import org.rale.raft.Payload;
 final class LogMatching {
   private record Place(long index, long term) {}
 
-  private record Seen(Payload payload, long termBefore) {}
+  private record CoveragePoint(Payload payload, long termBefore) {}
 
   private static final long UNKNOWN = -1;
 
-  private final Map<Place, Seen> seen = new HashMap<>();
+  private final Map<Place, CoveragePoint> seen = new HashMap<>();
 
-  void look(Life life, List<Entry> fresh) {
-    Shadow shadow = life.shadow();
+  void look(NodeProcess process, List<Entry> fresh) {
+    ExpectedLog expectedLog = process.expectedLog();
     for (Entry entry : fresh) {
-      Entry before = shadow.at(entry.index() - 1);
-      Seen now = new Seen(entry.payload(), before == null ? UNKNOWN : before.term());
-      Seen first = seen.putIfAbsent(new Place(entry.index(), entry.term()), now);
+      Entry before = expectedLog.at(entry.index() - 1);
+      CoveragePoint now =
+          new CoveragePoint(entry.payload(), before == null ? UNKNOWN : before.term());
+      CoveragePoint first = seen.putIfAbsent(new Place(entry.index(), entry.term()), now);
       if (first != null && !agree(first, now)) {
         throw new SimFailure(
             "node "
-                + life.id()
+                + process.id()
                 + " has "
                 + entry
                 + " after term "
@@ -36,7 +37,7 @@ final class LogMatching {
     }
   }
 
-  private static boolean agree(Seen one, Seen other) {
+  private static boolean agree(CoveragePoint one, CoveragePoint other) {
     return one.payload().equals(other.payload())
         && (one.termBefore() == UNKNOWN
             || other.termBefore() == UNKNOWN

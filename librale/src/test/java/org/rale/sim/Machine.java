@@ -47,10 +47,10 @@ final class Machine {
   /** The disk that the current one has replaced, whole, as it was then. */
   private @Nullable VirtualStorage retired;
 
-  private @Nullable Life life;
+  private @Nullable NodeProcess process;
 
   /** What the last life's log was. */
-  private @Nullable Shadow shadow;
+  private @Nullable ExpectedLog expectedLog;
 
   private int lives;
 
@@ -230,16 +230,16 @@ final class Machine {
     return storage;
   }
 
-  @Nullable Life life() {
-    return life;
+  @Nullable NodeProcess process() {
+    return process;
   }
 
-  @Nullable Shadow shadow() {
-    return shadow;
+  @Nullable ExpectedLog expectedLog() {
+    return expectedLog;
   }
 
   boolean isUp() {
-    return life != null;
+    return process != null;
   }
 
   /** It will not start with the disk it has. */
@@ -278,7 +278,7 @@ final class Machine {
   }
 
   void pause(long micros) {
-    world.saw(Seen.PAUSE);
+    world.saw(CoveragePoint.PAUSE);
     world.trace.add("node", id, "stands still for", micros, "us");
     long now = world.schedule.now();
     long until = Math.max(pausedUntil, now + micros);
@@ -293,8 +293,8 @@ final class Machine {
 
   void resume() {
     endPause();
-    if (life != null) {
-      life.wake();
+    if (process != null) {
+      process.wake();
     }
   }
 
@@ -303,7 +303,7 @@ final class Machine {
   }
 
   void start() {
-    if (life != null || damaged || gone) {
+    if (process != null || damaged || gone) {
       return;
     }
     lives++;
@@ -314,21 +314,21 @@ final class Machine {
       requireNoRot();
       world.trace.add("node", id, "starts, life", lives, opened.recovered().identity());
       if (opened.recovered().cutBytes() > 0) {
-        world.saw(Seen.TORN_TAIL);
+        world.saw(CoveragePoint.TORN_TAIL);
       }
-      Life born = new Life(this, world, opened, dice);
-      life = born;
-      shadow = born.shadow();
+      NodeProcess born = new NodeProcess(this, world, opened, dice);
+      process = born;
+      expectedLog = born.expectedLog();
       born.begin();
     } catch (ClusterDbException e) {
       refused(e);
     } catch (VirtualStorage.PowerLoss e) {
-      world.saw(Seen.CRASH_IN_RECOVERY);
+      world.saw(CoveragePoint.CRASH_IN_RECOVERY);
       world.trace.add("node", id, "loses power within its start");
       losePower();
       startIn(dice.latency(200_000));
     } catch (IOException e) {
-      world.saw(Seen.START_FAILED);
+      world.saw(CoveragePoint.START_FAILED);
       world.trace.add("node", id, "does not start:", e.getMessage());
       storage.processDeath();
       startIn(dice.latency(200_000));
@@ -345,7 +345,7 @@ final class Machine {
     if (e.kind() != ClusterDbException.Kind.DAMAGED || !storage.isRotten(FILE)) {
       throw new SimFailure("node " + id + " does not start: " + e.getMessage(), e);
     }
-    world.saw(Seen.REFUSED_START);
+    world.saw(CoveragePoint.REFUSED_START);
     world.trace.add("node", id, "refuses to start:", e.getMessage());
     damaged = true;
     storage.processDeath();
@@ -353,20 +353,20 @@ final class Machine {
 
   /** The next start loses power within its first calls of the disk. */
   void losePowerInNextStart(int call) {
-    if (life == null) {
+    if (process == null) {
       storage.losePowerAt(call);
     }
   }
 
   /** The process dies. With {@code power} the disk forgets some of what was not synced, too. */
   void crash(boolean power) {
-    Life dying = life;
+    NodeProcess dying = process;
     if (dying == null) {
       return;
     }
-    world.saw(power ? Seen.POWER_LOSS : Seen.KILL);
+    world.saw(power ? CoveragePoint.POWER_LOSS : CoveragePoint.KILL);
     world.trace.add("node", id, power ? "loses power" : "is killed");
-    life = null;
+    process = null;
     if (power && dice.chance(0.5)) {
       dying.disk().crashWithin(storage, 1 + dice.below(8));
     }
@@ -383,20 +383,20 @@ final class Machine {
     VirtualStorage.Loss lost =
         storage.powerLoss(dice.pick(List.of(VirtualStorage.Survival.values())));
     if (lost.names() > 0) {
-      world.saw(Seen.NAMES_LOST);
+      world.saw(CoveragePoint.NAMES_LOST);
     }
     if (lost.writes() > 0) {
-      world.saw(Seen.WRITES_LOST);
+      world.saw(CoveragePoint.WRITES_LOST);
     }
   }
 
   /** The disk failed under the process, which halts (S-03), and is started again. */
-  void halt(Life dying, Exception why) {
-    if (dying != life) {
+  void halt(NodeProcess dying, Exception why) {
+    if (dying != process) {
       return;
     }
     world.trace.add("node", id, "halts:", why.getMessage());
-    life = null;
+    process = null;
     dying.end();
     storage.processDeath();
     endPause();
@@ -405,9 +405,9 @@ final class Machine {
 
   /** The process is asked to end, and started again some time after it has ended. */
   void leave(long micros) {
-    Life leaving = life;
+    NodeProcess leaving = process;
     if (leaving != null) {
-      world.saw(Seen.LEAVE);
+      world.saw(CoveragePoint.LEAVE);
       world.trace.add("node", id, "is asked to end");
       leaving.leave();
       world.schedule.after(LEAVE_MICROS, () -> stopped(leaving));
@@ -416,12 +416,12 @@ final class Machine {
   }
 
   /** It has handed over what it had, or its time to do so is up. */
-  void stopped(Life leaving) {
-    if (leaving != life) {
+  void stopped(NodeProcess leaving) {
+    if (leaving != process) {
       return;
     }
     world.trace.add("node", id, "ends");
-    life = null;
+    process = null;
     leaving.end();
     storage.processDeath();
     endPause();
@@ -458,7 +458,7 @@ final class Machine {
 
   /** A new, empty disk. The machine is down. */
   void wipe() {
-    world.saw(Seen.EMPTIED_DISK);
+    world.saw(CoveragePoint.EMPTIED_DISK);
     world.trace.add("node", id, "gets an empty disk");
     put(new VirtualStorage(dice.generator()));
     retired = null;
@@ -466,7 +466,7 @@ final class Machine {
 
   /** Another disk in the place of this one. The machine is down. */
   void put(VirtualStorage other) {
-    if (life != null) {
+    if (process != null) {
       throw new IllegalStateException("node " + id + " runs");
     }
     storage = other;
@@ -485,13 +485,13 @@ final class Machine {
    * written whole. Returns whether there is such a place.
    */
   boolean rot() {
-    Life running = life;
+    NodeProcess running = process;
     long bound = running == null ? 0 : running.disk().startOfLastBatch();
     if (bound <= 0 || storage.isRotten(FILE)) {
       return false;
     }
     int at = (int) dice.between(0, bound - 1);
-    world.saw(Seen.ROT);
+    world.saw(CoveragePoint.ROT);
     world.trace.add("node", id, "has rot at byte", at);
     storage.flip(FILE, at, 1 << dice.below(8));
     lostDisk = true;

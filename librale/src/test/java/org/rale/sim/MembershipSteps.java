@@ -13,25 +13,25 @@ import org.rale.raft.Role;
  * of the log.
  */
 final class MembershipSteps {
-  void look(Life life, RaftStatus status, List<Entry> fresh) {
-    requireInForce(life, status);
+  void look(NodeProcess process, RaftStatus status, List<Entry> fresh) {
+    requireInForce(process, status);
     for (Entry entry : fresh) {
       if (entry.payload() instanceof Payload.Members next && entry.index() > 1) {
-        Entry before = life.shadow().membershipBefore(entry.index());
+        Entry before = process.expectedLog().membershipBefore(entry.index());
         if (before != null) {
-          requireOneStep(life, before, entry, next.membership());
-          requireOneAtATime(life, status, before, entry);
+          requireOneStep(process, before, entry, next.membership());
+          requireOneAtATime(process, status, before, entry);
         }
       }
     }
   }
 
-  private static void requireInForce(Life life, RaftStatus status) {
-    Entry last = life.shadow().membershipBefore(Long.MAX_VALUE);
+  private static void requireInForce(NodeProcess process, RaftStatus status) {
+    Entry last = process.expectedLog().membershipBefore(Long.MAX_VALUE);
     if (last != null && !new Payload.Members(status.membership()).equals(last.payload())) {
       throw new SimFailure(
           "in force at node "
-              + life.id()
+              + process.id()
               + " is "
               + status.membership()
               + ", and the last one of its log is "
@@ -39,26 +39,28 @@ final class MembershipSteps {
     }
   }
 
-  private static void requireOneStep(Life life, Entry before, Entry entry, Membership next) {
+  private static void requireOneStep(
+      NodeProcess process, Entry before, Entry entry, Membership next) {
     Membership last = ((Payload.Members) before.payload()).membership();
     long gone = last.voters().stream().filter(id -> !next.isVoter(id)).count();
     long come = next.voters().stream().filter(id -> !last.isVoter(id)).count();
     if (gone + come > 1) {
       throw new SimFailure(
-          "node " + life.id() + " has " + entry + " behind " + before + ": more than one step");
+          "node " + process.id() + " has " + entry + " behind " + before + ": more than one step");
     }
   }
 
-  private static void requireOneAtATime(Life life, RaftStatus status, Entry before, Entry entry) {
+  private static void requireOneAtATime(
+      NodeProcess process, RaftStatus status, Entry before, Entry entry) {
     if (status.role() != Role.LEADER || entry.term() != status.term()) {
       return;
     }
-    Entry committed = life.shadow().at(status.commitIndex());
+    Entry committed = process.expectedLog().at(status.commitIndex());
     boolean ownTerm = committed == null || committed.term() == status.term();
     if (before.index() > status.commitIndex() || !ownTerm) {
       throw new SimFailure(
           "node "
-              + life.id()
+              + process.id()
               + " leads term "
               + status.term()
               + ", has committed up to "

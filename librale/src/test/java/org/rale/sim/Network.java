@@ -76,14 +76,14 @@ final class Network {
     return reportsLocations;
   }
 
-  private boolean finds(Life from, Machine target) {
+  private boolean finds(NodeProcess from, Machine target) {
     return !reportsLocations || from.locationOf(target) != null;
   }
 
   /** Each end of a link dials a connection of its own, as soon as it knows where. */
   private void dialSecondConnections() {
     for (Link link : links.values()) {
-      for (Life from : List.of(link.lower, link.upper)) {
+      for (NodeProcess from : List.of(link.lower, link.upper)) {
         Machine target = link.other(from).machine;
         Location at = from.locationOf(target);
         if (at != null
@@ -145,7 +145,7 @@ final class Network {
 
   void cut(int from, int to) {
     if (!perfect && cut.add(new Way(from, to))) {
-      world.saw(Seen.CUT);
+      world.saw(CoveragePoint.CUT);
       world.trace.add("nothing passes from", from, "to", to);
     }
   }
@@ -164,13 +164,13 @@ final class Network {
   }
 
   void cutDatagrams(int from, int to) {
-    world.saw(Seen.DATAGRAMS_CUT);
+    world.saw(CoveragePoint.DATAGRAMS_CUT);
     world.trace.add("no datagram passes from", from, "to", to);
     deaf.add(new Way(from, to));
   }
 
   void cutLinks(int from, int to) {
-    world.saw(Seen.LINKS_CUT);
+    world.saw(CoveragePoint.LINKS_CUT);
     world.trace.add("links stand still from", from, "to", to);
     stuck.add(new Way(from, to));
   }
@@ -183,7 +183,7 @@ final class Network {
   }
 
   /** From now on nothing is lost any more. */
-  void becomePerfect() {
+  void becomeReliable() {
     mend();
     perfect = true;
   }
@@ -242,14 +242,14 @@ final class Network {
   }
 
   /** The process died: its links break. */
-  void ended(Life life) {
-    linksOf(life).forEach(Link::close);
+  void ended(NodeProcess process) {
+    linksOf(process).forEach(Link::close);
   }
 
-  private List<Link> linksOf(Life life) {
+  private List<Link> linksOf(NodeProcess process) {
     List<Link> mine = new ArrayList<>();
     for (Link link : links.values()) {
-      if (link.lower == life || link.upper == life) {
+      if (link.lower == process || link.upper == process) {
         mine.add(link);
       }
     }
@@ -257,19 +257,20 @@ final class Network {
   }
 
   /** A node has another view: links that it forbids, or that nobody wants, end. */
-  void published(Life life) {
-    for (Link link : linksOf(life)) {
-      Life other = link.other(life);
-      boolean wanted = life.wants(other.id()) || other.wants(life.id());
-      boolean admitted = Admission.judge(life.clusterView(), other.clusterView().self()).isEmpty();
-      if (!wanted || !admitted || !link.isOf(life)) {
+  void published(NodeProcess process) {
+    for (Link link : linksOf(process)) {
+      NodeProcess other = link.other(process);
+      boolean wanted = process.wants(other.id()) || other.wants(process.id());
+      boolean admitted =
+          Admission.judge(process.clusterView(), other.clusterView().self()).isEmpty();
+      if (!wanted || !admitted || !link.isOf(process)) {
         link.close();
       }
     }
   }
 
   private void dialAll() {
-    for (Life from : world.running()) {
+    for (NodeProcess from : world.running()) {
       for (Machine target : world.machines) {
         if (target.id != from.id()
             && from.wants(target.id)
@@ -282,7 +283,7 @@ final class Network {
     if (reportsLocations) {
       dialSecondConnections();
     }
-    Life clone = world.operator().clone.life();
+    NodeProcess clone = world.operator().clone.process();
     if (clone != null) {
       world.machines.stream()
           .filter(target -> target.id != clone.id() && clone.wants(target.id))
@@ -295,13 +296,13 @@ final class Network {
    * Whoever is linked to the node itself refuses a second process of it. Where nobody is, nothing
    * is promised (docs/SAFETY.md), and the clone has to go.
    */
-  private void dialAsClone(Life clone, Machine target) {
-    Life to = target.life();
+  private void dialAsClone(NodeProcess clone, Machine target) {
+    NodeProcess to = target.process();
     if (to == null || isStuck(clone.id(), target.id)) {
       return;
     }
     if (isCopied(clone.id(), target.id)) {
-      world.saw(Seen.CLONE_REFUSED);
+      world.saw(CoveragePoint.CLONE_REFUSED);
       Identity self = clone.clusterView().self();
       clone.deliver(
           new ReplicaInput.LinkRefused(target.id, Admission.twin(to.clusterView(), self)));
@@ -312,12 +313,12 @@ final class Network {
 
   /** Whether the node itself is linked to the other one, and lives. */
   private boolean isCopied(int id, int other) {
-    Life original = world.machine(id).life();
+    NodeProcess original = world.machine(id).process();
     return original != null && !world.machine(id).isPaused() && carries(id, other);
   }
 
-  private void dial(Life from, Machine target) {
-    Life to = target.life();
+  private void dial(NodeProcess from, Machine target) {
+    NodeProcess to = target.process();
     if (to == null || isStuck(from.id(), target.id) || !finds(from, target)) {
       if (dice.chance(0.1)) {
         from.deliver(new ReplicaInput.LinkFailed(target.id, "connection refused"));
@@ -337,7 +338,7 @@ final class Network {
     }
     if (refused.isPresent()) {
       if (refused.get().refusal() == Handshake.Refusal.OTHER_INCARNATION) {
-        world.saw(Seen.REFUSED_EMPTIED);
+        world.saw(CoveragePoint.REFUSED_EMPTIED);
       }
       from.deliver(new ReplicaInput.LinkRefused(target.id, refused.get()));
       return;
@@ -351,8 +352,8 @@ final class Network {
     to.deliver(new ReplicaInput.LinkUp(dialler, from.machine.priority(), version));
   }
 
-  void send(Life from, int to, PeerMessage message) {
-    if (from == world.operator().clone.life()) {
+  void send(NodeProcess from, int to, PeerMessage message) {
+    if (from == world.operator().clone.process()) {
       // Nobody takes anything of a process that it is not linked to while it is to another one.
       return;
     }
@@ -372,14 +373,14 @@ final class Network {
     }
   }
 
-  private void datagram(Life from, int to, Message message) {
+  private void datagram(NodeProcess from, int to, Message message) {
     Identity sender = from.clusterView().self();
     if (!perfect && dice.chance(world.plan.datagramLoss())) {
-      world.saw(Seen.DATAGRAM_LOST);
+      world.saw(CoveragePoint.DATAGRAM_LOST);
     } else {
       fly(sender, from.id(), to, message);
       if (!perfect && dice.chance(world.plan.datagramDouble())) {
-        world.saw(Seen.DATAGRAM_DOUBLED);
+        world.saw(CoveragePoint.DATAGRAM_DOUBLED);
         fly(sender, from.id(), to, message);
       }
     }
@@ -391,12 +392,12 @@ final class Network {
     long arrival = world.schedule.now() + micros;
     Long before = arrivals.put(new Way(from, to), arrival);
     if (before != null && before > arrival) {
-      world.saw(Seen.DATAGRAM_OVERTAKEN);
+      world.saw(CoveragePoint.DATAGRAM_OVERTAKEN);
     }
     world.schedule.after(
         micros,
         () -> {
-          Life target = world.machine(to).life();
+          NodeProcess target = world.machine(to).process();
           if (target == null || isCut(from, to)) {
             return;
           }

@@ -50,9 +50,9 @@ final class NetworkFaults {
   }
 
   private void tell(int id, int other) {
-    Life life = world.machine(id).life();
-    if (life != null) {
-      life.deliver(new ReplicaInput.PathChanged(other));
+    NodeProcess process = world.machine(id).process();
+    if (process != null) {
+      process.deliver(new ReplicaInput.PathChanged(other));
     }
   }
 
@@ -78,7 +78,7 @@ final class NetworkFaults {
   }
 
   private void flap(int one, int other) {
-    world.saw(Seen.FLAP);
+    world.saw(CoveragePoint.FLAP);
     boolean bothWays = dice.chance(0.5);
     long at = 0;
     int times = 2 + dice.below(8);

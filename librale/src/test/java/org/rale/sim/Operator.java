@@ -20,7 +20,7 @@ final class Operator {
 
   private final World world;
   private final Dice dice;
-  final OldCopy oldCopy;
+  final StaleDiskCopy staleCopy;
   private long quietAt;
   private final RetiredDisk retiredDisk;
   private final ReplacedMeanwhile replacedMeanwhile;
@@ -35,7 +35,7 @@ final class Operator {
   Operator(World world) {
     this.world = world;
     this.dice = world.dice.split();
-    this.oldCopy = new OldCopy(world, this, dice.split());
+    this.staleCopy = new StaleDiskCopy(world, this, dice.split());
     this.retiredDisk = new RetiredDisk(world, dice.split());
     this.replacedMeanwhile = new ReplacedMeanwhile(world, this, dice.split());
     this.clone = new Clone(world, dice.split());
@@ -55,7 +55,7 @@ final class Operator {
       founded = true;
       return;
     }
-    Life first = world.machine(1).life();
+    NodeProcess first = world.machine(1).process();
     if (first == null) {
       world.schedule.after(300_000, this::found);
       return;
@@ -104,7 +104,7 @@ final class Operator {
   /** The faults are over: nodes that lost their disks are removed, so that the rest is whole. */
   void end() {
     ending = true;
-    oldCopy.end();
+    staleCopy.end();
     retiredDisk.end();
     replacedMeanwhile.end();
     clone.end();
@@ -165,7 +165,7 @@ final class Operator {
   private void replaceDisks(Membership members) {
     for (Machine machine : world.machines) {
       if (machine.isBroken() && !members.contains(machine.id) && !retiredDisk.runsOn(machine)) {
-        world.saw(Seen.REPLACED);
+        world.saw(CoveragePoint.REPLACED);
         // One that runs has a file that its next start would refuse.
         machine.crash(false);
         machine.replaceDisk();
@@ -177,9 +177,9 @@ final class Operator {
   /** Whether the member's disk is not the one that the cluster knows, or can't be read. */
   boolean lostItsDisk(Member member) {
     Machine machine = world.machine(member.id());
-    Life life = machine.life();
+    NodeProcess process = machine.process();
     return machine.isBroken()
-        || (life != null && member.incarnation() != life.replica().identity().incarnation());
+        || (process != null && member.incarnation() != process.replica().identity().incarnation());
   }
 
   private void order() {
@@ -208,13 +208,13 @@ final class Operator {
       order(add(replaced.get()), timeout());
       return;
     }
-    Order order = world.plan.orders().next(dice);
+    OperatorAction order = world.plan.orders().next(dice);
     if (order != null) {
       carryOut(order, dice.pick(world.machines), members);
     }
   }
 
-  private void carryOut(Order order, Machine machine, Membership members) {
+  private void carryOut(OperatorAction order, Machine machine, Membership members) {
     switch (order) {
       case TRANSFER -> order(new Request.Transfer(dice.chance(0.5) ? 0 : machine.id), timeout());
       case ADD -> {
@@ -224,38 +224,38 @@ final class Operator {
       }
       case REMOVE -> order(new Request.Remove(machine.id), timeout());
       case REMOVE_LEADER -> {
-        Life leader = world.leader();
+        NodeProcess leader = world.leader();
         if (leader != null) {
-          world.saw(Seen.REMOVED_LEADER);
+          world.saw(CoveragePoint.REMOVED_LEADER);
           order(new Request.Remove(leader.id()), timeout());
         }
       }
       case EMPTY_DISK -> {
-        if (maySpareDiskOf(machine) && machine.isUp()) {
+        if (canLoseDiskOf(machine) && machine.isUp()) {
           machine.crash(true);
           machine.replaceDisk();
           machine.startIn(dice.between(0, 1_500_000));
         }
       }
       case REPLACE -> {
-        if (maySpareDiskOf(machine) && machine.isUp()) {
+        if (canLoseDiskOf(machine) && machine.isUp()) {
           machine.die();
         }
       }
       case REPLACE_MEANWHILE -> replacedMeanwhile.begin(machine);
       case RESTART -> machine.leave(dice.latency(100_000));
       case ROLLING_RESTART -> {
-        world.saw(Seen.ROLLING_RESTART);
+        world.saw(CoveragePoint.ROLLING_RESTART);
         restartFrom(0);
       }
-      case OLD_COPY -> oldCopy.begin(machine);
+      case OLD_COPY -> staleCopy.begin(machine);
       case CLONE -> {
-        if (!oldCopy.isUnderWay() && !retiredDisk.isUnderWay()) {
+        if (!staleCopy.isUnderWay() && !retiredDisk.isUnderWay()) {
           clone.begin(machine);
         }
       }
       case RETIRED -> {
-        if (!oldCopy.isUnderWay()) {
+        if (!staleCopy.isUnderWay()) {
           retiredDisk.begin(machine);
         }
       }
@@ -282,7 +282,7 @@ final class Operator {
 
   void order(Request request, int timeoutMs) {
     // A node that is in no cluster would found a second one by an ADD of itself.
-    List<Life> up = world.inCluster();
+    List<NodeProcess> up = world.inCluster();
     if (!up.isEmpty()) {
       if (request instanceof Request.Add add) {
         addedAt.put(add.id(), world.schedule.now());
@@ -300,7 +300,7 @@ final class Operator {
 
   /** Just when it has the change in its log, so that another one leads that has not. */
   private void silenceLeader() {
-    Life leader = world.leader();
+    NodeProcess leader = world.leader();
     if (leader != null) {
       for (Machine other : world.machines) {
         if (other != leader.machine) {
@@ -314,11 +314,11 @@ final class Operator {
    * Whether the cluster can bear the loss of what is on the disk: what a majority has lost nobody
    * can bring back, and founders that are all emptied found a second cluster.
    */
-  boolean maySpareDiskOf(Machine machine) {
+  boolean canLoseDiskOf(Machine machine) {
     Membership members = world.judges.applied.membership();
     if (!founded
         || ending
-        || oldCopy.isUnderWay()
+        || staleCopy.isUnderWay()
         || retiredDisk.isUnderWay()
         || replacedMeanwhile.isUnderWay()
         || !allAgreeOn(members)) {
@@ -343,17 +343,17 @@ final class Operator {
   }
 
   private static boolean isInCluster(Machine machine) {
-    Life life = machine.life();
-    return life != null && life.replica().identity().inCluster();
+    NodeProcess process = machine.process();
+    return process != null && process.replica().identity().inCluster();
   }
 
   private boolean allAgreeOn(Membership members) {
     for (Member member : members.members()) {
-      Life life = world.machine(member.id()).life();
-      if (life == null
+      NodeProcess process = world.machine(member.id()).process();
+      if (process == null
           || lostItsDisk(member)
           || !member.voter()
-          || !life.status().membership().equals(members)) {
+          || !process.status().membership().equals(members)) {
         return false;
       }
     }

@@ -28,7 +28,7 @@ final class PairClient {
   private final World world;
   private final History history;
   private final Dice dice;
-  private final Caller caller;
+  private final RetryingClient caller;
   private long known;
   private int values;
   private boolean ending;
@@ -39,7 +39,7 @@ final class PairClient {
     this.world = world;
     this.history = history;
     this.dice = dice;
-    this.caller = new Caller(world, dice);
+    this.caller = new RetryingClient(world, dice);
   }
 
   void begin() {
@@ -132,7 +132,7 @@ final class PairClient {
   private void answered(Op op, @Nullable Response response) {
     if (response instanceof Response.Txn txn) {
       world.judges.once.transacted(txn);
-      world.saw(txn.succeeded() ? Seen.TXN : Seen.TXN_FAILED);
+      world.saw(txn.succeeded() ? CoveragePoint.TXN : CoveragePoint.TXN_FAILED);
       if (txn.succeeded()) {
         done(op, txn);
       } else {
@@ -144,7 +144,7 @@ final class PairClient {
       op.to = world.schedule.now();
     } else if (response instanceof Response.Failed failed) {
       if (failed.code() == ErrorCode.NOT_SUPPORTED) {
-        world.saw(Seen.TXN_NOT_YET);
+        world.saw(CoveragePoint.TXN_NOT_YET);
       }
       // It is certain that this did not happen: nobody may ever see it.
       history.remove(op);

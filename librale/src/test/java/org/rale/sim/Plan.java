@@ -50,7 +50,7 @@ record Plan(
     long operatorMicros,
     long faultyMicros,
     Swarm<Fault> faults,
-    Swarm<Order> orders) {
+    Swarm<OperatorAction> orders) {
   static final int TICK_MS = 10;
   static final int ELECTION_TICKS_MIN = 15;
   static final int ELECTION_TICKS_MAX = 30;
@@ -60,7 +60,7 @@ record Plan(
   static final int STEADY_TICKS = 100;
 
   /** This plan, and no more than that of it. */
-  Plan within(Limits limits) {
+  Plan within(ShrinkLimits limits) {
     faults.exclude(List.copyOf(limits.noFaults()));
     orders.exclude(List.copyOf(limits.noOrders()));
     return new Plan(
@@ -91,18 +91,18 @@ record Plan(
     int nodes = 3 + dice.below(4);
     boolean removes = dice.chance(0.5);
     Swarm<Fault> faults = Swarm.draw(dice, Fault.values());
-    Swarm<Order> orders = Swarm.draw(dice, Order.values());
+    Swarm<OperatorAction> orders = Swarm.draw(dice, OperatorAction.values());
     if (removes) {
       faults.exclude(List.of(Fault.ROT));
       orders.exclude(
           List.of(
-              Order.EMPTY_DISK,
-              Order.REPLACE,
-              Order.REPLACE_MEANWHILE,
-              Order.OLD_COPY,
-              Order.RETIRED));
+              OperatorAction.EMPTY_DISK,
+              OperatorAction.REPLACE,
+              OperatorAction.REPLACE_MEANWHILE,
+              OperatorAction.OLD_COPY,
+              OperatorAction.RETIRED));
     } else {
-      orders.exclude(List.of(Order.REMOVE, Order.REMOVE_LEADER));
+      orders.exclude(List.of(OperatorAction.REMOVE, OperatorAction.REMOVE_LEADER));
     }
     return new Plan(
         nodes,

@@ -15,8 +15,8 @@ import org.rale.request.Response;
 /**
  * A fault for watchers: the nodes have a small history, and short-lived keys overflow it all the
  * time. A few quiet keys change now and then. Their watchers stay away for long, come back at any
- * node, and resume after their last event, as etcd's Go client does. {@link Watches} judges the
- * answers.
+ * node, and resume after their last event, as etcd's Go client does. {@link WatchCorrectness}
+ * judges the answers.
  */
 final class QuietKeys {
   /** No other key begins with this letter, so these keys have their own share of the history. */
@@ -49,10 +49,10 @@ final class QuietKeys {
     limits =
         strikes ? new HistoryLimits(dice.between(500, 8_000), SPARSE_BYTES) : HistoryLimits.DEFAULT;
     if (strikes) {
-      actors.add(() -> changeQuietKey(new Caller(world, dice.split())));
-      actors.add(() -> replaceTemporaryKeys(new Caller(world, dice.split())));
+      actors.add(() -> changeQuietKey(new RetryingClient(world, dice.split())));
+      actors.add(() -> replaceTemporaryKeys(new RetryingClient(world, dice.split())));
       for (String prefix : WATCHED) {
-        actors.add(() -> watch(new Caller(world, dice.split()), Bytes.utf8(prefix), -1));
+        actors.add(() -> watch(new RetryingClient(world, dice.split()), Bytes.utf8(prefix), -1));
       }
     }
   }
@@ -73,7 +73,7 @@ final class QuietKeys {
     return callsUnderWay == 0;
   }
 
-  private void changeQuietKey(Caller caller) {
+  private void changeQuietKey(RetryingClient caller) {
     if (++quietChanges > QUIET_CHANGES) {
       return;
     }
@@ -86,7 +86,7 @@ final class QuietKeys {
   }
 
   /** Creates four keys, and deletes the four before them. */
-  private void replaceTemporaryKeys(Caller caller) {
+  private void replaceTemporaryKeys(RetryingClient caller) {
     List<TxnOp> steps = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       steps.add(new TxnOp.Delete(Bytes.utf8("temp/" + (temporaryKeys - 4))));
@@ -96,7 +96,7 @@ final class QuietKeys {
     callLater(caller, 60_000, new Request.Change(txn), (r, sent) -> replaceTemporaryKeys(caller));
   }
 
-  private void watch(Caller caller, Bytes prefix, long from) {
+  private void watch(RetryingClient caller, Bytes prefix, long from) {
     callLater(
         caller,
         dice.chance(0.3) ? 4_000_000 : 200_000,
@@ -117,7 +117,8 @@ final class QuietKeys {
     return tooOld ? -1 : from;
   }
 
-  private void callLater(Caller caller, long mostMicros, Request request, Caller.Answered then) {
+  private void callLater(
+      RetryingClient caller, long mostMicros, Request request, RetryingClient.Answered then) {
     world.schedule.after(
         dice.between(0, mostMicros),
         () -> {

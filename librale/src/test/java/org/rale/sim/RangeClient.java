@@ -21,7 +21,7 @@ import org.rale.request.Response;
 
 /**
  * Changes and reads ranges of keys, also at older revisions. Whatever it is told must be what the
- * {@link Reference} has for the revision that the answer names.
+ * {@link ReferenceModel} has for the revision that the answer names.
  */
 final class RangeClient {
   private static final Bytes PREFIX = Bytes.utf8("range/");
@@ -31,7 +31,7 @@ final class RangeClient {
   private final int id;
   private final World world;
   private final Dice dice;
-  private final Caller caller;
+  private final RetryingClient caller;
   private long known = 1;
   private int values;
   private boolean ending;
@@ -41,7 +41,7 @@ final class RangeClient {
     this.id = id;
     this.world = world;
     this.dice = dice;
-    this.caller = new Caller(world, dice);
+    this.caller = new RetryingClient(world, dice);
   }
 
   void begin() {
@@ -112,7 +112,7 @@ final class RangeClient {
 
   private void changed(Step.Branch txn, @Nullable Response response) {
     if (response instanceof Response.NestedTxn done) {
-      world.saw(Seen.NESTED_TXN);
+      world.saw(CoveragePoint.NESTED_TXN);
       Outcome right = world.judges.reference.outcome(done.revision());
       if (!new Outcome.NestedTxn(done.revision(), done.result()).equals(right)) {
         throw new SimFailure("client " + id + " is told " + done + " of " + txn + ", not " + right);
@@ -120,7 +120,7 @@ final class RangeClient {
       known = Math.max(known, done.revision());
     } else if (response instanceof Response.Failed failed
         && failed.code() == ErrorCode.NOT_SUPPORTED) {
-      world.saw(Seen.TXN_NOT_YET);
+      world.saw(CoveragePoint.TXN_NOT_YET);
     }
     rest();
   }
@@ -143,7 +143,7 @@ final class RangeClient {
   }
 
   private void judge(Response.NestedTxn read, long at, long notBefore) {
-    world.saw(at == 0 ? Seen.RANGE_READ : Seen.PAST_READ);
+    world.saw(at == 0 ? CoveragePoint.RANGE_READ : CoveragePoint.PAST_READ);
     StepResult.Found found = (StepResult.Found) read.result().results().get(0);
     Map<Bytes, Item> items = new TreeMap<>();
     List<Bytes> order = new ArrayList<>();

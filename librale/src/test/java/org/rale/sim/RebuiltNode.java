@@ -34,7 +34,7 @@ final class RebuiltNode {
   private static final long SALT = 0x72_6562_7569_6c74L;
 
   /** Enough to found a cluster and lead it. */
-  private static final int FOUNDING_MS = Outsider.FOUNDING_WAIT_MS + 700;
+  private static final int FOUNDING_MS = StandaloneNode.FOUNDING_WAIT_MS + 700;
 
   /** Within this time of calls, both sides must have noticed. */
   private static final int NOTICE_MS = 4_500;
@@ -56,7 +56,7 @@ final class RebuiltNode {
     if (!dice.chance(0.15) || !world.isComplete(2) || world.operator().wanted() != null) {
       return false;
     }
-    world.saw(Seen.REBUILT);
+    world.saw(CoveragePoint.REBUILT);
     judge(dice.pick(List.of(Case.values())), dice.chance(0.5));
     return true;
   }
@@ -71,8 +71,8 @@ final class RebuiltNode {
       remove(machine.id);
     }
     machine.crash(true);
-    Outsider node =
-        new Outsider(
+    StandaloneNode node =
+        new StandaloneNode(
             world,
             machine.config(),
             listed ? List.of(Machine.member(machine.id)) : List.of(),
@@ -101,9 +101,9 @@ final class RebuiltNode {
     }
   }
 
-  private void callLate(Outsider node) {
+  private void callLate(StandaloneNode node) {
     require(serves(node), "founds no cluster, although nobody calls");
-    for (Life peer : world.members()) {
+    for (NodeProcess peer : world.members()) {
       if (dice.chance(0.3)) {
         peer.machine.crash(dice.chance(0.5));
         peer.machine.start();
@@ -122,13 +122,13 @@ final class RebuiltNode {
     callRestored(node);
   }
 
-  private void callRestored(Outsider node) {
+  private void callRestored(StandaloneNode node) {
     run(node, NOTICE_MS, true);
     require(serves(node), "is stopped by the cluster that it was meant to replace");
     requireWarnings(node);
   }
 
-  private void addByMistake(Outsider node, int id) {
+  private void addByMistake(StandaloneNode node, int id) {
     for (int ms = 0; ms < NOTICE_MS; ms += 500) {
       dice.pick(world.members()).submit(Operator.add(id), 1_000, response -> {});
       run(node, 500, true);
@@ -137,9 +137,9 @@ final class RebuiltNode {
     require(!warns(node.replica()), "warns of a cluster that has removed it");
   }
 
-  private void requireWarnings(Outsider node) {
+  private void requireWarnings(StandaloneNode node) {
     require(warns(node.replica()), "does not report the first cluster");
-    for (Life peer : world.members()) {
+    for (NodeProcess peer : world.members()) {
       require(warns(peer.replica()), "is not reported by node " + peer.id());
     }
   }
@@ -149,7 +149,7 @@ final class RebuiltNode {
         .anyMatch(field -> field.name().equals("cluster_warning"));
   }
 
-  private static boolean serves(Outsider node) {
+  private static boolean serves(StandaloneNode node) {
     boolean writes =
         node.ask(new Request.Change(new StoreCommand.Put(Origin.NONE, KEY, KEY)))
             instanceof Response.Stored;
@@ -158,13 +158,13 @@ final class RebuiltNode {
     return writes;
   }
 
-  private void run(Outsider node, int ms, boolean reachable) {
+  private void run(StandaloneNode node, int ms, boolean reachable) {
     int id = node.replica().identity().nodeId();
     for (int passed = 0; passed < ms; passed += Plan.TICK_MS) {
       world.schedule.runUntil(world.schedule.now() + Plan.TICK_MS * 1_000);
       node.deliver(new ReplicaInput.Tick());
       long now = world.schedule.now();
-      for (Life peer : world.inCluster()) {
+      for (NodeProcess peer : world.inCluster()) {
         if (reachable
             && peer.wants(id)
             && now
@@ -177,7 +177,7 @@ final class RebuiltNode {
   }
 
   /** What the transports of the two nodes make of one handshake. */
-  private static void call(Life peer, Outsider node) {
+  private static void call(NodeProcess peer, StandaloneNode node) {
     Identity caller = peer.clusterView().self();
     int id = node.replica().identity().nodeId();
     Optional<Handshake.Refused> refused = Admission.judge(node.replica().view(), caller);

@@ -30,7 +30,7 @@ final class RebuiltNodeTest {
       new Request.Change(new StoreCommand.Put(Origin.NONE, KEY, KEY));
 
   private static World world(int size) {
-    World world = new World(new Dice(1), OldCopyTest.calm(new Dice(2)), false);
+    World world = new World(new Dice(1), StaleDiskCopyTest.calm(new Dice(2)), false);
     List<Member> founders = IntStream.rangeClosed(1, size).mapToObj(Machine::member).toList();
     for (Member node : founders) {
       world.machines.add(
@@ -57,9 +57,9 @@ final class RebuiltNodeTest {
     }
   }
 
-  private static Outsider empty(Member... founders) {
+  private static StandaloneNode empty(Member... founders) {
     World world = world(1);
-    return new Outsider(
+    return new StandaloneNode(
         world,
         world.machine(1).config(),
         List.of(founders),
@@ -67,26 +67,26 @@ final class RebuiltNodeTest {
         world.dice);
   }
 
-  private static Outsider founded() {
-    Outsider node = empty();
+  private static StandaloneNode founded() {
+    StandaloneNode node = empty();
     assertThat(node.ask(Operator.add(1))).isEqualTo(new Response.Added(1, false, true));
     return node;
   }
 
-  private static void pass(Outsider node, int ms) {
+  private static void pass(StandaloneNode node, int ms) {
     for (int passed = 0; passed < ms; passed += Plan.TICK_MS) {
       node.deliver(new ReplicaInput.Tick());
     }
   }
 
-  private static void claim(Outsider node, int seconds, boolean proven) {
+  private static void claim(StandaloneNode node, int seconds, boolean proven) {
     for (int i = 0; i < seconds; i++) {
       node.deliver(new ReplicaInput.Claimed(PEER, proven));
       pass(node, 1_000);
     }
   }
 
-  private static String field(Outsider node, String name) {
+  private static String field(StandaloneNode node, String name) {
     return node.replica().status().fields().stream()
         .filter(field -> field.name().equals(name))
         .map(Response.Field::value)
@@ -122,19 +122,19 @@ final class RebuiltNodeTest {
   void nodeRemovedWhileDownStopsClaimingFormerPeers() {
     World world = running(3);
     world.machine(3).crash(false);
-    world.machine(1).life().submit(new Request.Remove(3), 2_000, response -> {});
+    world.machine(1).process().submit(new Request.Remove(3), 2_000, response -> {});
     world.schedule.runUntil(5_000_000);
     world.machine(3).start();
-    assertThat(world.machine(3).life().clusterView().claims(2)).isTrue();
+    assertThat(world.machine(3).process().clusterView().claims(2)).isTrue();
     world.schedule.runUntil(6_000_000);
-    assertThat(world.machine(3).life().clusterView().claims(2)).isFalse();
+    assertThat(world.machine(3).process().clusterView().claims(2)).isFalse();
   }
 
   @Test
   void requestsDuringFoundingDelayAreServedAfterwards() {
-    Outsider asked = empty();
+    StandaloneNode asked = empty();
     asked.submit(Operator.add(1));
-    for (Outsider node : List.of(asked, empty(Machine.member(1)))) {
+    for (StandaloneNode node : List.of(asked, empty(Machine.member(1)))) {
       long add = node.submit(Operator.add(1));
       assertThat(node.ask(PUT)).isInstanceOf(Response.Stored.class);
       assertThat(node.await(add)).isInstanceOf(Response.Added.class);
@@ -143,15 +143,15 @@ final class RebuiltNodeTest {
 
   @Test
   void foundingDelayCountsFromProcessStart() {
-    Outsider node = empty();
-    pass(node, Outsider.FOUNDING_WAIT_MS);
+    StandaloneNode node = empty();
+    pass(node, StandaloneNode.FOUNDING_WAIT_MS);
     node.submit(Operator.add(1));
     assertThat(node.replica().identity().inCluster()).isTrue();
   }
 
   @Test
   void S_13_processPauseDoesNotShortenFoundingDelay() {
-    Outsider node = empty();
+    StandaloneNode node = empty();
     node.deliver(new ReplicaInput.Woke(1_000));
     long add = node.submit(Operator.add(1));
     pass(node, 1_000);
@@ -161,7 +161,7 @@ final class RebuiltNodeTest {
 
   @Test
   void briefClaimsByAnotherClusterDoNotAccumulate() {
-    Outsider node = founded();
+    StandaloneNode node = founded();
     claim(node, 2, true);
     pass(node, 11_000);
     claim(node, 2, true);
@@ -170,7 +170,7 @@ final class RebuiltNodeTest {
 
   @Test
   void S_22_unprovenClaimByAnotherClusterCausesOnlyTemporaryWarning() {
-    Outsider node = founded();
+    StandaloneNode node = founded();
     claim(node, 5, false);
     assertThat(node.ask(PUT)).isInstanceOf(Response.Stored.class);
     assertThat(field(node, "cluster_warning"))
@@ -183,7 +183,7 @@ final class RebuiltNodeTest {
 
   @Test
   void S_22_contestedNodeStepsDownAndFailsRequests() {
-    Outsider node = founded();
+    StandaloneNode node = founded();
     claim(node, 2, true);
     long add = node.submit(Operator.add(3));
     claim(node, 1, true);
@@ -199,7 +199,7 @@ final class RebuiltNodeTest {
 
   @Test
   void contestedMarkerDoesNotApplyToNewCluster() throws IOException {
-    Outsider node = founded();
+    StandaloneNode node = founded();
     claim(node, 3, true);
     node.storage.delete("cluster.db");
     node.storage.syncDirectory();
@@ -212,7 +212,7 @@ final class RebuiltNodeTest {
   @Test
   void claimedFounderWithOtherVotersOnlyWarns() {
     World world = running(3);
-    Life founder = world.machine(1).life();
+    NodeProcess founder = world.machine(1).process();
     for (int second = 3; second < 8; second++) {
       founder.deliver(new ReplicaInput.Claimed(PEER, true));
       world.schedule.runUntil(second * 1_000_000L);

@@ -19,12 +19,12 @@ final class RecordedAddresses {
     this.world = world;
   }
 
-  void look(Life life, RaftStatus status, List<Entry> fresh) {
+  void look(NodeProcess process, RaftStatus status, List<Entry> fresh) {
     for (Entry entry : fresh) {
       if (status.role() == Role.LEADER
           && entry.term() == status.term()
           && entry.payload() instanceof Payload.Members next) {
-        Entry before = life.shadow().membershipBefore(entry.index());
+        Entry before = process.expectedLog().membershipBefore(entry.index());
         if (before != null) {
           look(entry, ((Payload.Members) before.payload()).membership(), next.membership());
         }
@@ -38,7 +38,7 @@ final class RecordedAddresses {
       if (former.sameAddress(member)) {
         continue;
       }
-      world.saw(Seen.ADDRESS_RECORDED);
+      world.saw(CoveragePoint.ADDRESS_RECORDED);
       if (!next.equals(last.with(former.at(member.location())))) {
         throw new SimFailure(entry + " changes more than an address in " + last);
       }

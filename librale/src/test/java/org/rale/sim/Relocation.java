@@ -73,7 +73,7 @@ final class Relocation {
   }
 
   private void restart(List<Machine> moved) {
-    world.saw(moved.size() > 1 ? Seen.ALL_MOVED : Seen.MOVED);
+    world.saw(moved.size() > 1 ? CoveragePoint.ALL_MOVED : CoveragePoint.MOVED);
     boolean listsAreEdited = dice.chance(0.5);
     for (Machine machine : moved) {
       if (listsAreEdited) {
@@ -90,28 +90,29 @@ final class Relocation {
     if (over) {
       return;
     }
-    for (Life life : world.inCluster()) {
-      if (!life.machine.isPaused() && world.schedule.now() >= toldAt.getOrDefault(life.id(), 0L)) {
-        life.clusterView().membership().members().stream()
-            .filter(member -> isLost(life, member) || (!ending && dice.chance(0.01)))
-            .forEach(member -> tell(life, world.machine(member.id())));
+    for (NodeProcess process : world.inCluster()) {
+      if (!process.machine.isPaused()
+          && world.schedule.now() >= toldAt.getOrDefault(process.id(), 0L)) {
+        process.clusterView().membership().members().stream()
+            .filter(member -> isLost(process, member) || (!ending && dice.chance(0.01)))
+            .forEach(member -> tell(process, world.machine(member.id())));
       }
     }
     world.schedule.after(200_000, this::introduce);
   }
 
-  private boolean isLost(Life life, Member member) {
-    Life other = world.machine(member.id()).life();
+  private boolean isLost(NodeProcess process, Member member) {
+    NodeProcess other = world.machine(member.id()).process();
     return other != null
-        && other != life
-        && life.locationOf(other.machine) == null
-        && !world.network.carries(life.id(), other.id());
+        && other != process
+        && process.locationOf(other.machine) == null
+        && !world.network.carries(process.id(), other.id());
   }
 
-  private void tell(Life life, Machine moved) {
+  private void tell(NodeProcess process, Machine moved) {
     Location at = moved.location();
-    toldAt.put(life.id(), world.schedule.now() + MOVE_MS * 1_000L);
-    life.submit(
+    toldAt.put(process.id(), world.schedule.now() + MOVE_MS * 1_000L);
+    process.submit(
         new Request.Move(moved.id, at.host(), at.ralePort(), at.dstorePort()),
         MOVE_MS,
         response -> {});

@@ -27,7 +27,7 @@ import org.rale.wire.HandshakeCodec;
 final class RelocationTest {
   private static final long SETTLE_MICROS = 2_000_000;
 
-  private final World world = new World(new Dice(1), OldCopyTest.calm(new Dice(2)), false);
+  private final World world = new World(new Dice(1), StaleDiskCopyTest.calm(new Dice(2)), false);
 
   private void found(int size) {
     List<Member> founders = IntStream.rangeClosed(1, size).mapToObj(Machine::member).toList();
@@ -52,7 +52,7 @@ final class RelocationTest {
       assertThat(recorded(id)).isEqualTo(elsewhere(id));
       assertThat(warning(id)).isEmpty();
     }
-    assertThat(world.coverage.of(Seen.ADDRESS_RECORDED)).isEqualTo(size);
+    assertThat(world.coverage.of(CoveragePoint.ADDRESS_RECORDED)).isEqualTo(size);
     assertThat(world.judges.applied.membership().voters()).hasSize(size);
     assertThat(ask(size, put())).isInstanceOf(Response.Stored.class);
   }
@@ -137,10 +137,10 @@ final class RelocationTest {
     copy.crash(false);
     copy.moveTo(elsewhere(2));
     copy.start();
-    Life life = Objects.requireNonNull(copy.life());
-    ClusterView refusing = Objects.requireNonNull(world.machine(1).life()).clusterView();
-    life.deliver(
-        new ReplicaInput.LinkRefused(1, Admission.twin(refusing, life.clusterView().self())));
+    NodeProcess process = Objects.requireNonNull(copy.process());
+    ClusterView refusing = Objects.requireNonNull(world.machine(1).process()).clusterView();
+    process.deliver(
+        new ReplicaInput.LinkRefused(1, Admission.twin(refusing, process.clusterView().self())));
     settle();
     assertThat(recorded(2)).isEqualTo(Machine.member(2).location());
     assertThat(warning(2)).contains("another process", "ralectrl MOVE --address 10.1.0.2");
@@ -165,7 +165,7 @@ final class RelocationTest {
     found(3);
     world.network.relink(HandshakeCodec.LOCATIONS_SINCE - 1);
     restartAt(2, elsewhere(2));
-    Objects.requireNonNull(world.machine(2).life())
+    Objects.requireNonNull(world.machine(2).process())
         .deliver(new ReplicaInput.Reached(2, recorded(2)));
     settle();
     assertThat(warning(2)).isEmpty();
@@ -248,7 +248,7 @@ final class RelocationTest {
 
   private Response ask(int id, Request request) {
     List<Response> answers = new ArrayList<>();
-    Objects.requireNonNull(world.machine(id).life()).submit(request, 2_000, answers::add);
+    Objects.requireNonNull(world.machine(id).process()).submit(request, 2_000, answers::add);
     while (answers.isEmpty()) {
       world.schedule.runUntil(world.schedule.now() + 10_000);
     }

@@ -38,7 +38,7 @@ final class ReplacedMeanwhile {
     if (isUnderWay()
         || others.size() < 3
         || !members.isVoter(replaced.id)
-        || !operator.maySpareDiskOf(replaced)) {
+        || !operator.canLoseDiskOf(replaced)) {
       return;
     }
     Machine gone = dice.pick(others);
@@ -56,9 +56,9 @@ final class ReplacedMeanwhile {
     if (away != gone) {
       return;
     }
-    Life leader = world.leader();
+    NodeProcess leader = world.leader();
     if (leader != null && leader.machine == replaced) {
-      world.saw(Seen.REPLACED_MEANWHILE);
+      world.saw(CoveragePoint.REPLACED_MEANWHILE);
       end();
       return;
     }

@@ -39,7 +39,7 @@ final class RetiredDisk {
         || world.judges.applied.membership().isEmpty()) {
       return;
     }
-    world.saw(Seen.RETIRED);
+    world.saw(CoveragePoint.RETIRED);
     victim = machine;
     swap(machine);
     world.schedule.after(dice.between(200_000, 3_000_000), this::end);
@@ -51,24 +51,24 @@ final class RetiredDisk {
     if (now == null) {
       return;
     }
-    Life life = now.life();
-    if (life == null && !now.isBroken()) {
+    NodeProcess process = now.process();
+    if (process == null && !now.isBroken()) {
       world.schedule.after(LOOK_MICROS, this::end);
       return;
     }
     victim = null;
-    if (life == null || !isNamed(life)) {
+    if (process == null || !isNamed(process)) {
       swap(now);
     }
   }
 
-  private boolean isNamed(Life life) {
-    long incarnation = life.replica().identity().incarnation();
-    Life leader = world.leader();
+  private boolean isNamed(NodeProcess process) {
+    long incarnation = process.replica().identity().incarnation();
+    NodeProcess leader = world.leader();
     Membership applied = world.judges.applied.membership();
     Membership last = leader == null ? applied : leader.status().membership();
     return Stream.of(applied, last)
-        .flatMap(members -> members.member(life.id()).stream())
+        .flatMap(members -> members.member(process.id()).stream())
         .anyMatch(member -> member.incarnation() == incarnation);
   }
 

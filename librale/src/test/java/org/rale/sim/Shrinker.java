@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Shrinker {
   private final long seed;
-  private Limits limits = Limits.NONE;
+  private ShrinkLimits limits = ShrinkLimits.NONE;
   private @Nullable AssertionError failure;
   private int runs;
 
@@ -22,14 +22,14 @@ final class Shrinker {
   /** The report of the smallest run that fails; null when the seed does not fail. */
   static @Nullable String shrink(long seed) {
     Shrinker shrinker = new Shrinker(seed);
-    if (!shrinker.stillFails(Limits.NONE)) {
+    if (!shrinker.stillFails(ShrinkLimits.NONE)) {
       return null;
     }
     boolean smaller = true;
     while (smaller) {
       smaller = false;
-      for (UnaryOperator<Limits> step : steps()) {
-        Limits less = step.apply(shrinker.limits);
+      for (UnaryOperator<ShrinkLimits> step : steps()) {
+        ShrinkLimits less = step.apply(shrinker.limits);
         if (!less.equals(shrinker.limits) && shrinker.stillFails(less)) {
           smaller = true;
         }
@@ -42,12 +42,12 @@ final class Shrinker {
         + " runs that were tried";
   }
 
-  private static List<UnaryOperator<Limits>> steps() {
-    List<UnaryOperator<Limits>> steps = new ArrayList<>();
+  private static List<UnaryOperator<ShrinkLimits>> steps() {
+    List<UnaryOperator<ShrinkLimits>> steps = new ArrayList<>();
     for (Fault fault : Fault.values()) {
       steps.add(limits -> limits.without(fault));
     }
-    for (Order order : Order.values()) {
+    for (OperatorAction order : OperatorAction.values()) {
       steps.add(limits -> limits.without(order));
     }
     for (int most : List.of(1, 2, 3)) {
@@ -62,7 +62,7 @@ final class Shrinker {
     return steps;
   }
 
-  private boolean stillFails(Limits less) {
+  private boolean stillFails(ShrinkLimits less) {
     runs++;
     try {
       Simulation.run(seed, false, less);

@@ -43,17 +43,17 @@ final class Simulation {
   private final World world;
   private final History history = new History();
   private final List<Client> clients = new ArrayList<>();
-  private final Steps steps;
+  private final TransactionWorkload steps;
   private final Watchers watchers;
   private final Connections connections;
-  private final FarNodes farNodes;
+  private final PartialPartition partialPartition;
   private final Operator operator;
   private final Faults faults;
-  private final Renewal renewal;
-  private final Successor successor;
+  private final RollingReplacement renewal;
+  private final ReplacementCluster successor;
   private final Relocation relocation;
 
-  private Simulation(long seed, boolean thorough, Limits limits) {
+  private Simulation(long seed, boolean thorough, ShrinkLimits limits) {
     this.seed = seed;
     Dice dice = new Dice(seed);
     Plan plan = Plan.draw(dice.split()).within(limits);
@@ -62,19 +62,19 @@ final class Simulation {
         IntStream.rangeClosed(1, plan.founders()).mapToObj(Machine::member).toList();
     watchers = new Watchers(seed, world);
     connections = new Connections(seed, world);
-    farNodes = new FarNodes(seed, world);
+    partialPartition = new PartialPartition(seed, world);
     for (int id = 1; id <= plan.nodes(); id++) {
       world.machines.add(new Machine(id, world, founders, watchers, connections.share()));
     }
     for (int id = 1; id <= plan.clients(); id++) {
       clients.add(new Client(id, world, history));
     }
-    steps = new Steps(seed, world, history);
+    steps = new TransactionWorkload(seed, world, history);
     operator = new Operator(world);
     world.setOperator(operator);
     faults = new Faults(world, operator);
-    successor = new Successor(seed, world);
-    renewal = new Renewal(seed, world, operator);
+    successor = new ReplacementCluster(seed, world);
+    renewal = new RollingReplacement(seed, world, operator);
     relocation = new Relocation(seed, world);
   }
 
@@ -82,13 +82,13 @@ final class Simulation {
    * @throws AssertionError when something does not hold, with the seed and the last events
    */
   static Result run(long seed) {
-    return run(seed, false, Limits.NONE);
+    return run(seed, false, ShrinkLimits.NONE);
   }
 
   /**
    * @param thorough see {@link Trace}
    */
-  static Result run(long seed, boolean thorough, Limits limits) {
+  static Result run(long seed, boolean thorough, ShrinkLimits limits) {
     Simulation simulation = new Simulation(seed, thorough, limits);
     try {
       return simulation.run();
@@ -143,7 +143,7 @@ final class Simulation {
     if (!new RebuiltNode(seed, world).judge()
         && !new SlowMachines(seed, world).judge()
         && !new AbandonedLease(seed, world).judge()) {
-      farNodes.judge();
+      partialPartition.judge();
       if (!new SmallHeaps(seed, world).judge()) {
         new LargeLimits(seed, world).judge();
       }
@@ -157,7 +157,7 @@ final class Simulation {
   }
 
   private void heal() {
-    Recovery recovery = recover();
+    Convergence recovery = recover();
     while (!clients.stream().allMatch(Client::isIdle)
         || !steps.isIdle()
         || !watchers.isIdle()
@@ -179,8 +179,8 @@ final class Simulation {
     }
   }
 
-  private Recovery recover() {
-    Recovery recovery = new Recovery(world, operator);
+  private Convergence recover() {
+    Convergence recovery = new Convergence(world, operator);
     long until = world.schedule.now() + HEAL_MICROS + BACKLOG_SYNCS * world.plan.diskMicros();
     while (recovery.missing() != null) {
       requireTime(until, recovery.missing());
@@ -270,11 +270,11 @@ final class Simulation {
     }
   }
 
-  private void requireAnswers(Life life) {
-    if (!life.machine.isPaused()) {
-      List<String> overdue = life.overdue(world.schedule.now() - SLACK_MICROS);
+  private void requireAnswers(NodeProcess process) {
+    if (!process.machine.isPaused()) {
+      List<String> overdue = process.overdue(world.schedule.now() - SLACK_MICROS);
       if (!overdue.isEmpty()) {
-        throw new SimFailure("node " + life.id() + " does not answer: " + overdue);
+        throw new SimFailure("node " + process.id() + " does not answer: " + overdue);
       }
     }
   }

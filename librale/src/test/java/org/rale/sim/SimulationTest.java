@@ -35,8 +35,8 @@ final class SimulationTest {
   @Tag("slow")
   void theSameSeedGivesTheSameRun() {
     for (long seed = 1; seed <= 2; seed++) {
-      assertThat(Simulation.run(seed, true, Limits.NONE))
-          .isEqualTo(Simulation.run(seed, true, Limits.NONE));
+      assertThat(Simulation.run(seed, true, ShrinkLimits.NONE))
+          .isEqualTo(Simulation.run(seed, true, ShrinkLimits.NONE));
     }
   }
 
@@ -59,7 +59,8 @@ final class SimulationTest {
     String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(other.waitFor()).as(said).isZero();
     assertThat(said)
-        .endsWith(String.format("trace %016x%n", Simulation.run(1, true, Limits.NONE).hash()));
+        .endsWith(
+            String.format("trace %016x%n", Simulation.run(1, true, ShrinkLimits.NONE).hash()));
   }
 
   @Test

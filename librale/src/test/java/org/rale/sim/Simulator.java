@@ -16,7 +16,9 @@ final class Simulator {
         switch (args[0]) {
           case "one" -> one(first);
           case "shrink" -> shrink(first);
-          default -> SeedRunner.many(args, Seen.values(), seed -> Simulation.run(seed).coverage());
+          default ->
+              SeedRunner.many(
+                  args, CoveragePoint.values(), seed -> Simulation.run(seed).coverage());
         };
     System.exit(held ? 0 : 1);
   }
@@ -29,7 +31,7 @@ final class Simulator {
 
   private static boolean one(long seed) {
     try {
-      Simulation.Result result = Simulation.run(seed, true, Limits.NONE);
+      Simulation.Result result = Simulation.run(seed, true, ShrinkLimits.NONE);
       System.out.println(result.coverage().table());
       System.out.printf(
           Locale.ROOT,

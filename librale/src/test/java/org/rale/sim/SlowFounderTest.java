@@ -15,7 +15,7 @@ import org.rale.request.Request;
 
 /** Three nodes found a cluster while clients write, and the third is slower than the others. */
 final class SlowFounderTest {
-  private final World world = new World(new Dice(1), OldCopyTest.calm(new Dice(2)), false);
+  private final World world = new World(new Dice(1), StaleDiskCopyTest.calm(new Dice(2)), false);
 
   @ParameterizedTest
   @CsvSource({"50, 10", "400, 100", "400, 5", "1500, 20"})
@@ -37,7 +37,7 @@ final class SlowFounderTest {
   }
 
   private void write(long everyMicros) {
-    Life founder = world.machine(1).life();
+    NodeProcess founder = world.machine(1).process();
     if (founder != null) {
       StoreCommand put = new StoreCommand.Put(Origin.NONE, Bytes.utf8("k0"), Bytes.EMPTY);
       founder.submit(new Request.Change(put), 1_000, response -> {});

@@ -49,19 +49,19 @@ final class SlowMachines {
     if (!dice.chance(0.15) || !world.isComplete(3)) {
       return false;
     }
-    Tenant tenant = Tenant.grant(world, dice, 10_000);
-    if (tenant == null) {
+    SingleLeaseClient leaseClient = SingleLeaseClient.grant(world, dice, 10_000);
+    if (leaseClient == null) {
       return false;
     }
-    world.saw(Seen.SLOW_MACHINES);
-    tenant.keepAlive(RENEWAL_MICROS);
+    world.saw(CoveragePoint.SLOW_MACHINES);
+    leaseClient.keepAlive(RENEWAL_MICROS);
     write();
     switch (dice.below(5)) {
-      case 0, 1 -> slowDisks(tenant);
-      case 2, 3 -> pauses(tenant);
+      case 0, 1 -> slowDisks(leaseClient);
+      case 2, 3 -> pauses(leaseClient);
       default -> slowLeader();
     }
-    tenant.abandon();
+    leaseClient.abandon();
     over = true;
     return true;
   }
@@ -74,11 +74,11 @@ final class SlowMachines {
     }
   }
 
-  private void slowDisks(Tenant tenant) {
+  private void slowDisks(SingleLeaseClient leaseClient) {
     long micros = dice.between(300_000, 3_000_000);
     world.machines.forEach(machine -> machine.slowSyncs(micros));
-    requireStability(tenant, "every sync takes " + micros / 1000 + " ms");
-    Life leader = world.leader();
+    requireStability(leaseClient, "every sync takes " + micros / 1000 + " ms");
+    NodeProcess leader = world.leader();
     if (leader != null) {
       leader.machine.crash(false);
       requireOtherLeader(leader, FAILOVER_MICROS + ELECTION_SYNCS * micros);
@@ -86,7 +86,7 @@ final class SlowMachines {
   }
 
   private void slowLeader() {
-    Life leader = world.leader();
+    NodeProcess leader = world.leader();
     // A full store refuses the writes, so that its disk has nothing to do.
     if (leader != null && world.plan.diskMicros() < 20_000 && world.plan.maxSizeBytes() == 0) {
       leader.machine.slowSyncs(dice.between(2_000_000, 3_000_000));
@@ -94,17 +94,17 @@ final class SlowMachines {
     }
   }
 
-  private void pauses(Tenant tenant) {
+  private void pauses(SingleLeaseClient leaseClient) {
     long micros = dice.between(250_000, 450_000);
-    List<Machine> machines = world.members().stream().map(life -> life.machine).toList();
+    List<Machine> machines = world.members().stream().map(process -> process.machine).toList();
     run(START_MICROS);
     // Nobody can tell the first pause from a death.
     dice.pick(machines).pause(micros);
     run(FAILOVER_MICROS);
     long until = world.schedule.now() + SLOW_MICROS;
     machines.forEach(machine -> pauseLater(machine, micros, until));
-    requireStability(tenant, "processes pause for " + micros / 1000 + " ms");
-    tenant.abandon();
+    requireStability(leaseClient, "processes pause for " + micros / 1000 + " ms");
+    leaseClient.abandon();
     over = true;
     if (dice.chance(0.3)) {
       world.schedule.runUntil(until + micros + MEMORY_MICROS);
@@ -124,8 +124,8 @@ final class SlowMachines {
   }
 
   /** A hand-over to a node of higher priority may come at any time, and ends the judgement. */
-  private void requireStability(Tenant tenant, String what) {
-    Life leader = world.leader();
+  private void requireStability(SingleLeaseClient leaseClient, String what) {
+    NodeProcess leader = world.leader();
     if (leader == null || world.members().stream().anyMatch(other -> isPreferred(other, leader))) {
       return;
     }
@@ -136,19 +136,20 @@ final class SlowMachines {
       if (leader.status().role() != Role.LEADER || leader.status().term() != term) {
         throw new SimFailure(what + ", and node " + leader.id() + " loses its leadership");
       }
-      if (world.schedule.now() - tenant.renewedAt() > RENEWAL_MICROS + RENEWAL_PATIENCE_MICROS) {
-        throw new SimFailure(what + ", and lease " + tenant.lease() + " is not renewed");
+      if (world.schedule.now() - leaseClient.renewedAt()
+          > RENEWAL_MICROS + RENEWAL_PATIENCE_MICROS) {
+        throw new SimFailure(what + ", and lease " + leaseClient.lease() + " is not renewed");
       }
     }
   }
 
-  private static boolean isPreferred(Life one, Life other) {
+  private static boolean isPreferred(NodeProcess one, NodeProcess other) {
     return one.machine.priority() > other.machine.priority();
   }
 
-  private void requireOtherLeader(Life former, long micros) {
+  private void requireOtherLeader(NodeProcess former, long micros) {
     long until = world.schedule.now() + micros;
-    for (Life leader = former; leader == null || leader == former; leader = world.leader()) {
+    for (NodeProcess leader = former; leader == null || leader == former; leader = world.leader()) {
       if (world.schedule.now() > until) {
         throw new SimFailure(
             "node " + former.id() + " has no successor after " + micros / 1000 + " ms");
@@ -157,15 +158,15 @@ final class SlowMachines {
     }
   }
 
-  private void requireUsualTimeout(Life life) {
-    long preferred = world.members().stream().filter(other -> isPreferred(other, life)).count();
+  private void requireUsualTimeout(NodeProcess process) {
+    long preferred = world.members().stream().filter(other -> isPreferred(other, process)).count();
     long most = Plan.ELECTION_TICKS_MAX + preferred * Plan.ELECTION_TICKS_MAX / 2;
-    if (life.status().timeoutTicks() > most) {
+    if (process.status().timeoutTicks() > most) {
       throw new SimFailure(
           "long after the last pause node "
-              + life.id()
+              + process.id()
               + " waits "
-              + life.status().timeoutTicks()
+              + process.status().timeoutTicks()
               + " ticks for its leader");
     }
   }

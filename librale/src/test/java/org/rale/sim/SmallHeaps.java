@@ -44,9 +44,9 @@ final class SmallHeaps {
     if (!dice.chance(0.15) || world.plan.maxSizeBytes() != 0 || !world.isComplete(3)) {
       return false;
     }
-    world.saw(Seen.SMALL_HEAPS);
+    world.saw(CoveragePoint.SMALL_HEAPS);
     world.network.mend();
-    List<Machine> machines = world.members().stream().map(life -> life.machine).toList();
+    List<Machine> machines = world.members().stream().map(process -> process.machine).toList();
     Machine smallest = dice.pick(machines);
     limit = 2 * metrics(world.members().get(0)).memoryBytes() + dice.between(10_000, 60_000);
     for (Machine machine : machines) {
@@ -60,7 +60,9 @@ final class SmallHeaps {
     }
     await(
         "one limit at all nodes",
-        () -> world.members().stream().allMatch(life -> metrics(life).memoryLimitBytes() == limit));
+        () ->
+            world.members().stream()
+                .allMatch(process -> metrics(process).memoryLimitBytes() == limit));
     if (dice.chance(0.5)) {
       smallest.crash(dice.chance(0.5));
     }
@@ -71,7 +73,7 @@ final class SmallHeaps {
         () ->
             smallest.isUp()
                 && world.members().stream()
-                        .map(life -> life.replica().stateHash())
+                        .map(process -> process.replica().stateHash())
                         .distinct()
                         .count()
                     == 1);
@@ -80,7 +82,7 @@ final class SmallHeaps {
 
   /** Keeps the writers busy. Returns whether a write was refused that really does not fit. */
   private boolean writeUntilFull() {
-    Life leader = world.leader();
+    NodeProcess leader = world.leader();
     if (leader != null && refused && metrics(leader).memoryBytes() + WRITE_BYTES > limit) {
       return true;
     }
@@ -97,13 +99,13 @@ final class SmallHeaps {
     return false;
   }
 
-  private void write(Life life) {
+  private void write(NodeProcess process) {
     List<TxnOp> puts = new ArrayList<>();
     for (int i = 0; i < KEYS_PER_WRITE; i++) {
       puts.add(new TxnOp.Put(Bytes.utf8("heap/" + (1_000_000 + keys++)), Bytes.EMPTY, 0));
     }
     underWay++;
-    life.submit(
+    process.submit(
         new Request.Change(new StoreCommand.Txn(Origin.NONE, List.of(), puts, List.of())),
         1_000,
         response -> {
@@ -125,12 +127,12 @@ final class SmallHeaps {
   }
 
   /** Refused writes add no keys, but sessions may still grow, by a quarter of the limit at most. */
-  private void requireWithinLimit(Life life) {
-    ReplicaMetrics metrics = metrics(life);
+  private void requireWithinLimit(NodeProcess process) {
+    ReplicaMetrics metrics = metrics(process);
     if (metrics.memoryLimitBytes() == limit && metrics.memoryBytes() > limit + limit / 4) {
       throw new SimFailure(
           "the table of node "
-              + life.id()
+              + process.id()
               + " takes "
               + metrics.memoryBytes()
               + " bytes, and the smallest voter has room for "
@@ -138,7 +140,7 @@ final class SmallHeaps {
     }
   }
 
-  private static ReplicaMetrics metrics(Life life) {
-    return life.replica().metrics();
+  private static ReplicaMetrics metrics(NodeProcess process) {
+    return process.replica().metrics();
   }
 }

@@ -7,17 +7,17 @@ import org.rale.raft.SnapshotMeta;
 
 /** A snapshot names the members that were in force at its index (S-09). */
 final class SnapshotMembers {
-  private final Map<Life, SnapshotMeta> seen = new WeakHashMap<>();
+  private final Map<NodeProcess, SnapshotMeta> seen = new WeakHashMap<>();
 
-  void look(Life life, AppliedLog applied) {
-    SnapshotMeta meta = life.shadow().snapshotMeta();
-    if (meta.equals(seen.put(life, meta)) || meta.index() == 0) {
+  void look(NodeProcess process, AppliedLog applied) {
+    SnapshotMeta meta = process.expectedLog().snapshotMeta();
+    if (meta.equals(seen.put(process, meta)) || meta.index() == 0) {
       return;
     }
     Membership members = applied.membershipAt(meta.index());
     if (!members.equals(meta.membership())) {
       throw new SimFailure(
-          "node " + life.id() + " has a snapshot " + meta + ", where in force is " + members);
+          "node " + process.id() + " has a snapshot " + meta + ", where in force is " + members);
     }
   }
 }

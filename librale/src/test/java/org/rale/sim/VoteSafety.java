@@ -12,7 +12,7 @@ final class VoteSafety {
 
   private final Map<Vote, Integer> votes = new HashMap<>();
 
-  void sent(Life from, int to, PeerMessage message) {
+  void sent(NodeProcess from, int to, PeerMessage message) {
     if (!(message instanceof PeerMessage.Raft raft)) {
       return;
     }

@@ -21,7 +21,7 @@ final class Watchers {
   private static final long FEW_BYTES = 1_500;
 
   private final long readBytesATurn;
-  private final List<Mirror> mirrors = new ArrayList<>();
+  private final List<MirroringClient> mirrors = new ArrayList<>();
   private final List<Waiter> waiters = new ArrayList<>();
   private final QuietKeys quietKeys;
 
@@ -29,7 +29,7 @@ final class Watchers {
   private static final class Waiter {
     private final World world;
     private final Dice dice;
-    private final Caller caller;
+    private final RetryingClient caller;
     private final Map<String, Long> known = new HashMap<>();
     private boolean ending;
     private boolean idle = true;
@@ -37,7 +37,7 @@ final class Watchers {
     Waiter(World world, Dice dice) {
       this.world = world;
       this.dice = dice;
-      this.caller = new Caller(world, dice);
+      this.caller = new RetryingClient(world, dice);
     }
 
     void begin() {
@@ -70,7 +70,7 @@ final class Watchers {
     readBytesATurn = some ? dice.pick(List.of(FEW_BYTES, 8_000L, 60_000L)) : FEW_BYTES;
     if (some) {
       for (int i = 1 + dice.below(4); i > 0; i--) {
-        mirrors.add(new Mirror(world, dice.split(), dice.pick(PREFIXES)));
+        mirrors.add(new MirroringClient(world, dice.split(), dice.pick(PREFIXES)));
       }
       for (int i = dice.below(4); i > 0; i--) {
         waiters.add(new Waiter(world, dice.split()));
@@ -90,19 +90,19 @@ final class Watchers {
   }
 
   void begin() {
-    mirrors.forEach(Mirror::begin);
+    mirrors.forEach(MirroringClient::begin);
     waiters.forEach(Waiter::begin);
     quietKeys.begin();
   }
 
   void end() {
-    mirrors.forEach(Mirror::end);
+    mirrors.forEach(MirroringClient::end);
     waiters.forEach(waiter -> waiter.ending = true);
     quietKeys.end();
   }
 
   boolean isIdle() {
-    return mirrors.stream().allMatch(Mirror::isIdle)
+    return mirrors.stream().allMatch(MirroringClient::isIdle)
         && waiters.stream().allMatch(waiter -> waiter.idle)
         && quietKeys.isIdle();
   }
@@ -114,10 +114,10 @@ final class Watchers {
 
   /** Rises with what they are told, while they catch up. */
   long told() {
-    return mirrors.stream().mapToLong(Mirror::told).sum();
+    return mirrors.stream().mapToLong(MirroringClient::told).sum();
   }
 
   boolean haveCaughtUp() {
-    return mirrors.stream().allMatch(Mirror::hasCaughtUp);
+    return mirrors.stream().allMatch(MirroringClient::hasCaughtUp);
   }
 }

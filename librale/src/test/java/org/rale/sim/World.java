@@ -9,7 +9,7 @@ import org.rale.raft.Role;
 /** What everything in a run shares. */
 final class World {
   final Schedule schedule = new Schedule();
-  final Coverage coverage = new Coverage(Seen.values());
+  final Coverage coverage = new Coverage(CoveragePoint.values());
   final Trace trace;
   final Dice dice;
   final Plan plan;
@@ -33,7 +33,7 @@ final class World {
     this.judges = new Judges(this);
   }
 
-  void saw(Seen what) {
+  void saw(CoveragePoint what) {
     coverage.saw(what);
   }
 
@@ -49,33 +49,33 @@ final class World {
     return machines.get(id - 1);
   }
 
-  List<Life> running() {
-    List<Life> running = new ArrayList<>();
+  List<NodeProcess> running() {
+    List<NodeProcess> running = new ArrayList<>();
     for (Machine machine : machines) {
-      Life life = machine.life();
-      if (life != null) {
-        running.add(life);
+      NodeProcess process = machine.process();
+      if (process != null) {
+        running.add(process);
       }
     }
     return running;
   }
 
   /** The one that leads; the one of the highest term where several believe that they do. */
-  @Nullable Life leader() {
-    Life leader = null;
+  @Nullable NodeProcess leader() {
+    NodeProcess leader = null;
     for (Machine machine : machines) {
-      Life life = machine.life();
-      if (life != null
-          && life.status().role() == Role.LEADER
-          && (leader == null || leader.status().term() < life.status().term())) {
-        leader = life;
+      NodeProcess process = machine.process();
+      if (process != null
+          && process.status().role() == Role.LEADER
+          && (leader == null || leader.status().term() < process.status().term())) {
+        leader = process;
       }
     }
     return leader;
   }
 
   /** Those that run and were taken into the cluster at some time. */
-  List<Life> inCluster() {
+  List<NodeProcess> inCluster() {
     return running().stream().filter(each -> each.replica().identity().inCluster()).toList();
   }
 
@@ -84,8 +84,8 @@ final class World {
    * and are linked to a leader.
    */
   boolean isComplete(int size) {
-    Life leader = leader();
-    List<Life> members = members();
+    NodeProcess leader = leader();
+    List<NodeProcess> members = members();
     return leader != null
         && network.isNewest()
         && members.size() >= size
@@ -98,7 +98,7 @@ final class World {
   }
 
   /** Those that run and are members, by the last membership that was applied anywhere. */
-  List<Life> members() {
+  List<NodeProcess> members() {
     return running().stream()
         .filter(each -> judges.applied.membership().contains(each.id()))
         .toList();

@@ -3,25 +3,25 @@
  * real {@link org.rale.clusterdb.ClusterDb}, with a virtual clock, network and disk.
  *
  * <p>{@link org.rale.sim.Simulation} puts a run together, as {@code Plan} has drawn it; {@code
- * Simulator} runs many. Its parts are {@code Machine} and {@code Life} (a node and one life of it),
- * {@code DiskArm}, {@code Network} and {@code Wire} (the world), {@code Client}, {@code Operator}
- * and {@code Faults} (who disturbs it), {@code Judges} and the classes it lists (what must hold),
- * {@code Coverage} (what was reached). A run that fails prints its seed.
+ * Simulator} runs many. Its parts are {@code Machine} and {@code NodeProcess} (a node and one life
+ * of it), {@code SimulatedDiskThread}, {@code Network} and {@code Wire} (the world), {@code
+ * Client}, {@code Operator} and {@code Faults} (who disturbs it), {@code Judges} and the classes it
+ * lists (what must hold), {@code Coverage} (what was reached). A run that fails prints its seed.
  *
  * <h2>A run</h2>
  *
  * <p>The seed draws the size of the cluster, the speed of its network and disks, and a few kinds of
- * faults ({@code Fault}) and operator commands ({@code Order}). Clients read and write for twelve
- * virtual seconds. Then all faults end; within ten seconds every member must accept a write, and
- * all must reach the same state. Finally, the clients' history must be linearizable. In a quarter
- * of the runs from seed 1,000 on, machines also get other addresses ({@code Relocation}).
+ * faults ({@code Fault}) and operator commands ({@code OperatorAction}). Clients read and write for
+ * twelve virtual seconds. Then all faults end; within ten seconds every member must accept a write,
+ * and all must reach the same state. Finally, the clients' history must be linearizable. In a
+ * quarter of the runs from seed 1,000 on, machines also get other addresses ({@code Relocation}).
  *
  * <p>Some runs end with a trial of their own: slow disks or pauses on all machines, which must not
  * depose the leader ({@code SlowMachines}); a lease that must expire in time while leaders change
  * ({@code AbandonedLease}); members that restart with different heaps ({@code SmallHeaps}); a
  * rebuilt member that is told to found a cluster ({@code RebuiltNode}); or a new cluster that must
- * grant other lease IDs ({@code Successor}). {@code Seen} says how often each rare path must occur
- * in a long run.
+ * grant other lease IDs ({@code ReplacementCluster}). {@code CoveragePoint} says how often each
+ * rare path must occur in a long run.
  *
  * <p>When you change the simulator, draw all randomness from {@code Dice}, and use no clock or
  * thread.

@@ -18,7 +18,7 @@ import org.rale.Rale;
 import org.rale.RaleConfig.Founder;
 import org.rale.clusterdb.ClusterDbException;
 import org.rale.clusterdb.FileLostException;
-import org.rale.clusterdb.LackException;
+import org.rale.clusterdb.ResourceExhaustedException;
 import org.rale.raled.auth.Access;
 import org.rale.raled.authority.Joins;
 import org.rale.raled.authority.Renewal;
@@ -188,7 +188,9 @@ public final class RaleNode implements Node {
               + config.dataDirectory()
               + " can't be used: "
               + e.getMessage()
-              + (e instanceof LackException lacking ? "; " + lacking.lack().remedy() : ""),
+              + (e instanceof ResourceExhaustedException lacking
+                  ? "; " + lacking.lack().remedy()
+                  : ""),
           e);
     }
   }

@@ -10,7 +10,7 @@
  *   <li>Once a second it sends all nodes a summary of all leases. This repairs the memory of nodes
  *       that were away or have restarted.
  *   <li>A new leader collects what a majority remembers, and takes the last renewal of each lease
- *       ({@link org.rale.replica.leases.Recollection}).
+ *       ({@link org.rale.replica.leases.LeaseRecovery}).
  * </ol>
  *
  * <p>Start with {@link org.rale.replica.leases.Renewals}, which is one node's memory. {@code

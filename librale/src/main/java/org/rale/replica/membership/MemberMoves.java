@@ -25,14 +25,14 @@ import org.rale.wire.Handshake;
 import org.rale.wire.HandshakeCodec;
 
 /**
- * Records the new addresses that {@link Whereabouts} has found, and answers MOVE.
+ * Records the new addresses that {@link MemberLocations} has found, and answers MOVE.
  *
  * <p>The leader appends one membership that differs only in the address. It waits until every
  * member that it is in contact with has dialled the node there (S-23). That proves the address, and
  * keeps out a copy of a running node's disk: a member with a link to the original refuses the copy.
  *
  * <p>A MOVE is not forwarded, because it may be what lets the members find each other and elect a
- * leader. It passes its address to {@link Whereabouts}, and waits for the result.
+ * leader. It passes its address to {@link MemberLocations}, and waits for the result.
  */
 public final class MemberMoves {
   /** How often reports are repeated during a move, since an overloaded node drops messages. */
@@ -45,7 +45,7 @@ public final class MemberMoves {
   private final Operations operations;
   private final PeerFormats formats;
   private final Bootstrap bootstrap;
-  private final Whereabouts whereabouts;
+  private final MemberLocations memberLocations;
 
   /** The MOVE requests that wait for their address to be recorded. */
   private final List<Operation> waiting = new ArrayList<>();
@@ -60,22 +60,22 @@ public final class MemberMoves {
       Operations operations,
       PeerFormats formats,
       Bootstrap bootstrap,
-      Whereabouts whereabouts) {
+      MemberLocations memberLocations) {
     this.context = context;
     this.operations = operations;
     this.formats = formats;
     this.bootstrap = bootstrap;
-    this.whereabouts = whereabouts;
+    this.memberLocations = memberLocations;
   }
 
   /** Begins a MOVE. A later tick answers it. */
   public void take(Operation operation, Request.Move move) {
     operation.working();
     waiting.add(operation);
-    if (move.id() == context.nodeId() && whereabouts.isCopy() && twinRefusal().isEmpty()) {
-      whereabouts.succeedOriginal();
+    if (move.id() == context.nodeId() && memberLocations.isCopy() && twinRefusal().isEmpty()) {
+      memberLocations.succeedOriginal();
     }
-    whereabouts.ask(move.id(), location(move));
+    memberLocations.ask(move.id(), location(move));
   }
 
   private static Location location(Request.Move move) {
@@ -84,7 +84,7 @@ public final class MemberMoves {
 
   /** Whether the next tick has something to do. */
   public boolean isWorking() {
-    return !waiting.isEmpty() || !whereabouts.moving().isEmpty() || remindAt != 0;
+    return !waiting.isEmpty() || !memberLocations.moving().isEmpty() || remindAt != 0;
   }
 
   /** Has to come before the tick of the other requests, so that a late MOVE is told the reason. */
@@ -92,17 +92,17 @@ public final class MemberMoves {
     if (!waiting.isEmpty()) {
       waiting.removeIf(this::answer);
     }
-    if (whereabouts.moving().isEmpty()) {
+    if (memberLocations.moving().isEmpty()) {
       remindAt = 0;
       return;
     }
     if (context.now() >= repeatAt) {
       repeatAt = context.now() + context.config.ticks(REPEAT_MS);
-      whereabouts.tellAll();
+      memberLocations.tellAll();
     }
     remind();
     if (mayChangeMembership()) {
-      whereabouts.moving().stream().filter(this::isProven).findFirst().ifPresent(this::propose);
+      memberLocations.moving().stream().filter(this::isProven).findFirst().ifPresent(this::propose);
     }
   }
 
@@ -133,14 +133,14 @@ public final class MemberMoves {
 
   /** Why only a MOVE may change this address; empty if the leader does so by itself. */
   private Optional<String> needsCommand(Member moved) {
-    if (moved.id() == context.nodeId() && whereabouts.isCopy()) {
+    if (moved.id() == context.nodeId() && memberLocations.isCopy()) {
       return Optional.of("another process has been running with this node's disk or its original");
     }
     // A name that fails now is more likely to be repaired than to have been given up.
     boolean dropsName =
         isNumeric(moved)
             && !context.membership().member(moved.id()).map(MemberMoves::isNumeric).orElse(true);
-    return dropsName && !whereabouts.isAsked(moved.id(), moved.location())
+    return dropsName && !memberLocations.isAsked(moved.id(), moved.location())
         ? Optional.of("a host name is not replaced by an address automatically")
         : Optional.empty();
   }
@@ -157,7 +157,7 @@ public final class MemberMoves {
   /** The other members that have not reached this one at its new address. */
   private List<Member> unconvinced(Member moved) {
     return context.membership().members().stream()
-        .filter(other -> other.id() != moved.id() && !whereabouts.hasReached(other.id(), moved))
+        .filter(other -> other.id() != moved.id() && !memberLocations.hasReached(other.id(), moved))
         .toList();
   }
 
@@ -181,7 +181,7 @@ public final class MemberMoves {
     if (remindAt == 0) {
       remindAt = context.now() + context.config.ticks(FIRST_REMINDER_MS);
       // The node serves at once, so nothing else tells an administrator to wait.
-      whereabouts.moving().stream()
+      memberLocations.moving().stream()
           .filter(member -> member.id() == context.nodeId() && context.membership().size() > 1)
           .forEach(
               self ->
@@ -197,7 +197,7 @@ public final class MemberMoves {
 
   /** The STATUS field {@code address_warning}, without commas; empty if no member moves. */
   public Optional<String> warning() {
-    List<Member> moving = whereabouts.moving();
+    List<Member> moving = memberLocations.moving();
     return moving.stream()
         .filter(member -> member.id() == context.nodeId())
         .findFirst()
@@ -219,10 +219,10 @@ public final class MemberMoves {
     Response result = result(move, operation.deadline <= context.now());
     if (result == null) {
       // Another MOVE of this member may have ended.
-      whereabouts.ask(move.id(), location(move));
+      memberLocations.ask(move.id(), location(move));
       return false;
     }
-    whereabouts.askNoMore(move.id());
+    memberLocations.askNoMore(move.id());
     // To repeat a MOVE does no harm, so its client is told the reason, not an unknown outcome.
     operation.waitAgain(false);
     operations.answer(operation, result);
@@ -235,13 +235,13 @@ public final class MemberMoves {
     if (moved == null) {
       return Failures.refused("node " + move.id() + " is not a member", "LIST shows the members");
     }
-    Location configured = whereabouts.configured(move.id()).orElse(to);
+    Location configured = memberLocations.configured(move.id()).orElse(to);
     if (!configured.equals(to)) {
       return Failures.refused(
           "node " + move.id() + " is running, and is configured at " + configured,
           "change node_ip and the ports there first, and restart it");
     }
-    if (context.reachesLeader() && whereabouts.isRecorded(move.id(), to)) {
+    if (context.reachesLeader() && memberLocations.isRecorded(move.id(), to)) {
       return new Response.Moved(move.id());
     }
     if (context.isLeaving()) {

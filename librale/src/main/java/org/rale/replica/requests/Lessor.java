@@ -10,7 +10,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.raft.Entry;
 import org.rale.replica.leases.Announcements;
 import org.rale.replica.leases.Deadlines;
-import org.rale.replica.leases.Recollection;
+import org.rale.replica.leases.LeaseRecovery;
 import org.rale.replica.leases.Renewals;
 import org.rale.replica.node.Failures;
 import org.rale.replica.node.NodeContext;
@@ -43,7 +43,7 @@ import org.rale.wire.PeerMessage;
  *       term was elected after the request was sent, and (3) holds for it.
  *   <li><i>A new leader</i> ends no lease until it has learned the last renewals from a majority.
  *       If it can't, it counts from when the entry that opened its term was applied ({@link
- *       Recollection}).
+ *       LeaseRecovery}).
  *   <li><i>Entries of former leaders</i> may end a lease. If such an entry is in the new leader's
  *       log, it is applied before that moment, so before the new leader's first OK, and the lease
  *       is gone by then. If it is not in that log, it can't be committed any more once the entry
@@ -88,7 +88,7 @@ public final class Lessor {
   private long skippedInTerm;
 
   /** Not null while a new leader collects the renewals of former ones. */
-  private @Nullable Recollection recollection;
+  private @Nullable LeaseRecovery recovery;
 
   public Lessor(NodeContext context, Operations operations, PeerFormats formats) {
     this.context = context;
@@ -138,15 +138,15 @@ public final class Lessor {
             new Deadlines(context, renewals),
             new Announcements(context, renewals));
     tenure = open;
-    recollection = new Recollection(context, renewals);
+    recovery = new LeaseRecovery(context, renewals);
     if (!sharesRenewals()) {
-      recollection.giveUp();
+      recovery.giveUp();
       recollected(open);
     }
   }
 
   private void recollected(Tenure open) {
-    recollection = null;
+    recovery = null;
     context.store().leases().forEach(item -> open.deadlines().update(item.id()));
   }
 
@@ -270,7 +270,7 @@ public final class Lessor {
     if (open == null || !sharesRenewals()) {
       return;
     }
-    if (recollection != null && recollection.advance()) {
+    if (recovery != null && recovery.advance()) {
       recollected(open);
     }
     while (open.announcements().advance() && !(announced.isEmpty() && next.isEmpty())) {
@@ -278,7 +278,7 @@ public final class Lessor {
       announced.clear();
       announceNext(open);
     }
-    if (recollection == null) {
+    if (recovery == null) {
       open.announcements().summarize();
     }
   }
@@ -293,8 +293,8 @@ public final class Lessor {
       renewals.hear(message).forEach(answer -> context.send(from, new PeerMessage.Leases(answer)));
     } else if (open != null && message instanceof LeaseMessage.Noted noted) {
       open.announcements().hear(from, noted);
-    } else if (recollection != null && message instanceof LeaseMessage.Report report) {
-      recollection.hear(from, report);
+    } else if (recovery != null && message instanceof LeaseMessage.Report report) {
+      recovery.hear(from, report);
     }
   }
 
@@ -350,7 +350,7 @@ public final class Lessor {
           context.store().leaseCount() > 0 && formats.allows(StoreCodec.LEASE_IDS_FORMAT);
       return skips ? 0 : open.deadlines().idleTicks();
     }
-    return recollection != null
+    return recovery != null
         ? 0
         : Math.min(open.deadlines().idleTicks(), open.announcements().idleTicks());
   }
@@ -380,6 +380,6 @@ public final class Lessor {
     announced.clear();
     next.clear();
     tenure = null;
-    recollection = null;
+    recovery = null;
   }
 }
