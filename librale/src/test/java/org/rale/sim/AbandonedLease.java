@@ -3,9 +3,9 @@ package org.rale.sim;
 import org.rale.request.Request;
 
 /**
- * After the faults of some runs, a holder stops renewing its lease while one leader follows
- * another. The lease must end within its ttl, the time without a leader and a grace, however many
- * leaders there are. {@link LeaseSafety} judges that it does not end early.
+ * After the faults of some runs, a client stops renewing its lease while the leader keeps changing.
+ * The lease must expire within its ttl plus the time without a leader and a grace period, however
+ * many leaders there are. {@link LeaseSafety} checks that it does not expire early.
  */
 final class AbandonedLease {
   private static final long SALT = 0x6162_616e_646f_6eL;
@@ -14,7 +14,7 @@ final class AbandonedLease {
   /** The grace that docs/PROTOCOL.md states. */
   private static final long GRACE_MICROS = 1_000_000;
 
-  /** No machine's clock goes slower, see {@link Machine}. */
+  /** The rate of the slowest clock; see {@link Machine}. */
   private static final double SLOWEST_CLOCK = 0.975;
 
   private final World world;

@@ -12,15 +12,15 @@ import org.rale.replica.ReplicaInput;
 import org.rale.wire.PeerMessage;
 
 /**
- * A leader steps down when no majority can prove that its log works: nodes that are dead, paused or
- * without a link prove nothing, whatever datagrams say. It also steps down when its own disk hangs
- * while the others commit at once (S-10, S-11).
+ * Checks that a leader steps down when no majority acknowledges its log. Nodes that are dead,
+ * paused or disconnected don't count, even if their datagrams arrive. It must also step down when
+ * its own disk hangs while the others commit promptly (S-10, S-11).
  *
- * <p>A disk that hangs on another node counts as slow, for longer than faults last here. Only nodes
- * of older releases can't say that they wait for it.
+ * <p>A hung disk on another node is treated as slow for longer than any simulated fault lasts. Only
+ * nodes of older releases can't report that they are waiting for their disk.
  */
 final class ActiveQuorum {
-  /** The lease, by the slowest clock, and what was on its way when it began. */
+  /** The leader's lease on the slowest clock, plus time for messages already in flight. */
   private static final long PATIENCE_MICROS =
       2 * Plan.ELECTION_TICKS_MAX * Plan.TICK_MS * 1000 + 400_000;
 
@@ -29,7 +29,7 @@ final class ActiveQuorum {
 
   private static final long LONGEST_PAUSE_MICROS = 1_030_000;
 
-  /** The others commit at once if they take no longer than this. */
+  /** The longest commit that still counts as prompt. */
   private static final long PROMPT_MICROS = 100_000;
 
   /** Entries up to this index were appended at that time, and the others committed them at once. */
@@ -37,7 +37,7 @@ final class ActiveQuorum {
 
   private final World world;
 
-  /** For each leader, what is not durable on its own disk, the oldest first. */
+  /** Each leader's entries that are not yet durable on its own disk, oldest first. */
   private final Map<NodeProcess, List<Appended>> unsynced = new WeakHashMap<>();
 
   private final Map<NodeProcess, Long> syncedAt = new WeakHashMap<>();
@@ -45,8 +45,8 @@ final class ActiveQuorum {
   private long pausedAt = Long.MIN_VALUE / 2;
 
   /**
-   * @param voters of whom; others make another majority, which has its own time
-   * @param times when each of them could last prove something to the leader
+   * @param voters the voters concerned; a different set is timed separately
+   * @param times when each voter was last able to acknowledge the leader
    */
   private record Proved(List<Integer> voters, Map<Integer, Long> times) {}
 
@@ -104,7 +104,7 @@ final class ActiveQuorum {
   }
 
   /**
-   * Whether the leader's disk has lacked an entry for so long that the others committed at once.
+   * Whether an entry that the others committed promptly has been unsynced on the leader this long.
    */
   private boolean isOvertakenFor(NodeProcess leader, RaftStatus status, long micros) {
     long now = world.schedule.now();
@@ -133,7 +133,7 @@ final class ActiveQuorum {
     pausedAt = world.schedule.now();
   }
 
-  /** A way that comes and goes may have been open between two looks. */
+  /** Records a delivery, because a flapping path may have been open between two checks. */
   void delivered(NodeProcess leader, ReplicaInput input) {
     Proved known = proved.get(leader);
     if (known == null) {

@@ -12,10 +12,7 @@ import org.rale.raft.Membership;
 import org.rale.raft.Payload;
 import org.rale.raft.RaftStatus;
 
-/**
- * State machine safety: what one node applied at an index is what every node applies there (Raft
- * figure 3).
- */
+/** State machine safety: all nodes apply the same entry at each index (Raft figure 3). */
 final class AppliedLog {
   /**
    * @param term the highest term that any node was in when it was first applied
@@ -25,7 +22,7 @@ final class AppliedLog {
   private final Coverage coverage;
   private final ReferenceModel reference;
 
-  /** Entry {@code i} stands at {@code i - 1}. */
+  /** Entry {@code i} is at position {@code i - 1}. */
   private final List<Applied> log = new ArrayList<>();
 
   private final Map<NodeProcess, Long> lookedAt = new WeakHashMap<>();
@@ -36,7 +33,7 @@ final class AppliedLog {
    */
   private final Map<Long, Entry> unapplied = new HashMap<>();
 
-  /** By the index from which on it is in force. */
+  /** Keyed by the index at which each takes effect. */
   private final TreeMap<Long, Membership> memberships = new TreeMap<>(Map.of(0L, Membership.NONE));
 
   private long highestTerm;
@@ -95,12 +92,12 @@ final class AppliedLog {
     }
   }
 
-  /** The last one that was applied anywhere. */
+  /** The latest membership that any node has applied. */
   Membership membership() {
     return memberships.lastEntry().getValue();
   }
 
-  /** The one in force at the index, which was applied somewhere. */
+  /** The membership in force at an index that some node has applied. */
   Membership membershipAt(long index) {
     return memberships.floorEntry(index).getValue();
   }

@@ -15,9 +15,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * One that reads and writes at any node, with one or several requests open at a time. When it does
- * not learn what became of a change it may send it again elsewhere, under the same client id and
- * sequence, or leave it.
+ * Reads and writes at any node, with one or more requests in flight. If a change has an unknown
+ * outcome, it either retries elsewhere with the same client id and sequence, or gives up.
  */
 final class Client {
   private static final int MOST_ATTEMPTS = 6;
@@ -34,7 +33,7 @@ final class Client {
 
     boolean over;
 
-    /** An earlier attempt may have happened. */
+    /** Whether an earlier attempt may have been applied. */
     boolean uncertain;
 
     Call(Op op, Request request, boolean named) {
@@ -97,7 +96,7 @@ final class Client {
     world.schedule.after(dice.between(0, 2 * world.plan.thinkMicros()), this::next);
   }
 
-  /** Begins nothing new. */
+  /** Stops sending new requests. */
   void end() {
     ending = true;
   }
@@ -150,7 +149,7 @@ final class Client {
     return change(op, new StoreCommand.Delete(origin, name), named);
   }
 
-  /** All before the first of this name that is still open. */
+  /** The sequence just before the oldest pending request of this client id. */
   private long acknowledged() {
     return open.stream()
             .map(Call::origin)
@@ -185,7 +184,7 @@ final class Client {
     }
     NodeProcess asked = dice.pick(up);
     call.asked = asked.machine;
-    // Some have no patience: their time is up in the turn in which the request comes.
+    // Some timeouts are so short that they expire in the turn in which the request arrives.
     int timeoutMs = (int) (dice.chance(0.15) ? dice.between(1, 30) : dice.between(20, 3_000));
     int number = call.attempts + 1;
     asked.submit(
@@ -196,7 +195,7 @@ final class Client {
             answered(call, response);
           }
         });
-    // The node may die: the connection breaks, and the client knows no more than that.
+    // If the node dies, the client sees only a broken connection.
     world.schedule.after(
         timeoutMs * 1000L + 1_500_000,
         () -> {
@@ -254,7 +253,7 @@ final class Client {
       if (failed.code() == ErrorCode.STORE_FULL) {
         world.saw(CoveragePoint.STORE_FULL);
       }
-      // It is certain that this did not happen: nobody may ever see it.
+      // The change definitely failed, so no read may ever see it.
       history.remove(now.op);
       rest(now);
     }

@@ -10,9 +10,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * A copy of a node's disk, started on another computer while the node lives. Its members refuse it,
- * so it must come to nothing: it never leads, writes nothing, and calls nothing fresh that it
- * reads.
+ * A copy of a node's disk, started on another machine while the original runs. The other members
+ * refuse it, so it must never lead, write, or serve a linearizable read.
  */
 final class Clone {
   private static final int ASK_MICROS = 150_000;
@@ -46,7 +45,7 @@ final class Clone {
     machine = copy;
     copy.start();
     NodeProcess process = copy.process();
-    // The only voter needs nobody's consent: two of it are a limit of the design.
+    // A sole voter needs no quorum, so the design can't protect against a clone of it.
     if (process == null || process.status().membership().voters().size() < 2) {
       end(copy);
       return;

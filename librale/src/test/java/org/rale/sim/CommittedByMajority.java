@@ -6,9 +6,9 @@ import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
 
 /**
- * What a leader calls committed is on the disks of a majority of the voters (S-02), and of its own
- * term (S-08). A disk that has forgotten since is believed to have held it: how it got lost is
- * judged elsewhere.
+ * Checks that each entry a leader commits is on the disks of a majority of voters (S-02), and of
+ * its own term (S-08). A disk that has since lost data is assumed to have held the entry; other
+ * judges check the loss.
  */
 final class CommittedByMajority {
   private final World world;
@@ -36,7 +36,7 @@ final class CommittedByMajority {
               + " and commits by counting "
               + entry);
     }
-    // Within a turn the membership may change between the count and now.
+    // The membership may have changed in this turn, after the leader counted.
     boolean held = isHeld(before.membership(), entry) || isHeld(status.membership(), entry);
     if (!held) {
       throw new SimFailure(

@@ -6,12 +6,12 @@ import org.rale.raft.Entry;
 import org.rale.raft.RaftStatus;
 
 /**
- * What a node knew to be committed, and its disk to hold, stands in its log ever after, in its next
- * lives too, or behind a snapshot (S-02, S-04). {@link LeaderCompleteness} sees a loss only when
- * one leads who suffered it. A disk that was emptied, replaced or hit by rot is judged no more.
+ * Checks that an entry that a node knew to be committed and durable stays in its log or snapshot,
+ * even across restarts (S-02, S-04). {@link LeaderCompleteness} sees a loss only if that node
+ * becomes leader. Disks that were wiped, replaced or corrupted are exempt.
  */
 final class CommittedNeverLost {
-  /** The last such entry of each. */
+  /** Each node's last committed and durable entry. */
   private final Map<Machine, Entry> kept = new WeakHashMap<>();
 
   void look(NodeProcess process, RaftStatus status) {

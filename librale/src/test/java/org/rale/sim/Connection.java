@@ -13,28 +13,27 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * One connection to one node, over which changes and reads are sent without waiting for answers.
- * What they were told must be what they would have been told one by one: there is a place for each
- * in the log, between those of the requests before it and of those behind it, where a change stands
- * and at which a read sees what it was told. A change whose outcome is unknown may stand at any
- * place behind those before it.
+ * A connection that pipelines changes and reads to one node. The replies must be the same as if the
+ * requests had been sent one by one: each request must have a log position, between those of its
+ * predecessors and successors, at which the change was applied or the read's result was current. A
+ * change with an unknown outcome may be anywhere after its predecessors.
  */
 final class Connection {
   private static final int MOST_OPEN = 12;
   private static final int KEYS = 3;
 
-  /** How the messages begin that say so. */
+  /** Prefixes of the errors for a request that lost its place in the order. */
   private static final String DISPLACED = "this node lost track";
 
   private static final String OVERTAKEN = "a later change";
 
-  /** One request and what came of it. */
+  /** A request and its result. */
   private static final class Sent {
     final Request request;
     final Bytes key;
     final long sequence;
 
-    /** Of a change without an origin, which is a put; empty otherwise. */
+    /** The value of a put without an origin; otherwise empty. */
     final Bytes value;
 
     final long at;
@@ -64,12 +63,10 @@ final class Connection {
   private final List<Sent> sent = new ArrayList<>();
   private final int most;
 
-  /**
-   * Whether the node gives changes their origin, as it does for clients that know nothing of it.
-   */
+  /** Whether the node assigns the origins, as it does for clients that send none. */
   private final boolean plain;
 
-  /** How often one of the two links to the leader breaks when something is sent, 0 to 1. */
+  /** The probability that a send breaks one of the two links to the leader. */
   private final double breaks;
 
   private int open;
@@ -92,12 +89,12 @@ final class Connection {
     send();
   }
 
-  /** Sends nothing any more. */
+  /** Stops sending. */
   void end() {
     over = true;
   }
 
-  /** Whether nothing is sent any more, and all answers came that will come. */
+  /** Whether sending has stopped and no more replies can arrive. */
   boolean isDone() {
     return process.isDead() || (over && open == 0);
   }
@@ -166,7 +163,7 @@ final class Connection {
         world.schedule.now());
   }
 
-  /** Once all that will ever be applied is. */
+  /** Checks the replies. Call it once nothing more can be applied. */
   void judge() {
     long place = 0;
     for (int i = 0; i < sent.size(); i++) {
@@ -180,7 +177,7 @@ final class Connection {
     }
   }
 
-  /** The index of the first change behind this place that was ever applied, less one. */
+  /** The index just before that of the first later change that was applied. */
   private long before(int place) {
     long index = Long.MAX_VALUE;
     for (Sent one : sent.subList(place + 1, sent.size())) {
@@ -192,14 +189,14 @@ final class Connection {
     return index;
   }
 
-  /** 0: it was not applied. */
+  /** The log index of the change, or 0 if it was not applied. */
   private long index(Sent one) {
     return plain
         ? world.judges.reference.indexOf(one.value)
         : world.judges.reference.indexOf(high, low, one.sequence);
   }
 
-  /** Returns the place behind which all that come after it must be. */
+  /** Returns the lower bound for the log positions of later requests. */
   private long judgeChange(Sent one, Response response, long after, long before) {
     long index = index(one);
     if (response instanceof Response.Failed failed) {
@@ -227,7 +224,7 @@ final class Connection {
     return index;
   }
 
-  /** Returns the place behind which all that come after it must be. */
+  /** Returns the lower bound for the log positions of later requests. */
   private long judgeRead(Sent one, Response response, long after, long before) {
     long revision = 0;
     if (response instanceof Response.Value value) {

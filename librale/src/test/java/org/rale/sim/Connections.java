@@ -7,9 +7,8 @@ import org.rale.replica.FairnessLimits;
 import org.rale.wire.HandshakeCodec;
 
 /**
- * Those who send changes and reads over one connection without waiting: in every third run.
- * Whether, and all that they do, comes from dice of their own, so that the other runs are what they
- * were without them.
+ * Adds pipelining clients to a third of the runs. They have a separate random stream, so they don't
+ * affect the other runs.
  */
 final class Connections {
   private static final long SALT = 0x636f_6e6e_6563_7473L;
@@ -20,7 +19,7 @@ final class Connections {
   private final int most;
   private final FairnessLimits share;
 
-  /** See {@link Connection}; then they are at nodes that pass changes on. */
+  /** See {@link Connection}. If links break, the clients use nodes that forward their changes. */
   private final double breaks;
 
   private final List<Connection> all = new ArrayList<>();
@@ -45,7 +44,7 @@ final class Connections {
         : FairnessLimits.DEFAULT;
   }
 
-  /** Of all nodes: often such that connections are held. */
+  /** The fairness limits of all nodes, often low enough to throttle connections. */
   FairnessLimits share() {
     return share;
   }

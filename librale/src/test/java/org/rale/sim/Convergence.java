@@ -14,15 +14,13 @@ import org.rale.raft.RaftStatus;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** What must come about when the faults are over: writes at every member, and one state. */
+/** Checks that after the faults, every member accepts writes and all reach the same state. */
 final class Convergence {
   private final World world;
   private final Operator operator;
   private final Set<Integer> wrote = new HashSet<>();
 
-  /**
-   * Those whose last attempt is open: more at once would only make a slow disk's backlog longer.
-   */
+  /** Members with a write in flight. Sending more would only lengthen a slow disk's backlog. */
   private final Set<NodeProcess> asked = new HashSet<>();
 
   private int attempts;
@@ -55,7 +53,7 @@ final class Convergence {
     }
   }
 
-  /** What has not come about, in words; null when all has. */
+  /** Describes what has not converged yet; null if everything has. */
   @Nullable String missing() {
     Membership members = world.judges.applied.membership();
     if (members.isEmpty()) {
@@ -83,7 +81,7 @@ final class Convergence {
     return states.size() == 1 ? null : "one state at all members, there are " + states;
   }
 
-  /** What the membership lacks of the one that was asked for; null when it is in force. */
+  /** Describes how the membership differs from the target; null if it matches. */
   @Nullable String missingMembers() {
     List<Integer> wanted = operator.wanted();
     Membership members = world.judges.applied.membership();

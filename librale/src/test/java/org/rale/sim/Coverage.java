@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** How often a run, or many of them, went through what. */
+/** Counts how often one or more runs reached each situation. */
 public final class Coverage {
-  /** Fewer seeds than this say nothing of what is seldom. */
+  /** With fewer seeds, the counts of rare situations are meaningless. */
   static final long ENOUGH_SEEDS = 1_000;
 
-  /** A constant of an enum of what a run can go through. */
+  /** A situation that a run can reach. Implemented by enums. */
   public interface Situation {
     int ordinal();
 
@@ -41,7 +41,7 @@ public final class Coverage {
     Arrays.setAll(counts, i -> counts[i] + other.counts[i]);
   }
 
-  /** What was gone through too seldom, one sentence each; nothing where the seeds are too few. */
+  /** Describes each situation that was reached too rarely; empty if there were too few seeds. */
   List<String> missing(long seeds) {
     if (seeds < ENOUGH_SEEDS) {
       return List.of();

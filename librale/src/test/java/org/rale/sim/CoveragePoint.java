@@ -1,11 +1,11 @@
 package org.rale.sim;
 
 /**
- * What a run can go through: faults that struck, and ways through the rules that were taken.
+ * The situations that a run can reach: injected faults, and code paths taken.
  *
- * <p>A thousand seeds that go through one of these more seldom than it says prove little of it, and
- * {@code scripts/sim} fails then. Each figure is at most a quarter of what was counted; 0 is for
- * what is seen only in runs with high seeds, as from {@link TransactionWorkload#RANGES_FROM} on.
+ * <p>{@code scripts/sim} fails if a thousand seeds reach one of them less often than its minimum.
+ * Each minimum is at most a quarter of the measured count. It is 0 for situations that occur only
+ * with high seeds, such as those from {@link TransactionWorkload#RANGES_FROM} on.
  */
 enum CoveragePoint implements Coverage.Situation {
   KILL("processes killed", 200),

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** Chance, all of it from one seed. */
+/** A source of randomness, determined by one seed. */
 public final class Dice {
   private final SplittableRandom random;
 
@@ -16,7 +16,7 @@ public final class Dice {
     this.random = random;
   }
 
-  /** Dice of their own, so that one room's throws do not shift another's. */
+  /** Returns an independent stream, so that one component's draws don't shift another's. */
   public Dice split() {
     return new Dice(random.split());
   }
@@ -42,7 +42,7 @@ public final class Dice {
     return random.nextLong(low, high + 1);
   }
 
-  /** Mostly near {@code usual}, seldom ten times as much. */
+  /** Usually near {@code usual}, and occasionally ten times as much. */
   public long latency(long usual) {
     return chance(0.02) ? between(usual, 10 * usual) : between(usual / 4, usual + usual / 4);
   }

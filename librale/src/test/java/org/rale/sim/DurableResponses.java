@@ -5,8 +5,8 @@ import org.rale.raft.Message;
 import org.rale.wire.PeerMessage;
 
 /**
- * What a node promises stands on its disk when the promise goes out, by what the disk has said: its
- * term and vote (S-01), and the entries that it acknowledges (S-02).
+ * Checks that state is durable before a message that relies on it is sent: the term and vote
+ * (S-01), and acknowledged entries (S-02).
  */
 final class DurableResponses {
   void sent(NodeProcess from, int to, PeerMessage sent) {
@@ -22,15 +22,15 @@ final class DurableResponses {
       require(keeps(state, vote.term(), from.id()), from, message);
     } else if (message instanceof Message.AppendResponse answer) {
       long durable = Math.max(disk.durable(), disk.durableSnapshot());
-      // What a former term's leader asked for may be cut when the disk says that it is there: the
-      // answer is late, and as true as if it had been on its way for so long.
+      // Entries from an earlier term's leader may be truncated by the time their sync completes.
+      // The response is then no different from one that the network delayed.
       long once = disk.onceDurable(answer.term());
       boolean held = !answer.accepted() || answer.index() <= Math.max(durable, once);
       require(held && keeps(state, answer.term(), state.votedFor()), from, message);
     }
   }
 
-  /** A later term keeps every vote: there is none in an earlier one any more. */
+  /** A later durable term is enough, because the node can't vote in an earlier one again. */
   private static boolean keeps(HardState state, long term, int vote) {
     return state.term() > term || state.equals(new HardState(term, vote));
   }

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
 
-/** At most one leader a term (Raft figure 3). */
+/** Checks that each term has at most one leader (Raft figure 3). */
 final class ElectionSafety {
   private final Coverage coverage;
   private final Map<Long, Integer> leaders = new HashMap<>();

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.rale.raft.RaftStatus;
 
-/** Nodes that have applied as much have the same table and the same memory of clients (S-20). */
+/** Checks that nodes at the same applied index have the same table and client sessions (S-20). */
 final class EqualState {
   private record First(long hash, int node) {}
 

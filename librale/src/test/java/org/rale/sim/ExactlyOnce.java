@@ -8,8 +8,8 @@ import org.rale.dstore.TxnResult;
 import org.rale.request.Response;
 
 /**
- * A change is applied once, however often it is sent (S-15): what anybody is told of it is what the
- * {@link ReferenceModel} made of it, which applies each change once.
+ * Checks that a change is applied once, however often it is sent (S-15). Every reply must agree
+ * with the {@link ReferenceModel}, which applies each change once.
  */
 final class ExactlyOnce {
   private final ReferenceModel reference;
@@ -18,7 +18,7 @@ final class ExactlyOnce {
     this.reference = reference;
   }
 
-  /** Some node told somebody that the value stands, or stood, there. */
+  /** Checks a reply that says that the key has, or had, this value. */
   void told(String key, String value, long revision, long created, long version) {
     Item now = new Item(Bytes.utf8(value), revision, created, version);
     Item right = ReferenceModel.withoutLease(reference.at(Bytes.utf8(key), revision));
@@ -27,7 +27,7 @@ final class ExactlyOnce {
     }
   }
 
-  /** Some node told somebody what its transaction came to; values may be left out. */
+  /** Checks the reply to a transaction, which may omit values. */
   void transacted(Response.Txn txn) {
     boolean right =
         reference.outcome(txn.revision()) instanceof Outcome.Txn outcome
@@ -52,7 +52,7 @@ final class ExactlyOnce {
     }
   }
 
-  /** Some node told somebody that its LEASE REVOKE was done. */
+  /** Checks the reply to a successful LEASE REVOKE. */
   void revoked(Response.LeaseRevoked done) {
     @Nullable Outcome right = reference.outcome(done.revision());
     if (!new Outcome.LeaseEnded(done.lease(), done.deleted(), done.revision()).equals(right)) {
@@ -60,7 +60,7 @@ final class ExactlyOnce {
     }
   }
 
-  /** Some node told somebody that its DELETE was done. */
+  /** Checks the reply to a successful DELETE. */
   void deleted(String key, int count, long revision) {
     @Nullable Outcome right = reference.outcome(revision);
     if (!new Outcome.Deleted(count, revision).equals(right)) {

@@ -20,15 +20,15 @@ import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
 
 /**
- * What a node's log must be, seen from its orders to the disk alone, so that judges need not
- * believe the rules about themselves.
+ * A node's log, reconstructed from its disk tasks alone, so that judges need not trust the state
+ * that Raft reports.
  */
 final class ExpectedLog {
   /**
-   * An order to write.
+   * A pending write.
    *
-   * @param lastIndex up to where the log of today is durable with it
-   * @param wrote up to where the log was that it belongs to, cut or not since
+   * @param lastIndex the index up to which it makes the current log durable
+   * @param wrote the last index when it was issued, regardless of later truncation
    */
   private record Mark(long sequence, long lastIndex, long wrote, HardState hardState) {
     Mark endingBefore(long index) {
@@ -36,19 +36,19 @@ final class ExpectedLog {
     }
   }
 
-  /** Up to where the log of each term has been durable, by the term; it may be cut since. */
+  /** The highest index that was durable in each term, even if it has been truncated since. */
   private final Map<Long, Long> onceDurable = new HashMap<>();
 
   /** Snapshots that are being written, by the number of their task. */
   private final Map<Long, Long> snapshotsUnderWay = new HashMap<>();
 
-  /** The newest snapshot that the disk has said it holds. */
+  /** The index of the newest durable snapshot. */
   private long durableSnapshot;
 
-  /** The log behind {@link #snapshotIndex}. */
+  /** The entries after {@link #snapshotIndex}. */
   private final List<Entry> entries = new ArrayList<>();
 
-  /** Those of the entries that hold a membership: judges ask for the last one after each turn. */
+  /** The membership entries, indexed because judges need the last one after each turn. */
   private final TreeMap<Long, Entry> memberships = new TreeMap<>();
 
   private ArrayDeque<Mark> underWay = new ArrayDeque<>();
@@ -58,23 +58,23 @@ final class ExpectedLog {
   private HardState hardState;
   private HardState durableHardState;
 
-  /** Of the last snapshot that was ordered, or found at the start. */
+  /** Describes the last snapshot that was sent to the disk, or found at startup. */
   private SnapshotMeta snapshotMeta;
 
-  /** Changes of the log are judged once; this counts them. */
+  /** The first index that has changed since the judges last checked. */
   private long freshFrom = Long.MAX_VALUE;
 
   private final Coverage coverage;
 
-  /** How often the end of the log was replaced. */
+  /** The number of truncations. */
   private long cuts;
 
-  /** The first entry that was ever replaced by one that is no other, if there is such a one. */
+  /** The first entry truncated without a conflict, if any. */
   private @Nullable Entry truncatedWithoutConflict;
 
   ExpectedLog(Recovered recovered, Coverage coverage) {
     this.coverage = coverage;
-    // What the node has in memory: what is committed and gone from there counts as a snapshot.
+    // Committed entries that the node has dropped from memory count as part of the snapshot.
     snapshotIndex = recovered.base().index();
     durableSnapshot = snapshotIndex;
     snapshotMeta = recovered.base();
@@ -149,7 +149,7 @@ final class ExpectedLog {
     SortedMap<Long, Entry> gone = memberships.tailMap(next.index(), true);
     gone.values().forEach(entry -> coverage.saw(CoveragePoint.MEMBERSHIP_ROLLBACK));
     gone.clear();
-    // What is on its way to the disk and ends behind the cut says nothing of what comes there now.
+    // Pending writes must not mark the entries that replace the truncated ones as durable.
     underWay =
         underWay.stream()
             .map(mark -> mark.endingBefore(next.index()))
@@ -160,7 +160,7 @@ final class ExpectedLog {
     return cuts;
   }
 
-  /** An entry that was cut though no other came in its place; null when there was none. */
+  /** The first entry truncated without a conflict; null if there was none. */
   @Nullable Entry truncatedWithoutConflict() {
     return truncatedWithoutConflict;
   }
@@ -186,7 +186,7 @@ final class ExpectedLog {
     }
   }
 
-  /** Up to where the disk has held the log of the term, which is over. */
+  /** The highest index that was durable in a past term. */
   long onceDurable(long term) {
     return term < hardState.term() ? onceDurable.getOrDefault(term, 0L) : 0;
   }
@@ -211,7 +211,7 @@ final class ExpectedLog {
     return snapshotIndex;
   }
 
-  /** A leader's snapshot is on its way to the disk; until it is there the log is the old one. */
+  /** Whether a leader's snapshot is being written. The old log applies until it is durable. */
   boolean isBeingReplaced() {
     return snapshotIndex > durableSnapshot;
   }
@@ -220,7 +220,7 @@ final class ExpectedLog {
     return snapshotMeta;
   }
 
-  /** Term and vote as the disk has said that it holds them. */
+  /** The term and vote that the disk has reported durable. */
   HardState durableHardState() {
     return durableHardState;
   }
@@ -229,7 +229,7 @@ final class ExpectedLog {
     return durableSnapshot;
   }
 
-  /** Whether the disk has said that it holds the entry, or a snapshot over it. */
+  /** Whether the entry, or a snapshot that covers it, is durable. */
   boolean holds(Entry entry) {
     return entry.index() <= durableSnapshot
         || (entry.index() <= durable && entry.equals(at(entry.index())));
@@ -241,7 +241,7 @@ final class ExpectedLog {
     return before == null ? null : before.getValue();
   }
 
-  /** All that the log knows of, the one of its snapshot included. */
+  /** All memberships in the log and its snapshot. */
   Stream<Membership> memberships() {
     return Stream.concat(
         Stream.of(snapshotMeta.membership()),
@@ -253,7 +253,7 @@ final class ExpectedLog {
     return last;
   }
 
-  /** How far the disk has said that it holds the log. */
+  /** The last index that the disk has reported durable. */
   long durable() {
     return durable;
   }

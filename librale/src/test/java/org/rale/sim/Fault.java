@@ -1,36 +1,36 @@
 package org.rale.sim;
 
-/** What may go wrong without anybody wanting it. */
+/** The kinds of accidental failure. */
 enum Fault {
-  /** A process is killed; what it wrote is there. */
+  /** A process is killed; its writes survive. */
   KILL,
-  /** One machine loses its power, and with it what was not synced. */
+  /** One machine loses power, and with it unsynced writes. */
   POWER_LOSS,
-  /** All machines do. */
+  /** All machines lose power. */
   ROOM_POWER_LOSS,
-  /** Power goes while a start reads and mends the file. */
+  /** Power fails during recovery of the file at startup. */
   CRASH_IN_RECOVERY,
-  /** A process stands still, for longer than anybody's patience. */
+  /** A process is suspended for longer than any timeout. */
   STOP,
-  /** A process stands still for a moment. */
+  /** A process is suspended briefly. */
   HICCUP,
   /** The leader is killed, cut off or stopped. */
   LEADER,
   /** One node is cut off, in one direction or both. */
   ISOLATE,
-  /** Two groups that don't hear each other. */
+  /** The network is partitioned into two groups. */
   HALVE,
-  /** One way is closed in one direction. */
+  /** One path is cut in one direction. */
   CUT,
-  /** Datagrams get lost on one way in one direction; links live. */
+  /** One path drops datagrams in one direction; links still work. */
   CUT_DATAGRAMS,
-  /** Links stand still on one way; datagrams pass. */
+  /** Links stall on one path; datagrams still pass. */
   CUT_LINKS,
-  /** A link breaks and may be made again at once. */
+  /** A link breaks, and can reconnect at once. */
   RESET,
-  /** A way comes and goes. */
+  /** A path repeatedly fails and recovers. */
   FLAP,
-  /** A sync takes longer than an election, and comes back. */
+  /** A sync takes longer than an election, but completes. */
   STUCK_SYNC,
   /** Every sync of every machine takes up to seconds, for a while. */
   SLOW_DISKS,
@@ -38,6 +38,6 @@ enum Fault {
   DISK_ERROR,
   /** A disk is full, and freed some time later. */
   DISK_FULL,
-  /** A byte of a file changes on its own. */
+  /** A byte of a file is silently corrupted. */
   ROT
 }

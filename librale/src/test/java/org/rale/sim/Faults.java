@@ -3,7 +3,7 @@ package org.rale.sim;
 import org.jspecify.annotations.Nullable;
 import org.rale.clusterdb.VirtualStorage;
 
-/** What goes wrong in machines and disks, and when anything does, until {@link #end}. */
+/** Schedules all faults until {@link #end}, and injects those of machines and disks. */
 final class Faults {
   private static final long ELECTION_MICROS = Plan.ELECTION_TICKS_MAX * Plan.TICK_MS * 1_000L;
 
@@ -24,7 +24,7 @@ final class Faults {
     world.schedule.after(dice.between(1, 2 * world.plan.faultMicros()), this::strike);
   }
 
-  /** Everything is whole again. */
+  /** Ends all faults. */
   void end() {
     ending = true;
     world.network.becomeReliable();
@@ -109,11 +109,11 @@ final class Faults {
 
   private void fill(Machine machine) {
     world.trace.add("node", machine.id, "has a full disk");
-    // It is this disk that is full, and that is freed: another one may stand in its place by then.
+    // Free this same disk later, although the machine may have another by then.
     VirtualStorage disk = machine.storage();
     int room = dice.below(2_000);
     disk.limitTo(disk.usedBytes() + room);
-    // A new file may fail at its first byte, or before it.
+    // A new file may fail at its first write, or already when it is opened.
     disk.refuseOpens(room % 2 == 0);
     disk.copyOnWrite(room % 3 == 0);
     world.schedule.after(
@@ -125,7 +125,7 @@ final class Faults {
         });
   }
 
-  /** It is found at the next start, or when a compaction reads the place; often soon. */
+  /** Corrupts the file. The next start or compaction detects that, often soon. */
   private void rot(Machine machine) {
     if (operator.canLoseDiskOf(machine) && machine.rot() && dice.chance(0.7)) {
       crash(machine, dice.chance(0.5));

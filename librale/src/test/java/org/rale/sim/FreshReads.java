@@ -5,13 +5,13 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * A read is answered by a node that has applied all that any node had applied when it was asked, be
- * it about that key or not (S-12). Histories alone show a stale read only where its key was written
- * at just the wrong time.
+ * Checks that a node answers a read only after applying everything that any node had applied when
+ * the read was sent, whatever its key (S-12). Client histories alone reveal a stale read only if
+ * its key was written at just the wrong time.
  */
 final class FreshReads {
   void answered(NodeProcess process, Request request, long appliedBefore, Response response) {
-    // Whether a lease lasts the leader says, whoever is asked.
+    // The leader decides whether a lease is alive, whichever node is asked.
     boolean reads =
         request.isRead()
             && !(request instanceof Request.LeaseKeepAlive)

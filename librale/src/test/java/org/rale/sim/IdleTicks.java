@@ -8,17 +8,17 @@ import org.rale.raft.Role;
 import org.rale.replica.ReplicaInput;
 
 /**
- * A node that says that it has nothing to do in the next ticks does nothing in them (S-13). Some
- * nodes are woken for each tick all the same, to see whether that is true.
+ * Checks that a node does nothing during the ticks that it has declared idle (S-13). Some nodes are
+ * woken on every tick anyway, to verify that.
  */
 final class IdleTicks {
   private final NodeProcess process;
   private final boolean watches;
 
-  /** How many of the next ticks the node called idle. */
+  /** The remaining ticks that the node has declared idle. */
   private long left;
 
-  /** What the node did first since the last look. */
+  /** The node's first action since the last check. */
   private @Nullable Object act;
 
   /**
@@ -37,10 +37,10 @@ final class IdleTicks {
   }
 
   /**
-   * Looks at a turn that has ended.
+   * Checks a completed turn.
    *
-   * @param idle in how many of the next ticks the node says that it has nothing to do
-   * @return for how many ticks to let it rest
+   * @param idle the number of coming ticks that the node declares idle
+   * @return the number of ticks to let it sleep
    */
   long look(List<ReplicaInput> inputs, Ticker.Passed ticks, long idle) {
     int passed = ticks.idle().size() + ticks.due().size();
@@ -55,7 +55,7 @@ final class IdleTicks {
     return watches ? 0 : idle;
   }
 
-  /** A follower that sleeps, and stands still without noticing it, still protects its leader. */
+  /** A sleeping follower that is paused without noticing would go on protecting its leader. */
   private void requireAlert(long idle) {
     RaftSettings settings = process.machine.config().raft();
     long unnoticed = process.status().silentTicks() + idle + settings.pauseTicks();

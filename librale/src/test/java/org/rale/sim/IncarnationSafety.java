@@ -7,9 +7,9 @@ import org.rale.raft.Role;
 import org.rale.wire.Identity;
 
 /**
- * Nobody makes a link with another disk under the id of a member, and nobody asks for power whose
- * disk no membership of its log names a voter: on an emptied disk the log begins anew, and tells of
- * the time when the disk before was one (S-06).
+ * Checks that no node accepts a link from a different disk under a member's id, and that no node
+ * campaigns unless a membership in its log names its disk as a voter. A wiped node replays the log
+ * from the start, including memberships in which its former disk was a voter (S-06).
  */
 final class IncarnationSafety {
   /** The node has a link with the other one. */

@@ -3,14 +3,14 @@ package org.rale.sim;
 import org.rale.raft.RaftStatus;
 
 /**
- * snapshot &lt;= applied &lt;= min(commit, durable) &lt;= last: nothing is applied that is not
- * committed and, by what the disk has said, durable here. And none of them falls while the node
- * lives, but for the end of a log whose entries conflict.
+ * Checks that snapshot &lt;= applied &lt;= min(commit, durable) &lt;= last, so that only committed
+ * and locally durable entries are applied. No index may decrease while the process runs, except
+ * when conflicting entries are truncated.
  */
 final class IndexOrder {
   /**
-   * The rules of a founder are told from the start that this entry is durable. All that they ask of
-   * the disk comes behind it there, a vote for themselves first of all.
+   * A founder's Raft treats this entry as durable from the start. All its disk writes, beginning
+   * with its own vote, are queued after the entry.
    */
   private static final long FOUNDING = 1;
 

@@ -10,9 +10,8 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 /**
- * What a daemon does with a node of its cluster whose disk is another one than it knows: the node
- * believes for a moment that it is linked, and all that is heard of it is which membership names it
- * (S-06).
+ * Models how a daemon treats a node of its cluster that has an unexpected disk. The node briefly
+ * believes that it is connected, but the daemon accepts only the membership that names it (S-06).
  */
 final class Introductions {
   private static final long MOMENT_MICROS = 50_000;
@@ -27,7 +26,7 @@ final class Introductions {
     this.world = world;
   }
 
-  /** Runs are what they were up to here. */
+  /** Enables introductions, without affecting the earlier part of the run. */
   void begin() {
     begun = true;
   }

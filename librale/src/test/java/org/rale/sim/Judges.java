@@ -10,7 +10,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.PeerMessage;
 
-/** All that must hold, looked at after every turn of every node. */
+/** All invariants, checked after every turn of every node. */
 final class Judges {
   private final World world;
   private final ElectionSafety elections;

@@ -160,7 +160,7 @@ final class LargeLimits {
     return kind.cast(response);
   }
 
-  /** Repeats the change, as the same one, until it has an outcome or is refused for a limit. */
+  /** Retries the change with the same origin until it has an outcome or is refused for a limit. */
   private Response change(StoreCommand command) {
     Origin origin = new Origin(SALT, 1, ++sequence, 0, false, 0);
     for (int attempt = 0; attempt < 50; attempt++) {

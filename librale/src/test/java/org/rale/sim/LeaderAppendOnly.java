@@ -7,8 +7,8 @@ import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
 
 /**
- * A leader never cuts its own log (Raft figure 3), and nobody cuts entries but for others that come
- * in their place (S-07).
+ * Checks that a leader never truncates its own log (Raft figure 3), and that no node truncates
+ * entries without a conflict (S-07).
  */
 final class LeaderAppendOnly {
   private final Map<NodeProcess, Long> cuts = new WeakHashMap<>();

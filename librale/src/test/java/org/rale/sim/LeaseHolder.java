@@ -10,8 +10,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * One that has some leases, hangs keys on them and keeps them alive, now this one and now that: so
- * some last, and some end soon after they were kept alive.
+ * A client that holds several leases, attaches keys to them, and renews them at random. Some last,
+ * and some expire soon after a renewal.
  */
 final class LeaseHolder {
   private static final int MOST_LEASES = 10;

@@ -8,20 +8,20 @@ import org.rale.dstore.Outcome;
 import org.rale.dstore.StoreCommand;
 
 /**
- * A lease that was said to be alive is not ended before its holder has counted its time, from when
- * it sent the request; and nobody is told before that it has ended. Only a client may end it
- * earlier. What clocks may differ is the holder's to bear: the judge takes it off.
+ * Checks that a lease neither expires, nor is reported missing, until its ttl has passed since the
+ * holder sent its last confirmed request. Only a client may end it earlier. Holders must allow for
+ * clock drift, so the judge subtracts it.
  */
 final class LeaseSafety {
-  /** No machine's clock goes faster, see {@link Machine}. */
+  /** The rate of the fastest clock; see {@link Machine}. */
   private static final double FASTEST_CLOCK = 1.025;
 
   private final World world;
 
-  /** By lease: until when it was promised. */
+  /** The time until which each lease is guaranteed. */
   private final Map<Long, Long> promised = new HashMap<>();
 
-  /** By lease: when its end was applied first, anywhere. */
+  /** The time at which any node first applied each lease's end. */
   private final Map<Long, Long> ended = new HashMap<>();
 
   private final Set<Long> revoked = new HashSet<>();
@@ -31,7 +31,7 @@ final class LeaseSafety {
     this.world = world;
   }
 
-  /** A client was told so. */
+  /** A client was told that the lease is alive. */
   void kept(long lease, long sent, long ttlMs) {
     promised.merge(lease, sent + (long) (ttlMs * 1000 / FASTEST_CLOCK), Math::max);
     Long end = ended.get(lease);
@@ -40,7 +40,7 @@ final class LeaseSafety {
     }
   }
 
-  /** A client is about to end it. */
+  /** A client is about to revoke the lease. */
   void revoking(long lease) {
     revoked.add(lease);
   }

@@ -8,8 +8,8 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 /**
- * A link between two processes, as TCP is: in order, stuck while the way is cut, and broken when it
- * is stuck for too long. What is under way when it breaks arrives or not.
+ * A TCP-like link between two processes. It keeps order, stalls while the path is cut, and breaks
+ * if it stalls for too long. Messages in flight when it breaks may or may not arrive.
  */
 final class Link {
   private static final long STUCK_MICROS = 600_000;
@@ -27,7 +27,7 @@ final class Link {
     boolean pumping;
     boolean closed;
 
-    /** Where the sender was last told to have dialled the receiver. */
+    /** The receiver's address that was last reported to the sender as reached. */
     @Nullable Location reached;
 
     Lane(NodeProcess from, NodeProcess to) {
@@ -77,7 +77,7 @@ final class Link {
       }
     }
 
-    /** What was under way on the one of two that broke is lost; the receiver hears of it. */
+    /** Drops the messages in flight on one of the two connections, and notifies the receiver. */
     void loseOne() {
       waiting.clear();
       world.schedule.after(
@@ -89,7 +89,7 @@ final class Link {
           });
     }
 
-    /** The receiver notices the end, at some time. */
+    /** The receiver notices the close after a delay. */
     void close() {
       world.schedule.after(
           dice.chance(0.5) ? 0 : dice.between(0, 150_000),
@@ -127,12 +127,12 @@ final class Link {
     return process == lower ? upper : lower;
   }
 
-  /** Whether the process is still who it was when the link was made. */
+  /** Whether the process still has the identity with which it connected. */
   boolean isOf(NodeProcess process) {
     return identity(process).equals(process.clusterView().self());
   }
 
-  /** As the handshake named it. */
+  /** The identity from the handshake. */
   private Identity identity(NodeProcess process) {
     return process == lower ? lowerIdentity : upperIdentity;
   }

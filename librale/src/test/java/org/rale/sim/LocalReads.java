@@ -11,8 +11,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * A LOCAL read shows what the node had applied when it answered: it may be older than what others
- * have, and is never a mixture, and never older than the node itself.
+ * Checks that a LOCAL read shows exactly the state that the node had applied when it answered. It
+ * may lag other nodes, but never mixes states or lags the node itself.
  */
 final class LocalReads {
   private record Read(Bytes key, @Nullable Item item) {}
@@ -20,7 +20,7 @@ final class LocalReads {
   private final ReferenceModel reference;
   private final Coverage coverage;
 
-  /** Those of the turn that runs. */
+  /** The reads answered in the current turn. */
   private final List<Read> reads = new ArrayList<>();
 
   LocalReads(ReferenceModel reference, Coverage coverage) {
@@ -42,7 +42,9 @@ final class LocalReads {
     }
   }
 
-  /** The turn is over, in which the node may have applied more. */
+  /**
+   * Checks the replies at the end of a turn, during which the node may have applied more entries.
+   */
   void look(NodeProcess process, RaftStatus before, RaftStatus status) {
     for (Read read : reads) {
       judge(process, read, before.appliedIndex(), status.appliedIndex());

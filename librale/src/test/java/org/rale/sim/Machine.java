@@ -17,15 +17,15 @@ import org.rale.replica.FairnessLimits;
 import org.rale.replica.HeapLimits;
 import org.rale.replica.ReplicaConfig;
 
-/** A computer with a disk, on which lives of one node follow each other. */
+/** A machine with a disk, which runs successive processes of one node. */
 final class Machine {
   private static final String FILE = "cluster.db";
 
-  /** What a node gets to end in good order, as in a real process. */
+  /** The time allowed for a graceful shutdown, as in a real process. */
   private static final long LEAVE_MICROS =
       4L * Plan.ELECTION_TICKS_MAX * Plan.TICK_MS * 1_000 + 200_000;
 
-  /** Some changes. */
+  /** Enough for a few changes. */
   private static final long APPLY_BYTES_A_TURN = 1_000;
 
   final int id;
@@ -44,32 +44,32 @@ final class Machine {
 
   private VirtualStorage storage;
 
-  /** The disk that the current one has replaced, whole, as it was then. */
+  /** The previous disk, intact as it was when it was replaced. */
   private @Nullable VirtualStorage retired;
 
   private @Nullable NodeProcess process;
 
-  /** What the last life's log was. */
+  /** The log of the latest process. */
   private @Nullable ExpectedLog expectedLog;
 
   private int lives;
 
-  /** Until when, in virtual time, the process stands still. */
+  /** The virtual time until which the process is paused. */
   private long pausedUntil;
 
-  /** How long it ever stood still. */
+  /** The total duration of all pauses. */
   private long pausedInAll;
 
   /** How much longer than usual each sync takes. */
   private long slowSyncMicros;
 
-  /** A start refused the file. */
+  /** Whether the file was rejected at startup. */
   private boolean damaged;
 
-  /** Nobody starts it until its disk is replaced. */
+  /** Whether it stays down until its disk is replaced. */
   private boolean gone;
 
-  /** Its disk has forgotten something that it once held. */
+  /** Whether its disk has ever lost durable data. */
   private boolean lostDisk;
 
   Machine(int id, World world, List<Member> founders, Watchers watchers, FairnessLimits share) {
@@ -163,7 +163,7 @@ final class Machine {
             config.heap());
   }
 
-  /** Where it is, and is configured to be. */
+  /** Its actual and configured address. */
   Location location() {
     return config.self().location();
   }
@@ -180,7 +180,7 @@ final class Machine {
     return location.equals(location()) || formerLocations.contains(location);
   }
 
-  /** It gets another address, and its own entries in the configuration do. The machine is down. */
+  /** Changes its address, also in its own configuration. The machine must be down. */
   void moveTo(Location location) {
     world.trace.add("node", id, "moves to", location);
     formerLocations.add(location());
@@ -242,12 +242,12 @@ final class Machine {
     return process != null;
   }
 
-  /** It will not start with the disk it has. */
+  /** Whether it is unable to start with its current disk. */
   boolean isBroken() {
     return damaged || gone || storage.isRotten(FILE);
   }
 
-  /** Its disk was emptied, replaced by an older one, or hit by rot, at some time. */
+  /** Whether its disk was ever wiped, replaced by an older one, or corrupted. */
   boolean hasForgotten() {
     return lostDisk;
   }
@@ -260,7 +260,7 @@ final class Machine {
     return pausedUntil;
   }
 
-  /** How long it has stood still so far: its clients wait so much longer. */
+  /** The total duration of its pauses so far, by which its replies may be late. */
   long pausedInAll() {
     return pausedInAll - Math.max(0, pausedUntil - world.schedule.now());
   }
@@ -269,7 +269,7 @@ final class Machine {
     return slowSyncMicros;
   }
 
-  /** From now on each sync takes so much longer than usual. */
+  /** Adds this delay to every later sync. */
   void slowSyncs(long micros) {
     if (micros != slowSyncMicros) {
       world.trace.add("node", id, "has syncs that take", micros, "us longer");
@@ -351,14 +351,14 @@ final class Machine {
     storage.processDeath();
   }
 
-  /** The next start loses power within its first calls of the disk. */
+  /** Makes the next start lose power within its first storage calls. */
   void losePowerInNextStart(int call) {
     if (process == null) {
       storage.losePowerAt(call);
     }
   }
 
-  /** The process dies. With {@code power} the disk forgets some of what was not synced, too. */
+  /** Kills the process. With {@code power}, the disk also loses some unsynced writes. */
   void crash(boolean power) {
     NodeProcess dying = process;
     if (dying == null) {
@@ -390,7 +390,7 @@ final class Machine {
     }
   }
 
-  /** The disk failed under the process, which halts (S-03), and is started again. */
+  /** Halts the process after a disk failure (S-03), and restarts it later. */
   void halt(NodeProcess dying, Exception why) {
     if (dying != process) {
       return;
@@ -403,7 +403,7 @@ final class Machine {
     startIn(dice.latency(300_000));
   }
 
-  /** The process is asked to end, and started again some time after it has ended. */
+  /** Shuts the process down gracefully, and restarts it later. */
   void leave(long micros) {
     NodeProcess leaving = process;
     if (leaving != null) {
@@ -415,7 +415,7 @@ final class Machine {
     }
   }
 
-  /** It has handed over what it had, or its time to do so is up. */
+  /** Called when a graceful shutdown has completed or timed out. */
   void stopped(NodeProcess leaving) {
     if (leaving != process) {
       return;
@@ -428,13 +428,13 @@ final class Machine {
     startIn(dice.latency(100_000));
   }
 
-  /** The computer is dead for good; {@link #wipe} puts another one in its place. */
+  /** Fails the machine permanently, until {@link #wipe} replaces it. */
   void die() {
     crash(true);
     gone = true;
   }
 
-  /** A new, empty disk, and the one before is kept. The machine is down. */
+  /** Installs an empty disk, and keeps the old one. The machine must be down. */
   void replaceDisk() {
     VirtualStorage former = damaged || storage.isRotten(FILE) ? null : storage;
     wipe();
@@ -445,7 +445,7 @@ final class Machine {
     return retired != null;
   }
 
-  /** The two disks change places. The machine is down. */
+  /** Swaps the current and the retired disk. The machine must be down. */
   void swapDisks() {
     VirtualStorage other = retired;
     if (other == null) {
@@ -456,7 +456,7 @@ final class Machine {
     retired = current;
   }
 
-  /** A new, empty disk. The machine is down. */
+  /** Installs an empty disk. The machine must be down. */
   void wipe() {
     world.saw(CoveragePoint.EMPTIED_DISK);
     world.trace.add("node", id, "gets an empty disk");
@@ -464,7 +464,7 @@ final class Machine {
     retired = null;
   }
 
-  /** Another disk in the place of this one. The machine is down. */
+  /** Installs the given disk. The machine must be down. */
   void put(VirtualStorage other) {
     if (process != null) {
       throw new IllegalStateException("node " + id + " runs");
@@ -481,8 +481,8 @@ final class Machine {
   }
 
   /**
-   * A bit of the file flips, within what a start is bound to find: before the last batch that was
-   * written whole. Returns whether there is such a place.
+   * Flips a bit before the last complete batch, where startup must detect it. Returns false if
+   * there is no such position.
    */
   boolean rot() {
     NodeProcess running = process;

@@ -5,7 +5,7 @@ import org.rale.raft.PeerStatus;
 import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
 
-/** A leader believes no more of a follower than is on that one's disk (S-02, S-07). */
+/** Checks that a leader's match index never exceeds what is on the follower's disk (S-02, S-07). */
 final class MatchIndexSafety {
   private final World world;
 
@@ -20,7 +20,7 @@ final class MatchIndexSafety {
     for (PeerStatus peer : status.peers()) {
       Machine machine = world.machine(peer.id());
       NodeProcess other = machine.process();
-      // In another term it may have cut what it held in this one.
+      // In another term, the follower may have truncated these entries.
       if (other == null || machine.hasForgotten() || other.status().term() != status.term()) {
         continue;
       }

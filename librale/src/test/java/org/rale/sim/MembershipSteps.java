@@ -8,9 +8,9 @@ import org.rale.raft.RaftStatus;
 import org.rale.raft.Role;
 
 /**
- * One change of the voters at a time, in every log (S-09); and a leader begins one only when the
- * one before it is committed, and an entry of its own term as well (S-08). In force is the last one
- * of the log.
+ * Checks that every log changes one voter at a time (S-09), and that a leader begins a change only
+ * after committing both the previous change and an entry of its own term (S-08). The last
+ * membership in the log must be the one in force.
  */
 final class MembershipSteps {
   void look(NodeProcess process, RaftStatus status, List<Entry> fresh) {

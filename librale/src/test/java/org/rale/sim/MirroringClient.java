@@ -13,8 +13,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * One that reads all keys with a prefix, and follows them from there, at whatever node: what it has
- * then must be what the table was at the revision up to which it was told.
+ * A client that reads all keys with a prefix, and then watches them at any node. Its copy must
+ * equal the table at the revision that its watch has reached.
  */
 final class MirroringClient {
   private final World world;
@@ -26,7 +26,7 @@ final class MirroringClient {
   /** Keys that are still to be read. */
   private final List<Bytes> unread = new ArrayList<>();
 
-  /** Up to which it was told; -1: it has to begin anew. */
+  /** The revision that the watch has reached; -1 if it must start over. */
   private long position = -1;
 
   /** The newest revision that a GET may have seen. */
@@ -34,7 +34,7 @@ final class MirroringClient {
 
   private long goal = Long.MAX_VALUE;
 
-  /** What it has was compared when it had come to the goal. */
+  /** Whether the copy was verified after reaching the target revision. */
   private boolean compared;
 
   private boolean ending;
@@ -69,7 +69,7 @@ final class MirroringClient {
     begin();
   }
 
-  /** Up to which revision it was told all. */
+  /** The revision up to which it has received all changes. */
   long told() {
     return Math.max(position, 0);
   }
@@ -111,7 +111,7 @@ final class MirroringClient {
       unread.remove(key);
     } else if (response instanceof Response.Failed failed
         && failed.code() == ErrorCode.KEY_NOT_FOUND) {
-      // It was taken out since KEYS, nobody says when.
+      // The key was deleted at an unknown revision after KEYS.
       read = Math.max(read, world.judges.applied.last());
       unread.remove(key);
     }

@@ -21,8 +21,8 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 /**
- * The network: datagrams that get lost, doubled and overtaken, and links that keep order until they
- * break. It links whom the nodes' views want linked, and admits whom {@link Admission} admits.
+ * The simulated network. Datagrams can be lost, duplicated and reordered; links keep order until
+ * they break. It connects the nodes that want a link, if {@link Admission} accepts them.
  */
 final class Network {
   private record Way(int from, int to) {}
@@ -33,26 +33,26 @@ final class Network {
   /** By the ids of both ends, the lower one first. */
   private final TreeMap<Integer, Link> links = new TreeMap<>();
 
-  /** Ways on which nothing passes. */
+  /** Paths that drop all traffic. */
   private final Set<Way> cut = new HashSet<>();
 
-  /** Ways on which no datagram passes. */
+  /** Paths that drop datagrams. */
   private final Set<Way> deaf = new HashSet<>();
 
-  /** Ways on which links stand still and none is made. */
+  /** Paths on which links stall and no new ones connect. */
   private final Set<Way> stuck = new HashSet<>();
 
-  /** When the last datagram to set out arrives, on each way. */
+  /** The arrival time of the datagram sent last on each path. */
   private final Map<Way, Long> arrivals = new HashMap<>();
 
-  /** Nodes that talk to one other node alone, by their ids. */
+  /** Nodes that can reach only one other node, by id. */
   private final Map<Integer, Integer> quarantined = new HashMap<>();
 
   private boolean perfect;
   private boolean beganOlder;
   private boolean reportsLocations;
 
-  /** Of the protocol, on all links. */
+  /** The protocol version of all links. */
   private int version = HandshakeCodec.VERSION;
 
   Network(World world) {
@@ -65,8 +65,8 @@ final class Network {
   }
 
   /**
-   * From now on addresses count: a node is reached only where it is, and its caller learns where.
-   * Other runs, in which no machine moves, save that time.
+   * Enables address checks: a node is reachable only at its own address, which is reported to the
+   * caller. Runs in which no machine moves skip this for speed.
    */
   void reportLocations() {
     reportsLocations = true;
@@ -122,7 +122,7 @@ final class Network {
     return only != null && only != other;
   }
 
-  /** From now on the node talks to that one alone, whatever else is cut or mended. */
+  /** Restricts the node to one peer, regardless of other network faults. */
   void quarantine(int id, int only) {
     world.trace.add("node", id, "is in quarantine, and talks to node", only, "alone");
     quarantined.put(id, only);
@@ -133,8 +133,8 @@ final class Network {
   }
 
   /**
-   * Whether links between the two stand still. A single direction is enough: what is lost is either
-   * data or its acknowledgement.
+   * Whether links between the two are stalled. A cut in either direction is enough, since it drops
+   * either data or acknowledgements.
    */
   boolean isStuck(int one, int other) {
     return isCut(one, other)
@@ -150,7 +150,7 @@ final class Network {
     }
   }
 
-  /** Nothing passes between the two from now on, though nothing else is lost any more. */
+  /** Cuts the path between the two, even on an otherwise reliable network. */
   void separate(int one, int other) {
     world.trace.add("nothing passes between", one, "and", other);
     cut.add(new Way(one, other));
@@ -182,7 +182,7 @@ final class Network {
     stuck.clear();
   }
 
-  /** From now on nothing is lost any more. */
+  /** Stops all message loss. */
   void becomeReliable() {
     mend();
     perfect = true;
@@ -206,12 +206,12 @@ final class Network {
     }
   }
 
-  /** Whether nodes show all that they know. */
+  /** Whether nodes use the newest protocol version. */
   boolean isNewest() {
     return version == HandshakeCodec.VERSION;
   }
 
-  /** Nodes hide what they know beyond this version, until they are updated during the faults. */
+  /** Limits nodes to this protocol version until they are upgraded during the faults. */
   void speaks(int ofLinks) {
     version = ofLinks;
     beganOlder = true;
@@ -219,7 +219,7 @@ final class Network {
     world.schedule.after(dice.between(faulty / 3, faulty), this::update);
   }
 
-  /** Whether nodes hid what they know at the beginning of this run. */
+  /** Whether this run began with an older protocol version. */
   boolean beganOlder() {
     return beganOlder;
   }
@@ -232,7 +232,7 @@ final class Network {
     return links.get(key(one, other));
   }
 
-  /** Whether a link between the two stands and moves. */
+  /** Whether the two have a link that is not stalled. */
   boolean carries(int one, int other) {
     return link(one, other) != null && !isStuck(one, other);
   }
@@ -256,7 +256,7 @@ final class Network {
     return mine;
   }
 
-  /** A node has another view: links that it forbids, or that nobody wants, end. */
+  /** Closes the links that a node's new view forbids, or that neither end wants. */
   void published(NodeProcess process) {
     for (Link link : linksOf(process)) {
       NodeProcess other = link.other(process);
@@ -293,8 +293,8 @@ final class Network {
   }
 
   /**
-   * Whoever is linked to the node itself refuses a second process of it. Where nobody is, nothing
-   * is promised (docs/SAFETY.md), and the clone has to go.
+   * A peer that is linked to the original node refuses its clone. Without such a peer there is no
+   * guarantee (docs/SAFETY.md), so the clone is stopped.
    */
   private void dialAsClone(NodeProcess clone, Machine target) {
     NodeProcess to = target.process();
@@ -311,7 +311,7 @@ final class Network {
     }
   }
 
-  /** Whether the node itself is linked to the other one, and lives. */
+  /** Whether the original node is running and linked to the other one. */
   private boolean isCopied(int id, int other) {
     NodeProcess original = world.machine(id).process();
     return original != null && !world.machine(id).isPaused() && carries(id, other);
@@ -354,7 +354,7 @@ final class Network {
 
   void send(NodeProcess from, int to, PeerMessage message) {
     if (from == world.operator().clone.process()) {
-      // Nobody takes anything of a process that it is not linked to while it is to another one.
+      // A node that is linked to one process of a peer ignores any other process of that peer.
       return;
     }
     if (message instanceof PeerMessage.Raft raft

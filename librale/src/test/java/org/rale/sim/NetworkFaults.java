@@ -3,7 +3,7 @@ package org.rale.sim;
 import java.util.List;
 import org.rale.replica.ReplicaInput;
 
-/** What goes wrong between machines. */
+/** Injects network faults. */
 final class NetworkFaults {
   private final World world;
   private final Dice dice;
@@ -42,7 +42,7 @@ final class NetworkFaults {
     }
   }
 
-  /** Both notice that the path is another one, sooner or later; here it is at once. */
+  /** Real nodes notice the path change eventually; simulated ones notice at once. */
   private void cutDatagrams(int one, int other) {
     world.network.cutDatagrams(one, other);
     tell(one, other);
@@ -56,7 +56,7 @@ final class NetworkFaults {
     }
   }
 
-  /** From one node to another, or to all others: its datagrams pass. */
+  /** Stalls a node's links to one peer or to all. Its datagrams still pass. */
   private void cutLinks(int one, int other) {
     if (dice.chance(0.5)) {
       world.network.cutLinks(one, other);

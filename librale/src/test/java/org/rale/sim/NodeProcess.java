@@ -22,11 +22,11 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.PeerMessage;
 
-/** One life of a node, from start to crash: what the engine is in a real process. */
+/** One process of a node, from start to crash. It takes the place of the real engine. */
 final class NodeProcess implements Outbox {
   /**
-   * @param pausedBefore how long the machine had stood still when it was asked
-   * @param appliedBefore what any node had applied by then
+   * @param pausedBefore the machine's total pause time when the request arrived
+   * @param appliedBefore the highest index that any node had applied by then
    */
   private record Asked(
       Request request,
@@ -47,7 +47,7 @@ final class NodeProcess implements Outbox {
   private List<ReplicaInput> inbox = new ArrayList<>();
   private ClusterView view;
 
-  /** Whom the view wants linked, by id. */
+  /** The peers that this node wants links to, by id. */
   private final BitSet wanted = new BitSet();
 
   private RaftStatus status;
@@ -133,7 +133,7 @@ final class NodeProcess implements Outbox {
     asked.clear();
   }
 
-  /** Whatever comes in from outside. */
+  /** Delivers an external input. */
   void deliver(ReplicaInput input) {
     if (!dead) {
       world.judges.delivered(this, input);
@@ -160,7 +160,7 @@ final class NodeProcess implements Outbox {
     deliver(new ReplicaInput.Submit(token, connection, request, timeoutMs));
   }
 
-  /** The process shall end in good order; {@link Machine#stopped} is told when it may. */
+  /** Begins a graceful shutdown, and calls {@link Machine#stopped} when it is complete. */
   void leave() {
     leaving = true;
     deliver(new ReplicaInput.Leave());
@@ -242,9 +242,7 @@ final class NodeProcess implements Outbox {
     }
   }
 
-  /**
-   * Links end here when a node enters a cluster: what it was told before is forgotten with them.
-   */
+  /** Simulated links close when a node joins a cluster, which discards what it heard over them. */
   private static boolean isInCluster(@Nullable NodeProcess process) {
     return process != null && process.clusterView().self().inCluster();
   }

@@ -10,12 +10,15 @@ import org.rale.raft.Membership;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** Who founds the cluster, takes nodes in and out, hands leadership over, and replaces disks. */
+/**
+ * The simulated administrator, who founds the cluster, adds and removes nodes, transfers
+ * leadership, and replaces disks.
+ */
 final class Operator {
-  /** The time that an ADD gets when the faults are over. */
+  /** The timeout of an ADD after the fault phase. */
   private static final int ADD_MS = 4_000;
 
-  /** After so long no request about a node is under way any more, whatever its answer was. */
+  /** After this time, no membership request can still be in progress, whatever its reply was. */
   private static final long QUIET_MICROS = 9_000_000;
 
   private final World world;
@@ -29,7 +32,7 @@ final class Operator {
   private boolean founded;
   private boolean ending;
 
-  /** Whom the membership shall have in the end; null: whoever is in it then. */
+  /** The target membership; null accepts any. */
   private @Nullable List<Integer> wanted;
 
   Operator(World world) {
@@ -101,7 +104,7 @@ final class Operator {
     return new Request.Add(node.id(), node.name(), node.host(), node.ralePort(), node.dstorePort());
   }
 
-  /** The faults are over: nodes that lost their disks are removed, so that the rest is whole. */
+  /** Ends the fault phase, and removes the nodes that have lost their disks. */
   void end() {
     ending = true;
     staleCopy.end();
@@ -111,7 +114,7 @@ final class Operator {
     mend();
   }
 
-  /** Asks for a membership, and goes on asking until it has come about. */
+  /** Picks a target membership, and keeps sending commands until it is reached. */
   void demandMembership() {
     List<Integer> all =
         world.machines.stream()
@@ -161,12 +164,12 @@ final class Operator {
     }
   }
 
-  /** A computer that won't start any more, and is no member any more, gets an empty disk. */
+  /** Gives an empty disk to each machine that can't start and is no longer a member. */
   private void replaceDisks(Membership members) {
     for (Machine machine : world.machines) {
       if (machine.isBroken() && !members.contains(machine.id) && !retiredDisk.runsOn(machine)) {
         world.saw(CoveragePoint.REPLACED);
-        // One that runs has a file that its next start would refuse.
+        // If it is still running, its next start would reject its file.
         machine.crash(false);
         machine.replaceDisk();
         machine.startIn(dice.between(0, 300_000));
@@ -273,9 +276,7 @@ final class Operator {
     return (int) dice.between(300, 4_000);
   }
 
-  /**
-   * From when on no request of the operator is open: a TRANSFER may wait as long as it has time.
-   */
+  /** The time by which all operator requests have ended. A TRANSFER may use its whole timeout. */
   long quietAt() {
     return quietAt;
   }
@@ -288,7 +289,7 @@ final class Operator {
         addedAt.put(add.id(), world.schedule.now());
       }
       world.trace.add("operator asks", request);
-      // Clocks of nodes are up to 5 % apart from the true one.
+      // Node clocks differ from true time by up to 5 %.
       quietAt = Math.max(quietAt, world.schedule.now() + timeoutMs * 1_100L);
       dice.pick(up).submit(request, timeoutMs, response -> {});
       boolean changes = !(request instanceof Request.Transfer);
@@ -298,7 +299,10 @@ final class Operator {
     }
   }
 
-  /** Just when it has the change in its log, so that another one leads that has not. */
+  /**
+   * Cuts the leader's outgoing paths just after it appends a change, so that its successor lacks
+   * it.
+   */
   private void silenceLeader() {
     NodeProcess leader = world.leader();
     if (leader != null) {
@@ -311,8 +315,8 @@ final class Operator {
   }
 
   /**
-   * Whether the cluster can bear the loss of what is on the disk: what a majority has lost nobody
-   * can bring back, and founders that are all emptied found a second cluster.
+   * Whether the cluster can survive losing this disk. Data lost by a majority is unrecoverable, and
+   * if all founders are wiped, they found a second cluster.
    */
   boolean canLoseDiskOf(Machine machine) {
     Membership members = world.judges.applied.membership();
@@ -331,7 +335,7 @@ final class Operator {
     return world.plan.founders() == 0 && world.schedule.now() - added > QUIET_MICROS;
   }
 
-  /** Whether every founder is in the cluster, and can tell one that is emptied of it. */
+  /** Whether every founder has joined, and so can tell a wiped founder that the cluster exists. */
   boolean foundersKnow() {
     return world.machines.stream().filter(Machine::isFounder).allMatch(Operator::isInCluster);
   }

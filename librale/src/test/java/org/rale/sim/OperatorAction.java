@@ -1,6 +1,6 @@
 package org.rale.sim;
 
-/** What an operator does, wisely or not. */
+/** The operator's actions, including mistakes. */
 enum OperatorAction {
   TRANSFER,
   ADD,
@@ -8,13 +8,13 @@ enum OperatorAction {
   REMOVE_LEADER,
   /** A disk is lost, and the node comes up with an empty one. */
   EMPTY_DISK,
-  /** A member dies for good; another computer gets its id: REMOVE, an empty disk, ADD. */
+  /** A member fails permanently and is replaced under the same id: REMOVE, an empty disk, ADD. */
   REPLACE,
-  /** And while it is replaced, another member is away. */
+  /** A member is replaced while another is unreachable. */
   REPLACE_MEANWHILE,
-  /** One node stops in good order, and starts again. */
+  /** One node shuts down gracefully and restarts. */
   RESTART,
-  /** All of them do, one after the other. */
+  /** All nodes restart, one at a time. */
   ROLLING_RESTART,
   /** An old copy of cluster.db is put back. */
   OLD_COPY,

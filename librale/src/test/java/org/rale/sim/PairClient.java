@@ -20,8 +20,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * One that changes two keys, always together, and reads both: whoever sees one without the other
- * sees half a transaction. So the two are one register, whose history is judged like that of a key.
+ * A client that always writes and reads two keys together, to detect partial transactions. The pair
+ * acts as one register, whose history is checked like that of a single key.
  */
 final class PairClient {
   private final int id;
@@ -146,7 +146,7 @@ final class PairClient {
       if (failed.code() == ErrorCode.NOT_SUPPORTED) {
         world.saw(CoveragePoint.TXN_NOT_YET);
       }
-      // It is certain that this did not happen: nobody may ever see it.
+      // The change definitely failed, so no read may ever see it.
       history.remove(op);
     } else if (response != null) {
       throw new SimFailure("client " + id + " gets " + response + " for " + op);
@@ -173,7 +173,7 @@ final class PairClient {
     }
   }
 
-  /** The two results, which must be one and the same. */
+  /** Checks that the results for both keys are equal. */
   private static <T extends TxnResult> T alike(Op op, List<TxnResult> results, Class<T> kind) {
     if (results.size() != 2
         || !results.get(0).equals(results.get(1))
@@ -201,7 +201,7 @@ final class PairClient {
     }
   }
 
-  /** A last look at a pair at some node, tried until it succeeds. */
+  /** A final read of a pair at some node, retried until it succeeds. */
   static void lookAt(String pair, World world, Dice dice, History history) {
     Op op = new Op(0, Op.Kind.GET, pair, null, 0, world.schedule.now());
     dice.pick(world.members())

@@ -14,36 +14,35 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * The last thing in every fourth run: some nodes have no way to the leader, and one to a node that
- * has; nothing else is wrong, and it stays so. A client of each node asks there, and where a node
- * refuses, at the one that it names. Nobody may go without being served for longer than {@link
- * #PATIENCE_MICROS}, which begins anew once if a node of higher priority takes over.
+ * At the end of a quarter of the runs, some nodes can't reach the leader, but can reach a node that
+ * does. The partition lasts, and there are no other faults. Each node has a client that asks it
+ * first and follows its redirects. No client may go unserved for longer than {@link
+ * #PATIENCE_MICROS}; that period restarts once if a node of higher priority takes over.
  *
- * <p>Whether, and all of it, comes from dice of their own, so that what a run is before that does
- * not depend on it.
+ * <p>It has a separate random stream, so it does not affect the earlier part of the run.
  */
 final class PartialPartition {
   private static final long SALT = 0x6661_726e_6f64_6573L;
 
   /**
-   * Three of the longest election timeouts until others pass for offline, as long again until a
-   * node refuses, and the time for a link to break.
+   * Three maximum election timeouts until peers count as offline, three more until a node
+   * redirects, and the time for a link to break.
    */
   static final long PATIENCE_MICROS = 3_000_000;
 
   private static final long STAY_MICROS = 8_000_000;
 
   /**
-   * Below the patience: a change that may have been made is tried again until its time is up, if
-   * the store is full by then.
+   * Less than {@link #PATIENCE_MICROS}, because a change that is in doubt is retried until its
+   * deadline if the store has filled up meanwhile.
    */
   private static final int TIMEOUT_MS = 2_000;
 
-  /** Answers that leave a client as it was. */
+  /** Errors that don't count as serving the client. */
   private static final Set<ErrorCode> UNSERVED =
       EnumSet.of(ErrorCode.NO_LEADER, ErrorCode.TIMEOUT, ErrorCode.UNKNOWN_OUTCOME);
 
-  /** One that asks its node first, each time. */
+  /** A client that always tries its own node first. */
   private final class Neighbour {
     final NodeProcess home;
     long servedAt = world.schedule.now();
@@ -68,7 +67,7 @@ final class PartialPartition {
     }
 
     /**
-     * @param refused who said no to this request
+     * @param refused the nodes that have refused this request
      */
     private void ask(NodeProcess asked, Request request, List<NodeProcess> refused) {
       asked.submit(
@@ -114,7 +113,7 @@ final class PartialPartition {
     this.some = dice.chance(0.25);
   }
 
-  /** Where enough members are left for it. */
+  /** Runs the scenario, if enough members are left. */
   void judge() {
     NodeProcess leader = world.leader();
     List<NodeProcess> near = new ArrayList<>(world.members());
@@ -144,7 +143,7 @@ final class PartialPartition {
       world.schedule.runUntil(world.schedule.now() + 100_000);
       NodeProcess now = world.leader();
       if (!handedOver && now != null && priority(now) > priority(leader)) {
-        // The way to the preferred node may be dead, too, which takes as long again to find out.
+        // The path to the preferred node may be cut too, which takes as long again to detect.
         handedOver = true;
         clients.forEach(client -> client.servedAt = world.schedule.now());
       }

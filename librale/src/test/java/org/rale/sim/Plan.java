@@ -3,31 +3,31 @@ package org.rale.sim;
 import java.util.List;
 
 /**
- * What one run is like, drawn from its seed.
+ * The parameters of one run, drawn from its seed.
  *
- * @param nodes how many machines there are; not all are members at all times
- * @param founders how many of them found the cluster together; 0: node 1 founds it alone, by ADD.
- *     Never 1: {@link RebuiltNode} has that case
- * @param datagramLoss of each datagram
- * @param datagramDouble of each datagram
- * @param overLink how often a message that could go as a datagram goes over the link
- * @param networkMicros the usual way of a message
- * @param diskMicros the usual time of a sync
- * @param compactBytes see RewriteLimits, the constant
+ * @param nodes the number of machines; not all are members at all times
+ * @param founders how many found the cluster together; 0 if node 1 founds it alone, by ADD. Never
+ *     1: {@link RebuiltNode} covers that case
+ * @param datagramLoss the probability that a datagram is lost
+ * @param datagramDouble the probability that a datagram is duplicated
+ * @param overLink the probability that a message uses the link instead of a datagram
+ * @param networkMicros the typical network latency
+ * @param diskMicros the typical duration of a sync
+ * @param compactBytes the constant part of the RewriteLimits
  * @param trailingBytes see RaftSettings
  * @param maxAppendBytes see RaftSettings
- * @param maxSizeBytes 0: unlimited
- * @param valueBytes the longest value
- * @param clients that send requests
- * @param pipeline how many requests a client has open at once, at the most
- * @param thinkMicros how long a client thinks
- * @param keys how many keys they use
- * @param faultMicros the time between two faults
- * @param operatorMicros the time between two orders of the operator
- * @param faultyMicros how long faults come
- * @param faults the kinds of them
- * @param orders of the operator. Either members are removed at will, or disks get lost, never both:
- *     a REMOVE under way could turn a loss that was bearable into one that is not
+ * @param maxSizeBytes 0 for unlimited
+ * @param valueBytes the maximum length of a value
+ * @param clients the number of clients
+ * @param pipeline the maximum number of requests in flight per client
+ * @param thinkMicros a client's delay between requests
+ * @param keys the number of keys in use
+ * @param faultMicros the time between faults
+ * @param operatorMicros the time between operator actions
+ * @param faultyMicros the duration of the fault phase
+ * @param faults the kinds of faults
+ * @param orders the kinds of operator actions. A run has either arbitrary removals or disk losses,
+ *     never both, because a pending REMOVE could make a survivable loss fatal
  */
 record Plan(
     int nodes,
@@ -59,7 +59,7 @@ record Plan(
   /** A tenth of the daemon's: a run is short. */
   static final int STEADY_TICKS = 100;
 
-  /** This plan, and no more than that of it. */
+  /** Returns this plan, restricted to the limits. */
   Plan within(ShrinkLimits limits) {
     faults.exclude(List.copyOf(limits.noFaults()));
     orders.exclude(List.copyOf(limits.noOrders()));
@@ -128,7 +128,7 @@ record Plan(
         orders);
   }
 
-  /** Nearly nothing, so that who lags gets a snapshot; or so much that logs can conflict. */
+  /** Either tiny, so that lagging nodes need snapshots, or large enough for logs to conflict. */
   private static long trailing(Dice dice) {
     if (dice.chance(0.25)) {
       return 0;

@@ -22,7 +22,7 @@ final class QuietKeys {
   /** No other key begins with this letter, so these keys have their own share of the history. */
   static final Bytes PREFIX = Bytes.utf8("q");
 
-  /** So many changes fit into that share. */
+  /** The number of changes that fit into that share. */
   private static final int QUIET_CHANGES = 8;
 
   private static final long SPARSE_BYTES = 16 << 10;

@@ -20,8 +20,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Changes and reads ranges of keys, also at older revisions. Whatever it is told must be what the
- * {@link ReferenceModel} has for the revision that the answer names.
+ * A client that changes and reads key ranges, also at older revisions. Every reply must agree with
+ * the {@link ReferenceModel} at the revision that it names.
  */
 final class RangeClient {
   private static final Bytes PREFIX = Bytes.utf8("range/");

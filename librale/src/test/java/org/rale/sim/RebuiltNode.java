@@ -36,7 +36,7 @@ final class RebuiltNode {
   /** Enough to found a cluster and lead it. */
   private static final int FOUNDING_MS = StandaloneNode.FOUNDING_WAIT_MS + 700;
 
-  /** Within this time of calls, both sides must have noticed. */
+  /** Both sides must notice the conflict within this time of connecting. */
   private static final int NOTICE_MS = 4_500;
 
   private static final Bytes KEY = Bytes.utf8("rebuilt");
@@ -176,7 +176,7 @@ final class RebuiltNode {
     }
   }
 
-  /** What the transports of the two nodes make of one handshake. */
+  /** Simulates one handshake between the two nodes' transports. */
   private static void call(NodeProcess peer, StandaloneNode node) {
     Identity caller = peer.clusterView().self();
     int id = node.replica().identity().nodeId();

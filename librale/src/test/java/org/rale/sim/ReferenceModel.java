@@ -18,7 +18,9 @@ import org.rale.dstore.StoreCommand;
 import org.rale.raft.Entry;
 import org.rale.raft.Payload;
 
-/** What the table must be at each index, by a plain model that is given what was committed. */
+/**
+ * A simple model that applies the committed entries, and gives the expected table at each index.
+ */
 final class ReferenceModel {
   private record Change(long high, long low, long sequence) {}
 
@@ -30,10 +32,10 @@ final class ReferenceModel {
   private final Map<Long, Long> revisions = new HashMap<>();
   private final Map<Change, Long> applied = new HashMap<>();
 
-  /** Where a value was put first, and by its client's first attempt. */
+  /** The index at which each value was first put. */
   private final Map<Bytes, Long> puts = new HashMap<>();
 
-  /** An item that is none: the key was deleted. */
+  /** Marks a deleted key. */
   private static final Item GONE = new Item(Bytes.EMPTY, 0, 0, 0);
 
   private long compacted;
@@ -85,14 +87,14 @@ final class ReferenceModel {
     }
   }
 
-  /** The item as a GET tells it, which says nothing of leases. */
+  /** The item as GET returns it, without its lease. */
   static @Nullable Item withoutLease(@Nullable Item item) {
     return item == null
         ? null
         : new Item(item.value(), item.revision(), item.createdRevision(), item.version());
   }
 
-  /** What the key was when everything up to the index was applied; null: it did not exist. */
+  /** The key's item as of the index; null if it did not exist. */
   @Nullable Item at(Bytes key, long index) {
     TreeMap<Long, Item> all = versions.get(key);
     Map.Entry<Long, Item> entry = all == null ? null : all.floorEntry(index);
@@ -102,8 +104,8 @@ final class ReferenceModel {
   }
 
   /**
-   * The first index from one to another at which the key was as of that revision, 0: missing; -1:
-   * it was so at none of them.
+   * The first index in the range at which the key had the revision (0 for a missing key); -1 if
+   * there is none.
    */
   long firstBetween(Bytes key, long revision, long from, long to) {
     Item first = at(key, from);
@@ -124,12 +126,12 @@ final class ReferenceModel {
         .orElse(-1);
   }
 
-  /** Where this change of a client was applied; 0: nowhere. */
+  /** The index at which this client's change was applied; 0 if it was not. */
   long indexOf(long high, long low, long sequence) {
     return applied.getOrDefault(new Change(high, low, sequence), 0L);
   }
 
-  /** Where this value, which is put by one change alone, was put; 0: nowhere. */
+  /** The index at which this unique value was put; 0 if it was not. */
   long indexOf(Bytes value) {
     return puts.getOrDefault(value, 0L);
   }
@@ -147,7 +149,7 @@ final class ReferenceModel {
     return changes;
   }
 
-  /** To delete what is not there is no change. */
+  /** Deleting a missing key is not a change. */
   private void add(List<KeyChange> changes, Bytes key, long index, Item item) {
     boolean gone = item.equals(GONE);
     if (!gone || at(key, index - 1) != null) {
@@ -184,12 +186,12 @@ final class ReferenceModel {
     return compacted;
   }
 
-  /** The leases that there are when everything is applied. */
+  /** The leases that exist after the last entry. */
   List<Long> leases() {
     return model.leases();
   }
 
-  /** What became of the command at the index; null where none stands there. */
+  /** The outcome of the command at the index; null if the entry has no command. */
   @Nullable Outcome outcome(long index) {
     return outcomes.get(index);
   }

@@ -83,9 +83,7 @@ final class Relocation {
     }
   }
 
-  /**
-   * An administrator sends MOVE wherever two nodes can't find each other, and now and then else.
-   */
+  /** Sends MOVE whenever two nodes can't find each other, and occasionally when they can. */
   private void introduce() {
     if (over) {
       return;
@@ -128,7 +126,7 @@ final class Relocation {
     return happens;
   }
 
-  /** The address that is not recorded yet, in words; null when all are, or none has changed. */
+  /** Describes an address that is not recorded yet; null if there is none. */
   @Nullable String missing() {
     if (!happens || !world.network.isNewest()) {
       return null;

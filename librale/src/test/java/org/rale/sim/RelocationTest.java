@@ -23,7 +23,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.HandshakeCodec;
 
-/** Members get other addresses, in a world in which nothing else goes wrong. */
+/** Tests address changes, with no other faults. */
 final class RelocationTest {
   private static final long SETTLE_MICROS = 2_000_000;
 

@@ -6,8 +6,8 @@ import org.rale.raft.Membership;
 import org.rale.request.Request;
 
 /**
- * A node is replaced while another member is away, and leads when that one comes back, which knows
- * its former disk only (S-06).
+ * Replaces a node while another member is away. The new node is the leader when that member
+ * returns, knowing only the old disk (S-06).
  */
 final class ReplacedMeanwhile {
   private static final long LOOK_MICROS = 150_000;
@@ -34,7 +34,7 @@ final class ReplacedMeanwhile {
         world.machines.stream()
             .filter(each -> each != replaced && members.isVoter(each.id))
             .toList();
-    // Of three, nobody can be taken out and in while another one is away.
+    // With only three members, none can be replaced while another is away.
     if (isUnderWay()
         || others.size() < 3
         || !members.isVoter(replaced.id)

@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 import org.rale.raft.Membership;
 
 /**
- * The computer that was replaced is switched on again in the place of the one that has its id now,
- * and off after a while. It asks for power with what it knows from its time, its messages and those
- * for the other cross on their way, and it must neither be heard nor elected (S-06).
+ * Temporarily starts a replaced machine in place of its successor with the same id. It campaigns
+ * with outdated state, and its messages cross with those for its successor. It must be neither
+ * heard nor elected (S-06).
  */
 final class RetiredDisk {
   private static final long LOOK_MICROS = 50_000;
@@ -15,7 +15,7 @@ final class RetiredDisk {
   private final World world;
   private final Dice dice;
 
-  /** Who runs on a disk that was replaced. */
+  /** The machine that is running on its retired disk. */
   private @Nullable Machine victim;
 
   RetiredDisk(World world, Dice dice) {
@@ -45,7 +45,7 @@ final class RetiredDisk {
     world.schedule.after(dice.between(200_000, 3_000_000), this::end);
   }
 
-  /** The other computer takes its place back, unless this one was taken in meanwhile. */
+  /** Restores the successor, unless the retired disk has been added to the cluster meanwhile. */
   void end() {
     Machine now = victim;
     if (now == null) {

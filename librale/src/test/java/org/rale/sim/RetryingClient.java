@@ -10,17 +10,17 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Asks one thing after the other, any node, and asks again elsewhere when nobody knows what became
- * of a change: under the same client id and sequence.
+ * Sends one request at a time, to any node. If a change has an unknown outcome, it retries
+ * elsewhere with the same client id and sequence.
  */
 final class RetryingClient {
   private static final int MOST_ATTEMPTS = 5;
 
-  /** What becomes of a call. */
+  /** Receives the result of a call. */
   interface Answered {
     /**
-     * @param response null: nobody knows, and it is asked no more
-     * @param sent when the attempt was sent that was answered
+     * @param response null if the outcome is unknown and the client has given up
+     * @param sent when the answered attempt was sent
      */
     void answered(@Nullable Response response, long sent);
   }
@@ -43,7 +43,7 @@ final class RetryingClient {
     sequence = 0;
   }
 
-  /** Of the next change. All before it were answered. */
+  /** The origin of the next change. All earlier changes have been answered. */
   Origin origin() {
     sequence++;
     return new Origin(high, low, sequence, sequence - 1, false, 0);
@@ -72,7 +72,7 @@ final class RetryingClient {
                 judge(request, number, uncertain, response, sent, answered);
               }
             });
-    // The node may die: the connection breaks, and the client knows no more than that.
+    // If the node dies, the client sees only a broken connection.
     world.schedule.after(
         timeoutMs * 1000L + 1_500_000,
         () -> {
@@ -83,7 +83,7 @@ final class RetryingClient {
         });
   }
 
-  /** Often one that takes itself for the leader, and rather one that has been replaced. */
+  /** Often picks a node that believes it is the leader, preferably a deposed one. */
   private List<NodeProcess> up() {
     List<NodeProcess> leaders =
         world.running().stream().filter(process -> process.status().role() == Role.LEADER).toList();

@@ -13,14 +13,14 @@ import org.rale.raft.Membership;
 import org.rale.request.Request;
 
 /**
- * Every computer of the cluster is replaced in turn, as people do once in some years: REMOVE, an
- * empty disk, ADD. In the end no disk is left that the beginning of the log names, and whoever
- * reads that beginning must still get in (S-06).
+ * Replaces every machine in turn, as in a hardware refresh: REMOVE, an empty disk, ADD. In the end,
+ * none of the disks named at the start of the log is left, yet a node that replays the log must
+ * still be able to join (S-06).
  *
- * <p>It comes after the faults, in every fourth run: whether, and all that happens, comes from dice
- * of its own, so that the runs are what they were up to here. Somebody writes meanwhile, links
- * break, a newcomer may be killed on its way in, and where four or more vote, one of them may be
- * away until all others were replaced.
+ * <p>It follows the faults in a quarter of the runs, and has a separate random stream, so it does
+ * not affect the earlier part of the run. Meanwhile a client writes, links break, and a joining
+ * node may be killed. With four or more voters, one may be away until all the others have been
+ * replaced.
  */
 final class RollingReplacement {
   private static final long SALT = 0x7265_6e65_7761_6cL;
@@ -28,14 +28,14 @@ final class RollingReplacement {
   private static final int SPARES_ONE = 4;
 
   /**
-   * For how long there are writes while one newcomer catches up. Under a leader that keeps no
-   * entries, it catches up only if none comes during a whole snapshot.
+   * How long writes continue while a new node catches up. If the leader retains no entries, the
+   * node catches up only once a whole snapshot is transferred without a write.
    */
   private static final long WRITING_MICROS = 3_000_000;
 
   /**
-   * A snapshot in thousands of tiny pieces never ends between two disturbances, or within a short
-   * ADD. After this time, the newcomer is left in peace, and the operator waits longer.
+   * A snapshot in thousands of tiny pieces never completes between two faults, or within a short
+   * ADD. After this time, the new node gets no more faults, and the operator waits longer.
    */
   private static final long SLOW_MICROS = 10_000_000;
 
@@ -50,7 +50,7 @@ final class RollingReplacement {
   private final ArrayDeque<Old> waiting = new ArrayDeque<>();
   private @Nullable Machine away;
 
-  /** The disk of the first in line is gone. */
+  /** Whether the first member in the queue has been wiped. */
   private boolean emptied;
 
   private long emptiedAt = Long.MAX_VALUE;
@@ -65,8 +65,8 @@ final class RollingReplacement {
   }
 
   /**
-   * Whether it is to happen, and can: a single member has nobody to get its data from, and founders
-   * that are all emptied found a second cluster.
+   * Returns whether this run replaces its machines. A single member can't be replaced, having no
+   * peer to copy from; and if all founders are wiped, they found a second cluster.
    */
   boolean begin() {
     List<Member> members = new ArrayList<>(world.judges.applied.membership().members());
@@ -91,7 +91,7 @@ final class RollingReplacement {
     return true;
   }
 
-  /** In words; null when all are replaced. */
+  /** Describes what remains to be replaced; null if nothing does. */
   @Nullable String missing() {
     return waiting.isEmpty() ? null : "the replacement of " + waiting;
   }
@@ -149,7 +149,7 @@ final class RollingReplacement {
     }
   }
 
-  /** What is not in the log any more comes in a snapshot. */
+  /** Entries that have left the log reach the new node in a snapshot. */
   private void write() {
     NodeProcess process = dice.pick(world.inCluster());
     Bytes value = Bytes.utf8("x".repeat(dice.below(1_000)) + ++writes);

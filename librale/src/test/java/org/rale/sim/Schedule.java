@@ -25,7 +25,7 @@ public final class Schedule {
     events.add(new Event(now + Math.max(0, delay), numbers++, action));
   }
 
-  /** Lets everything happen that is due until then. */
+  /** Runs all events that are due by the given time. */
   public void runUntil(long time) {
     while (!events.isEmpty() && events.peek().at() <= time) {
       Event next = events.remove();

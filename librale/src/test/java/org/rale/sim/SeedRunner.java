@@ -10,7 +10,7 @@ import java.util.function.LongFunction;
 public final class SeedRunner {
   private static final long PROGRESS_NANOS = 10_000_000_000L;
 
-  /** So many failures are printed; more say nothing new. */
+  /** The maximum number of failures to print. */
   private static final int MOST_FAILURES = 5;
 
   private final long from;
@@ -69,7 +69,7 @@ public final class SeedRunner {
       try {
         passed(simulation.apply(seed));
       } catch (Throwable e) {
-        // Also what is no judge's sentence, an error of this program: it must not end in silence.
+        // Report bugs in the simulator too, not only violations that a judge has found.
         failed(seed, e);
       }
     }

@@ -4,14 +4,14 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What a run shall not have of what its seed drew, so that a failure has less to read.
+ * Restricts the plan that a seed generates, so that a failing run is shorter to read.
  *
- * @param noFaults kinds that are left out
- * @param noOrders kinds that are left out
- * @param clients at most
- * @param pipeline at most
- * @param keys at most
- * @param faultyMicros at most
+ * @param noFaults the faults to omit
+ * @param noOrders the operator actions to omit
+ * @param clients the maximum number of clients
+ * @param pipeline the maximum pipeline depth
+ * @param keys the maximum number of keys
+ * @param faultyMicros the maximum duration of the fault phase
  */
 record ShrinkLimits(
     Set<Fault> noFaults,

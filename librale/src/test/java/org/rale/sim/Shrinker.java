@@ -6,8 +6,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a failing run smaller: leaves out one thing after the other, and keeps it out when the run
- * still fails, by whatever sentence. The same seed shrinks the same way.
+ * Shrinks a failing run. It omits one feature at a time, and keeps the omission if the run still
+ * fails, with any error. The result is deterministic.
  */
 final class Shrinker {
   private final long seed;

@@ -1,6 +1,6 @@
 package org.rale.sim;
 
-/** A judge found the run guilty. */
+/** Thrown when a judge finds a violation. */
 public final class SimFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

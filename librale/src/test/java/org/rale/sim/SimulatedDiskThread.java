@@ -14,11 +14,11 @@ import org.rale.loop.DiskWork;
 import org.rale.replica.ReplicaInput;
 
 /**
- * The disk thread in virtual time. The bytes move at the start of the wait or at its end, by
- * chance: what a crash in between leaves is durable without anybody knowing, or never was.
+ * The disk thread in virtual time. A write takes effect at either the start or the end of its
+ * delay, so a crash in between leaves it durable but unreported, or not written at all.
  */
 final class SimulatedDiskThread {
-  /** Between two tries to write to a full disk. */
+  /** The delay between attempts to write to a full disk. */
   private static final long FULL_PAUSE_MICROS = 50_000;
 
   private final NodeProcess process;
@@ -33,10 +33,10 @@ final class SimulatedDiskThread {
   private boolean broken;
   private boolean moved;
 
-  /** For room on a full disk. */
+  /** Whether the thread is waiting for disk space. */
   private boolean waits;
 
-  /** Until when, in virtual time, no task ends. */
+  /** No task completes before this virtual time. */
   private long stuckUntil;
 
   /** Where the last whole batch of the file begins; 0 where that is not known. */
@@ -73,12 +73,12 @@ final class SimulatedDiskThread {
     begin();
   }
 
-  /** Whatever the disk does now or begins within that time ends after it. */
+  /** Stalls current and new tasks for the given time. */
   void stick(long micros) {
     stuckUntil = world.schedule.now() + micros;
   }
 
-  /** Whether something is to become durable, and the disk is stuck or full. */
+  /** Whether a write is pending while the disk is stuck or full. */
   boolean hangs() {
     return busy
         && (waits || world.schedule.now() < stuckUntil)
@@ -86,7 +86,7 @@ final class SimulatedDiskThread {
             .anyMatch(task -> !(task instanceof DiskTask.Compact));
   }
 
-  /** Everything before it is found by a start when it rots; 0: nothing is known. */
+  /** Corruption before this offset is certain to be detected at startup; 0 if unknown. */
   long startOfLastBatch() {
     return startOfLastBatch;
   }
@@ -172,11 +172,11 @@ final class SimulatedDiskThread {
     }
     broken = true;
     world.saw(CoveragePoint.DISK_ERROR);
-    // The disk thread fails beside the turn, and the process halts before its next one.
+    // The disk thread fails asynchronously, and the process halts before its next turn.
     world.schedule.after(0, () -> process.machine.halt(process, e));
   }
 
-  /** The power goes while the task under way is at its n-th call. */
+  /** Cuts the power at the n-th storage call of the current task. */
   void crashWithin(VirtualStorage storage, int call) {
     if (busy && !moved && !broken) {
       storage.losePowerAt(call);

@@ -8,22 +8,21 @@ import org.rale.history.History;
 import org.rale.raft.Member;
 
 /**
- * One run: a cluster is founded and used while the world falls apart around it, then the world is
- * whole again, and all must be well.
+ * One run: a cluster is founded and used under faults. Then the faults end, and it must recover.
  */
 final class Simulation {
   /**
-   * What a run came to.
+   * The result of a run.
    *
-   * @param hash of everything that happened
-   * @param writes that clients saw done
-   * @param coverage what the run went through
+   * @param hash a hash of all events
+   * @param writes the number of acknowledged writes
+   * @param coverage the situations that the run reached
    */
   record Result(long hash, long events, long writes, long applied, Coverage coverage) {}
 
   private static final long HEAL_MICROS = 10_000_000;
 
-  /** A log that nobody has yet may go entry by entry to a slow disk. */
+  /** A backlog may be written to a slow disk one entry at a time. */
   private static final long BACKLOG_SYNCS = 200;
 
   private static final long STEP_MICROS = 100_000;
@@ -33,10 +32,10 @@ final class Simulation {
   /** Several of the longest election timeouts. */
   private static final long QUIET_MICROS = 1_500_000;
 
-  /** A hand-over that was asked for before may still come about. */
+  /** A leadership transfer that was requested earlier may still take place. */
   private static final long MOST_TERMS = 2;
 
-  /** A request may be answered so much later than its deadline: ADD takes back what it began. */
+  /** How long after its deadline a request may be answered, since ADD has to roll back. */
   private static final long SLACK_MICROS = 2_500_000;
 
   private final long seed;
@@ -229,8 +228,8 @@ final class Simulation {
   }
 
   /**
-   * What was acknowledged must be there: a last look at every key, in the history of all. Nothing
-   * disturbs meanwhile, not even the operator, so nobody has a reason to seek power.
+   * Adds a final read of every key to the history, to detect lost writes. There are no faults or
+   * operator actions meanwhile, so no node has a reason to campaign.
    */
   private void readAll() {
     runUntil(world.operator().quietAt());
@@ -240,7 +239,7 @@ final class Simulation {
     }
     steps.lookAtAll();
     watchers.catchUp(world.judges.applied.last());
-    // Watchers pick nodes by chance, and each request to one that is no member may time out.
+    // Watchers pick nodes at random, and each request to a non-member may time out.
     boolean strays = !watchers.haveCaughtUp() && !world.members().containsAll(world.inCluster());
     long patience = strays ? 4 * HEAL_MICROS : HEAL_MICROS;
     long until = world.schedule.now() + patience;
@@ -252,7 +251,7 @@ final class Simulation {
       requireTime(until, "a read of every key, or what the followers know");
       step();
       if (watchers.told() > told) {
-        // Who is told one change at a time, and asks nodes that are no members between, takes long.
+        // A watcher is slow if it gets one change per reply and also asks non-members.
         told = watchers.told();
         until = world.schedule.now() + patience;
       }

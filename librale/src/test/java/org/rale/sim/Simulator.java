@@ -2,13 +2,13 @@ package org.rale.sim;
 
 import java.util.Locale;
 
-/** What {@code scripts/sim} starts. */
+/** The entry point of {@code scripts/sim}. */
 final class Simulator {
   private Simulator() {}
 
   /**
    * @param args {@code one SEED}, {@code shrink SEED}, or {@code many FROM SEEDS MINUTES JOBS},
-   *     where 0 minutes are as long as it takes. {@code scripts/sim} checks what people give
+   *     where 0 minutes means no limit. {@code scripts/sim} validates them
    */
   public static void main(String[] args) throws InterruptedException {
     long first = Long.parseLong(args[1]);

@@ -98,7 +98,7 @@ final class SlowMachines {
     long micros = dice.between(250_000, 450_000);
     List<Machine> machines = world.members().stream().map(process -> process.machine).toList();
     run(START_MICROS);
-    // Nobody can tell the first pause from a death.
+    // The first pause is indistinguishable from a crash.
     dice.pick(machines).pause(micros);
     run(FAILOVER_MICROS);
     long until = world.schedule.now() + SLOW_MICROS;

@@ -7,24 +7,24 @@ import org.rale.raft.PeerStatus;
 import org.rale.raft.RaftStatus;
 
 /**
- * An old copy of a node's disk is put back. What may come of it in general is a limit of the design
- * (docs/SAFETY.md), so the node talks to nobody but the leader, and is emptied soon after. What is
- * promised is judged: a leader that remembers more of the node in its own term takes it back in
- * nothing (S-06).
+ * Restores an old copy of a node's disk. The design can't make that safe in general
+ * (docs/SAFETY.md), so the node can reach only the leader, and is wiped soon after. This checks the
+ * one guarantee: a leader that has seen the node acknowledge more in its term never counts it again
+ * (S-06).
  */
 final class StaleDiskCopy {
   private final World world;
   private final Operator operator;
   private final Dice dice;
 
-  /** Whose disk is an old copy now. */
+  /** The machine that is running on the old copy. */
   private @Nullable Machine victim;
 
   private int leaderId;
   private long term;
   private long lastInCopy;
 
-  /** Up to where the leader knows that the node held the log. */
+  /** The leader's match index for the node. */
   private long remembered;
 
   StaleDiskCopy(World world, Operator operator, Dice dice) {
@@ -37,11 +37,11 @@ final class StaleDiskCopy {
     return victim != null;
   }
 
-  /** Copies the disk now, and puts the copy back when the leader has seen more of the node. */
+  /** Copies the disk now, and restores the copy once the node has acknowledged more entries. */
   void begin(Machine machine) {
     NodeProcess leader = world.leader();
     ExpectedLog expectedLog = machine.expectedLog();
-    // One that is down may have got an empty disk: what its last life knew is on no disk.
+    // A machine that is down may have been wiped, so its last process's state may be on no disk.
     if (leader == null
         || leader.machine == machine
         || expectedLog == null
@@ -117,11 +117,11 @@ final class StaleDiskCopy {
     Machine now = victim;
     ExpectedLog log = process.expectedLog();
     if (now == process.machine && !leaderLeads()) {
-      // Nobody remembers any more what the node had, which is the limit that SAFETY.md names.
+      // No leader remembers the node's match index now. SAFETY.md documents this limit.
       world.schedule.after(0, this::end);
       return;
     }
-    // A snapshot that has all of it, and more, makes the node what it was.
+    // A snapshot that covers all the lost entries repairs the node.
     if (now == process.machine
         && status.term() == term
         && log.last() > lastInCopy
@@ -139,7 +139,7 @@ final class StaleDiskCopy {
     }
   }
 
-  /** The node is emptied, as the leader's sentence says. */
+  /** Wipes the node, as the leader's error message advises. */
   void end() {
     Machine now = victim;
     if (now != null) {

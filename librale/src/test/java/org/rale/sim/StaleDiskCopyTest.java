@@ -12,9 +12,9 @@ import org.rale.raft.Member;
 import org.rale.replica.FairnessLimits;
 import org.rale.request.Request;
 
-/** When the operator may put an old copy back, in a world in which nothing else goes wrong. */
+/** Tests when the simulator restores an old disk copy, with no other faults. */
 final class StaleDiskCopyTest {
-  /** Longer than the time between the copy and its return. */
+  /** Longer than the delay between copying and restoring. */
   private static final long RETURN_MICROS = 1_600_000;
 
   private final World world = new World(new Dice(1), calm(new Dice(2)), false);
@@ -81,7 +81,7 @@ final class StaleDiskCopyTest {
         .orElseThrow();
   }
 
-  /** So that the leader sees more of the node than the copy has. */
+  /** Advances the node's log beyond the copy. */
   private void write() {
     leader()
         .submit(
@@ -100,7 +100,7 @@ final class StaleDiskCopyTest {
     assertThat(world.coverage.of(CoveragePoint.REFUSED_OLD_COPY)).isEqualTo(1);
   }
 
-  /** Its disk may be another one by now than that of which its last life knew. */
+  /** Its disk may have been replaced since its last process ran. */
   @Test
   void faultSkipsNodeThatIsDown() {
     Machine down = follower();

@@ -26,13 +26,13 @@ import org.rale.request.Response;
 import org.rale.wire.PeerMessage;
 
 /**
- * A node outside the simulated cluster, where {@link Judges} don't look. Its owner supplies its
- * ticks and its callers, and its disk takes no time.
+ * A node outside the simulated cluster, which {@link Judges} does not check. The caller supplies
+ * its ticks and requests, and its disk has no latency.
  */
 final class StandaloneNode implements Outbox {
   static final int FOUNDING_WAIT_MS = 1_500;
 
-  /** Shorter than the wait, which must not count against it. */
+  /** Shorter than the founding delay, which must not count against the timeout. */
   private static final int TIMEOUT_MS = 1_000;
 
   final VirtualStorage storage;

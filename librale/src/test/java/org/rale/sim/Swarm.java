@@ -5,14 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kinds of things that happen in this run, and how often each in comparison (swarm testing,
- * Groce and others 2012): few kinds at a high rate reach what all kinds at once never do, since one
- * of them would always come in between.
+ * The kinds of events in this run, with their weights (swarm testing, Groce et al. 2012). A few
+ * kinds at a high rate reach states that all kinds together never do, because they would interrupt
+ * each other.
  */
 final class Swarm<K extends Enum<K>> {
   private static final int MOST_WEIGHT = 8;
 
-  /** Each kind as often as its weight says. */
+  /** Each kind, repeated according to its weight. */
   private final List<K> lots = new ArrayList<>();
 
   private Swarm() {}

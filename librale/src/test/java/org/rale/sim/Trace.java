@@ -11,17 +11,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** What happened: a hash over all of it, and the last events for people. */
+/** A hash of all events, and the most recent events for failure reports. */
 final class Trace {
   private static final int KEPT = 8_192;
   private static final int SHOWN = 120;
   private static final int SHOWN_OF_EACH_NODE = 80;
   private static final int SHOWN_OF_EACH_VALUE = 30;
 
-  /** The values that clients write: client, number, filling. */
+  /** Matches the values that clients write: client, number, padding. */
   private static final Pattern VALUES = Pattern.compile("\\bc\\d+-\\d+-");
 
-  /** One node, two of them, or a list. */
+  /** Matches a mention of one node, two nodes, or a list. */
   private static final Pattern NODES =
       Pattern.compile("\\bnodes? (\\d+(?:,? and \\d+)?|\\[\\d+(?:, \\d+)*])");
 
@@ -50,28 +50,28 @@ final class Trace {
   private final Schedule schedule;
   private final boolean thorough;
 
-  /** A ring: event number n stands at n modulo its length. */
+  /** A ring buffer, indexed by event number modulo its length. */
   private final Happened[] last = new Happened[KEPT];
 
   private long hash = 1;
   private long count;
 
   /**
-   * @param thorough whether the hash is over each word. It takes long, and sees what the hash over
-   *     times and states of nodes alone might not: an order or a name that only this process has
+   * @param thorough whether to hash the full text of each event. That is slow, but detects what a
+   *     hash of times and node states might miss, such as an order or name that varies between JVMs
    */
   Trace(Schedule schedule, boolean thorough) {
     this.schedule = schedule;
     this.thorough = thorough;
   }
 
-  /** A number that a repetition of the run must bring again. */
+  /** Adds a number to the hash. A rerun must produce the same number. */
   void mix(long number) {
     hash = (hash ^ number) * 0x9E3779B97F4A7C15L;
     hash ^= hash >>> 29;
   }
 
-  /** The parts are put into words only when somebody reads them. */
+  /** Records an event. Its parts are formatted lazily. */
   void add(Object... what) {
     Happened event = new Happened(count, schedule.now(), what);
     mix(schedule.now());
@@ -91,7 +91,7 @@ final class Trace {
     return count;
   }
 
-  /** The last events, and more of the nodes and values that the sentence names. */
+  /** The last events, plus earlier ones about the nodes and values in the failure message. */
   String text(String sentence) {
     Set<Long> shown = new TreeSet<>();
     List<Happened> kept = kept();

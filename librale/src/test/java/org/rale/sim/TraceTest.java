@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a failure prints besides the last events of all. */
+/** Tests which earlier events a failure report includes. */
 final class TraceTest {
   private final Trace trace = new Trace(new Schedule(), false);
 
-  /** Two events of other nodes, then more of node 1 than the last events are. */
+  /** Records two events of other nodes, then enough of node 1 to fill the report's tail. */
   private String textOf(String sentence) {
     trace.add("node", 2, "answers", "c1-7-xx");
     trace.add("node", 3, "is killed");

@@ -5,8 +5,8 @@ import java.util.List;
 import org.rale.history.History;
 
 /**
- * Those who use transactions and leases: in half of the runs. Whether, and all that they do, comes
- * from dice of their own, so that the other runs are what they were before there was such a thing.
+ * Adds clients that use transactions and leases to half of the runs. They have a separate random
+ * stream, so they don't affect the other runs.
  */
 final class TransactionWorkload {
   private static final long SALT = 0x7472_616e_7361_6374L;
@@ -38,7 +38,7 @@ final class TransactionWorkload {
         holders.add(new LeaseHolder(id, world, dice.split()));
       }
     }
-    // A node that takes others for older ones refuses them once it has used the newest commands.
+    // Once a node has used the newest commands, it refuses peers that appear to be older.
     if (seed >= RANGES_FROM && dice.chance(0.5) && world.network.isNewest()) {
       for (int id = 1 + dice.below(3); id > 0; id--) {
         ranges.add(new RangeClient(id, world, dice.split()));
@@ -52,7 +52,7 @@ final class TransactionWorkload {
     ranges.forEach(RangeClient::begin);
   }
 
-  /** Nobody begins anything new, and nobody keeps a lease alive. */
+  /** Stops new requests and lease renewals. */
   void end() {
     pairs.forEach(PairClient::end);
     holders.forEach(LeaseHolder::end);
@@ -65,7 +65,7 @@ final class TransactionWorkload {
         && ranges.stream().allMatch(RangeClient::isIdle);
   }
 
-  /** How many last looks there are. */
+  /** The number of final reads. */
   int looks() {
     return pairs.isEmpty() ? 0 : PAIRS;
   }

@@ -6,7 +6,7 @@ import org.rale.raft.Message;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** A disk votes once a term (S-01), and one that is in no cluster never (S-06). */
+/** Checks that a disk votes at most once per term (S-01), and never outside a cluster (S-06). */
 final class VoteSafety {
   private record Vote(Identity voter, long term) {}
 

@@ -14,11 +14,11 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * What a WATCH tells is all that was committed between the revision that it was asked from and the
- * one that it tells to go on from, in order and once each. A WAIT ends with what the key was at a
- * moment after it was asked, and what the key is when it ends for lack of time is what it was.
+ * Checks that a WATCH returns every change committed between its start and resume revisions, in
+ * order and exactly once. A WAIT must return a state that the key had after the request, and may
+ * time out only if the key is unchanged.
  *
- * <p>A watcher that has lost nothing, or that watches {@link QuietKeys}, is never told that its
+ * <p>A watcher that has missed nothing, or that watches {@link QuietKeys}, is never told that its
  * revision is too old, unless that was compacted.
  */
 final class WatchCorrectness {
@@ -31,7 +31,7 @@ final class WatchCorrectness {
   private final World world;
   private final Coverage coverage;
 
-  /** In the turn that runs. */
+  /** The replies of the current turn. */
   private final List<Told> told = new ArrayList<>();
 
   WatchCorrectness(ReferenceModel reference, World world) {
@@ -46,7 +46,9 @@ final class WatchCorrectness {
     }
   }
 
-  /** The turn is over, in which the node may have applied more. */
+  /**
+   * Checks the replies at the end of a turn, during which the node may have applied more entries.
+   */
   void look(NodeProcess process, RaftStatus before, RaftStatus status) {
     for (Told each : told) {
       String wrong =
@@ -106,7 +108,9 @@ final class WatchCorrectness {
     return null;
   }
 
-  /** Nobody is ever ahead of the cluster here, so it must be the node that has forgotten. */
+  /**
+   * Simulated clients are never ahead of the cluster, so the node must have dropped the history.
+   */
   private @Nullable String wrong(Request.Watch watch, Response.Failed tooOld, long applied) {
     if (watch.from() < 0) {
       return "it asked for no revision";
@@ -122,7 +126,7 @@ final class WatchCorrectness {
     if (watch.prefix().startsWith(QuietKeys.PREFIX)) {
       return "its keys are quiet, and nobody compacted";
     }
-    // A node may blur the deletions of neighbouring keys, but those with another first byte never.
+    // A node may merge the deletions of neighboring keys, but only if their first byte is equal.
     Bytes neighbours = watch.prefix().slice(0, Math.min(1, watch.prefix().length()));
     return reference.changes(neighbours, watch.from(), applied).isEmpty()
         ? "it has lost nothing, and nobody compacted"
@@ -174,7 +178,7 @@ final class WatchCorrectness {
     return false;
   }
 
-  /** Whether there was nothing to tell at some moment of the turn. */
+  /** Whether there was nothing to report at some point in the turn. */
   private boolean idle(Request.Wait wait, long from, long to) {
     for (long index = from; index <= to; index++) {
       Item item = reference.at(wait.key(), index);

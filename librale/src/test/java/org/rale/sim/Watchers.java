@@ -10,14 +10,14 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * Those who follow keys, and who wait for one: in every seventh run or so. Whether, and all that
- * they do, comes from dice of their own, so that the other runs are what they were without them.
+ * Adds WATCH and WAIT clients to about one run in seven. They have a separate random stream, so
+ * they don't affect the other runs.
  */
 final class Watchers {
   private static final long SALT = 0x7761_7463_6865_7273L;
   private static final List<String> PREFIXES = List.of("", "k", "k1", "pair", "held", "none");
 
-  /** Two or three answers. */
+  /** Enough for two or three replies. */
   private static final long FEW_BYTES = 1_500;
 
   private final long readBytesATurn;
@@ -25,7 +25,7 @@ final class Watchers {
   private final List<Waiter> waiters = new ArrayList<>();
   private final QuietKeys quietKeys;
 
-  /** One that waits for this key and for that. */
+  /** A client that sends WAIT for various keys. */
   private static final class Waiter {
     private final World world;
     private final Dice dice;
@@ -66,7 +66,7 @@ final class Watchers {
   Watchers(long seed, World world) {
     Dice dice = new Dice(seed ^ SALT);
     boolean some = dice.chance(0.15);
-    // With few bytes an answer holds one revision only; an answer gets a sixteenth of them.
+    // A reply gets a sixteenth of this budget, so a small one limits it to a single revision.
     readBytesATurn = some ? dice.pick(List.of(FEW_BYTES, 8_000L, 60_000L)) : FEW_BYTES;
     if (some) {
       for (int i = 1 + dice.below(4); i > 0; i--) {
@@ -84,7 +84,7 @@ final class Watchers {
     return quietKeys.limits();
   }
 
-  /** What a node answers in a turn, in this run. */
+  /** The bytes of read replies that a node may produce per turn, in this run. */
   long readBytesATurn() {
     return readBytesATurn;
   }
@@ -107,12 +107,12 @@ final class Watchers {
         && quietKeys.isIdle();
   }
 
-  /** Nothing goes wrong any more: all that happened up to the revision must reach them. */
+  /** After the faults, the watchers must receive all changes up to the revision. */
   void catchUp(long revision) {
     mirrors.forEach(mirror -> mirror.catchUp(revision));
   }
 
-  /** Rises with what they are told, while they catch up. */
+  /** A progress counter that rises as the watchers catch up. */
   long told() {
     return mirrors.stream().mapToLong(MirroringClient::told).sum();
   }

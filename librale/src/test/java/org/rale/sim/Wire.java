@@ -13,7 +13,7 @@ import org.rale.wire.Identity;
 import org.rale.wire.LinkCodec;
 import org.rale.wire.PeerMessage;
 
-/** What messages become on their way: bytes, and what the other side makes of them. */
+/** Passes messages through the real encoders and decoders. */
 final class Wire {
   private Wire() {}
 

@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rale.raft.Role;
 
-/** What everything in a run shares. */
+/** The state that all parts of a run share. */
 final class World {
   final Schedule schedule = new Schedule();
   final Coverage coverage = new Coverage(CoveragePoint.values());
@@ -19,7 +19,7 @@ final class World {
 
   private @Nullable Operator operator;
 
-  /** Machine {@code id} stands at {@code id - 1}. */
+  /** Machine {@code id} is at position {@code id - 1}. */
   final List<Machine> machines = new ArrayList<>();
 
   /**
@@ -60,7 +60,7 @@ final class World {
     return running;
   }
 
-  /** The one that leads; the one of the highest term where several believe that they do. */
+  /** The leader; if several nodes claim to lead, the one with the highest term. */
   @Nullable NodeProcess leader() {
     NodeProcess leader = null;
     for (Machine machine : machines) {
@@ -74,7 +74,7 @@ final class World {
     return leader;
   }
 
-  /** Those that run and were taken into the cluster at some time. */
+  /** The running nodes that have ever joined the cluster. */
   List<NodeProcess> inCluster() {
     return running().stream().filter(each -> each.replica().identity().inCluster()).toList();
   }
@@ -97,7 +97,7 @@ final class World {
             .allMatch(each -> each == leader || network.carries(leader.id(), each.id()));
   }
 
-  /** Those that run and are members, by the last membership that was applied anywhere. */
+  /** The running nodes in the latest membership that any node has applied. */
   List<NodeProcess> members() {
     return running().stream()
         .filter(each -> judges.applied.membership().contains(each.id()))

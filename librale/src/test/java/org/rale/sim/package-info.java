@@ -3,10 +3,11 @@
  * real {@link org.rale.clusterdb.ClusterDb}, with a virtual clock, network and disk.
  *
  * <p>{@link org.rale.sim.Simulation} puts a run together, as {@code Plan} has drawn it; {@code
- * Simulator} runs many. Its parts are {@code Machine} and {@code NodeProcess} (a node and one life
- * of it), {@code SimulatedDiskThread}, {@code Network} and {@code Wire} (the world), {@code
- * Client}, {@code Operator} and {@code Faults} (who disturbs it), {@code Judges} and the classes it
- * lists (what must hold), {@code Coverage} (what was reached). A run that fails prints its seed.
+ * Simulator} runs many. Its parts are {@code Machine} and {@code NodeProcess} (a node and one of
+ * its processes), {@code SimulatedDiskThread}, {@code Network} and {@code Wire} (the environment),
+ * {@code Client}, {@code Operator} and {@code Faults} (load and faults), {@code Judges} and the
+ * classes it lists (the invariants), {@code Coverage} (what was reached). A run that fails prints
+ * its seed.
  *
  * <h2>A run</h2>
  *
