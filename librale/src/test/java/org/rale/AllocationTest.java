@@ -23,15 +23,15 @@ import org.rale.request.Response;
 import org.rale.wire.EntryCodec;
 
 /**
- * What one operation allocates in each room on its way: the same on every machine, unlike its time,
- * and what a careless change makes grow first. The bounds are a tenth above what was measured; a
- * change that needs more has to say why.
+ * Measures how much one operation allocates in each layer. Unlike time, allocation is the same on
+ * every machine, and it is the first thing that a careless change increases. The limits are 10 %
+ * above the measured values; a change that needs more must say why.
  */
 final class AllocationTest {
   private static final int ROUNDS = 5;
   private static final int OPERATIONS = 20_000;
 
-  /** So many that the memory of changes is full, and grows no more. */
+  /** Enough to fill the history, so that it stops growing. */
   private static final int CHANGES = 100_000;
 
   private static final int KEYS = 1_000;
@@ -39,12 +39,14 @@ final class AllocationTest {
 
   private final CommandParser parser = new CommandParser(1 << 20);
 
-  /** One operation of many; the number tells them apart. */
+  /** One of a numbered series of operations. */
   private interface Operation {
     void run(int number) throws MalformedException;
   }
 
-  /** Bytes an operation: the least of some rounds, for the first ones also load and compile. */
+  /**
+   * Bytes per operation: the minimum of several rounds, since the first ones include JVM warm-up.
+   */
   private static long bytesEach(Operation operation) throws MalformedException {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long thread = Thread.currentThread().getId();

@@ -26,7 +26,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.wire.PeerMessage;
 
-/** The node around its rules: what becomes of those who wait when something below it breaks. */
+/** Tests the engine, especially what happens to pending requests when a lower layer fails. */
 final class EngineTest {
   private static final Request ADD_SELF = new Request.Add(1, "node1", "127.0.0.1", 7401, 7501);
 
@@ -92,7 +92,7 @@ final class EngineTest {
       while (replies.size() < 2_041) {
         int before = replies.size();
         assertThat(engine.turn()).isTrue();
-        // Each says two million bytes.
+        // Each reply is about 2 MB.
         assertThat(replies.size() - before).isBetween(0, 3);
       }
       assertThat(engine.stop(20_000)).isTrue();
@@ -158,7 +158,7 @@ final class EngineTest {
       engine.turn();
       storage.hanging.await();
 
-      // The file is not free for anybody else: the disk thread may still write to it.
+      // The file can't be released, because the disk thread may still write to it.
       assertThat(engine.stop(1)).isFalse();
 
       assertUnknownOutcome();
@@ -187,7 +187,7 @@ final class EngineTest {
         .isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
   }
 
-  /** Nobody is there. */
+  /** A transport without peers. */
   private static final class NoNetwork implements Transport {
     final AtomicBoolean broken = new AtomicBoolean();
 

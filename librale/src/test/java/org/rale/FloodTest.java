@@ -33,8 +33,8 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 /**
- * Node 1 of three under hundreds of clients that send long values without waiting for answers,
- * while its disk hangs. Nodes 2 and 3 are the test.
+ * Hundreds of clients pipeline large values to node 1 of three while its disk hangs. The test plays
+ * nodes 2 and 3.
  */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
@@ -174,7 +174,7 @@ final class FloodTest {
       turn();
       assertThat(lines.sent(Message.HeartbeatResponse.class))
           .contains(new Message.HeartbeatResponse(1, round, -1));
-      // The inbox at most while the threads run, and what is under way.
+      // At most a full inbox, plus the requests in progress.
       assertThat(waitingBytes()).isLessThan(2 * HeapBudget.ofProcess().queueBytes());
     }
 

@@ -19,7 +19,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** The library's face, with real files and threads, and a network of method calls. */
+/** Tests the library's public API, with real files and threads and an in-memory network. */
 @Tag("slow")
 final class RaleTest {
   private static final long PATIENCE_MS = 20_000;

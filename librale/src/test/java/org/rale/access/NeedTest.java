@@ -22,7 +22,9 @@ import org.rale.dstore.TxnOp;
 import org.rale.request.AccessRight.Kind;
 import org.rale.request.Request;
 
-/** What each request needs. A new kind of request fails here until somebody has decided. */
+/**
+ * Tests the rights that each request requires. A new request type fails until it is listed here.
+ */
 final class NeedTest {
   private static final Bytes K = Bytes.utf8("k");
   private static final Bytes L = Bytes.utf8("l");

@@ -5,7 +5,8 @@
  * or simulator that the patch names.
  *
  * <p>The following bugs have no patch, and random runs find them seldom or never. Each was put
- * back, and the unit tests named here failed. Don't weaken these tests: nothing stands behind them.
+ * back, and the unit tests named here failed. Don't weaken these tests: no other test catches these
+ * bugs.
  *
  * <ul>
  *   <li>S-04, {@code CompactionTest}: entries that are replaced while the file is rewritten stay in
@@ -14,8 +15,9 @@
  *       short it is. Nobody copies files in the simulation.
  *   <li>S-05, {@code RecoveryTest}, {@code PowerLossTest}: a torn tail is not cut. The next batch
  *       is written over it, and its checksum covers the whole batch.
- *   <li>S-06, {@code ReplicationTest}: an answer to a former life of this node, or from a former
- *       disk of the peer, counts. It must be under way while its sender is removed and added.
+ *   <li>S-06, {@code ReplicationTest}: an answer to an earlier process of this node, or from a
+ *       former disk of the peer, counts. It must be under way while its sender is removed and
+ *       added.
  *   <li>S-06, {@code ForeignMessagesTest}, {@code IncarnationTest}, {@code MembershipTest}: answers
  *       of another disk count; any disk may ask for votes; a node in no cluster votes. Each takes a
  *       replaced node, a member that was away, and an election between them.
@@ -23,7 +25,7 @@
  *       after its place was given away. Both disks must ask in the same term.
  *   <li>S-07, {@code AppendTest}: a follower acknowledges its whole log, or commits more than the
  *       request proved, or believes what an older leader proved. The hint in a refusal leads to the
- *       entry where the logs part, and the next request cuts the rest.
+ *       entry where the logs diverge, and the next request cuts the rest.
  *   <li>S-07, {@code AppendTest}, {@code ScriptTest}: a refusal hints at the end of the log. That
  *       only costs time, and no judge measures it.
  *   <li>S-09, {@code MembershipTest}: a membership stays in force when its entry is cut. The log
@@ -36,9 +38,9 @@
  *       is heard. Pre-votes keep such terms from arising.
  *   <li>S-11, {@code SnapshotConsistencyTest}: a node whose disk hangs answers for pieces of a
  *       snapshot. It must get the same snapshot twice while another member is away.
- *   <li>S-12, {@code ReadIndexTest}: a read shares a question that is already under way, or the ids
- *       of a follower's reads start again with its process. An answer would have to be late by an
- *       election, or survive the link it came on.
+ *   <li>S-12, {@code ReadIndexTest}: a read shares a heartbeat round that is already under way, or
+ *       the ids of a follower's reads start again with its process. An answer would have to be late
+ *       by an election, or survive the link it came on.
  *   <li>S-12, {@code ConnectionOrderTest}: a read takes another leader's entry for the change
  *       before it, at the same index. That change must be the last of its connection and never be
  *       committed.

@@ -18,8 +18,8 @@ class AppendAllocationTest {
   @TempDir private Path directory;
 
   /**
-   * Its place in the file takes eight bytes, in an array that grows by half: of several appends at
-   * least one grows nothing, and the smallest object that there is has sixteen bytes.
+   * Each entry's file position takes 8 bytes in an array that grows by half, so at least one of
+   * several appends does not grow it. Any object per entry would take at least 16 bytes.
    */
   @Test
   void appendingAnEntryAllocatesNothingForTheEntry() throws Exception {

@@ -161,7 +161,7 @@ final class BackupFileTest {
         backup.finish();
         lost = false;
       } catch (PowerLoss e) {
-        // What this test is about.
+        // Expected: this is the injected fault.
       }
       disk.powerLoss(survival);
       if (disk.names().contains(Layout.FILE)) {

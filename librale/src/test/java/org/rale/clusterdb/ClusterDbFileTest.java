@@ -27,7 +27,7 @@ import org.rale.raft.Entry;
 import org.rale.raft.HardState;
 import org.rale.raft.Payload;
 
-/** A tool's view of a file is that of a start, and leaves no trace. */
+/** Inspecting a file must give the same verdict as startup, and must not modify it. */
 final class ClusterDbFileTest {
   private static final DiskTask[] LOG = {
     Samples.join(), Samples.write(2, 12, 1), Samples.vote(2, 3), Samples.write(11, 16, 2)
@@ -53,7 +53,7 @@ final class ClusterDbFileTest {
     return all;
   }
 
-  /** A file of which each read may show another state; whoever writes to it fails. */
+  /** A read-only file whose contents may differ on each read. */
   private static final class ChangingFile implements Storage.StorageFile {
     private final List<byte[]> images;
     private int reads;
@@ -100,7 +100,7 @@ final class ClusterDbFileTest {
     }
   }
 
-  /** The verdict on the bytes must be that of a start. */
+  /** Asserts that inspection and startup agree about these bytes. */
   private static void agrees(byte[] bytes) throws Exception {
     VirtualStorage storage = new VirtualStorage(new Random(1));
     storage.put(Layout.FILE, bytes);
@@ -245,7 +245,7 @@ final class ClusterDbFileTest {
     assertThat(readable).isEqualTo(records.subList(0, records.size() - 5));
   }
 
-  /** A batch that reached over the reading buffer, and the next one, while they were written. */
+  /** A file during the writing of a batch larger than the read buffer, and of the next one. */
   private static final class Growing {
     final byte[] half;
     final byte[] whole;
@@ -269,7 +269,7 @@ final class ClusterDbFileTest {
   @Test
   void tailStillBeingWrittenIsNotReportedAsDamage() throws Exception {
     Growing growing = Growing.make();
-    // Twice the header, then the first megabyte: all else comes later.
+    // Two header reads and the first megabyte see the half-written file; later reads see all of it.
     byte[][] versions = {growing.half, growing.half, growing.half, growing.whole};
     Survey survey = survey(versions);
     assertThat(survey.damage()).isNull();

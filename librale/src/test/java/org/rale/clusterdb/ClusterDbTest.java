@@ -381,7 +381,7 @@ final class ClusterDbTest {
     perform(Samples.large(1, 30, 1, 60_000));
     long used = storage.usedBytes();
     int givenUp = 0;
-    // From no room for the first byte on.
+    // Begin with no free space at all.
     while (!rewrittenWithin(used + givenUp * 100_000L)) {
       givenUp++;
       assertThat(db.compacting()).isFalse();

@@ -33,7 +33,7 @@ final class CompactionTest {
     }
   }
 
-  /** Steps until this many bytes of the new file are written, or it stands. */
+  /** Steps until this many bytes of the new file are written, or it is complete. */
   private boolean stepWhileNewFileIsBelow(long bytes) throws Exception {
     while (storage.bytes(Layout.NEW_FILE).length < bytes) {
       if (db.step()) {

@@ -15,10 +15,10 @@ import org.rale.raft.SnapshotMeta;
 import org.rale.wire.Identity;
 
 /**
- * What a file should hold: the model that ClusterDb is compared with.
+ * The expected contents of a file: the model that ClusterDb is compared with.
  *
- * @param table the image of the table with all that is committed
- * @param entries all behind the snapshot
+ * @param table the image of the table with all committed entries applied
+ * @param entries all entries after the snapshot
  */
 record Contents(
     Identity identity,

@@ -54,7 +54,7 @@ final class FileScript {
     writer = writerAt(Layout.HEADER_BYTES);
   }
 
-  /** The file that the script tells of. */
+  /** Builds the file that the script describes. */
   static byte[] image(byte[] script) throws IOException, MalformedException {
     FileScript run = new FileScript(script);
     int items = Math.min(script.length, HEADER_FIELDS);
@@ -102,7 +102,7 @@ final class FileScript {
     return Layout.align(at + bytes.length);
   }
 
-  /** Goes on elsewhere, in the batch of the number in force, as if it began there. */
+  /** Continues at another position, as if the current batch began there. */
   private void moveTo(long position) throws IOException {
     writer.flush();
     writer = writerAt(position);

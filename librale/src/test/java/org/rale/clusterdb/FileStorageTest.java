@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.clusterdb.ClusterDbException.Kind;
 
-/** The same file in a real directory. */
+/** Tests cluster.db in a real directory. */
 final class FileStorageTest {
   @TempDir private Path temp;
 

@@ -92,7 +92,7 @@ class FormatVersionTest {
     store.apply(4, StoreCodec.encode(PUT));
     db.perform(new DiskTask.Compact(0, new SnapshotMeta(4, 2, Samples.MEMBERS), store.freeze()));
     while (!db.step()) {
-      // On.
+      // Run the compaction to its end.
     }
     Entry entry = entry(5, TXN);
     db.perform(new DiskTask.Write(0, new Batch(null, List.of(entry), 4)));

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
  * task, and one for a rewrite that ended.
  */
 final class KilledProcess {
-  /** What is begun, and behind a rewrite what goes on beside its steps. */
+  /** The tasks to run. Those after a rewrite are interleaved with its steps. */
   static final List<DiskTask> SCRIPT =
       List.of(
           Samples.write(21, 30, 1),
@@ -29,7 +29,7 @@ final class KilledProcess {
 
   private KilledProcess() {}
 
-  /** The directory, and at which operation it dies. */
+  /** The arguments are the directory and the number of the operation at which to die. */
   public static void main(String[] args) throws Exception {
     try (FileStorage real = FileStorage.open(Path.of(args[0]))) {
       Storage killing = new KillingStorage(real, Long.parseLong(args[1]));
@@ -66,7 +66,7 @@ final class KilledProcess {
     System.out.flush();
   }
 
-  /** Counts what changes something, and sends SIGKILL to itself in place of the n-th such call. */
+  /** Counts modifying calls, and kills its own process with SIGKILL instead of making the n-th. */
   private static final class KillingStorage extends InterceptedStorage {
     private long left;
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What {@link PowerLossTest} does on a disk of its own making, here with processes, signals and
- * files of the operating system: a rewrite and an install are killed at each of their calls.
+ * Like {@link PowerLossTest}, but with real processes, signals and files: a rewrite and a snapshot
+ * install are killed at each of their storage calls.
  */
 @Tag("release")
 final class KilledTest {
@@ -92,7 +92,7 @@ final class KilledTest {
     }
   }
 
-  /** What was reported, and that with what was under way. */
+  /** The acceptable contents: the completed tasks, with or without the one in progress. */
   private static List<Contents> may(Contents before, List<String> done) {
     Contents reported = before;
     DiskTask rewrite = null;

@@ -141,7 +141,7 @@ final class NewClusterTest {
         force(disk);
         lost = false;
       } catch (PowerLoss e) {
-        // What this test is about.
+        // Expected: this is the injected fault.
       }
       disk.powerLoss(survival);
       isNew += isNew(open(disk), old) ? 1 : 0;
@@ -216,7 +216,7 @@ final class NewClusterTest {
         NewCluster.write(disk, NewCluster.ofBackup(disk, backup), SELF, new Random(6));
         lost = false;
       } catch (PowerLoss e) {
-        // What this test is about.
+        // Expected: this is the injected fault.
       }
       disk.powerLoss(survival);
       if (disk.names().contains(Layout.FILE)) {

@@ -24,7 +24,7 @@ import org.rale.raft.HardState;
 @Tag("slow")
 final class PowerLossTest {
 
-  /** Tasks in order; what stands behind a Compact is performed between its steps. */
+  /** The tasks in order. Those after a Compact are interleaved with its steps. */
   private static final List<DiskTask> SCRIPT =
       List.of(
           Samples.vote(1, 0),
@@ -57,7 +57,7 @@ final class PowerLossTest {
       this.storage = new VirtualStorage(new Random(seed));
     }
 
-    /** As a node starts. What was reported before must be there. */
+    /** Opens the file as at startup, and checks that all completed tasks survived. */
     Recovered open() throws IOException, ClusterDbException {
       ClusterDb.Opened opened = ClusterDb.open(storage, NODE, new Random(seed));
       Contents found = Contents.of(opened.recovered());
@@ -71,7 +71,7 @@ final class PowerLossTest {
       return opened.recovered();
     }
 
-    /** What one start found, the next one finds, whatever the power did in between. */
+    /** Asserts that the recovered state survives a further power loss. */
     void assertFoundStays() throws IOException, ClusterDbException {
       open();
       storage.powerLoss(Survival.NOTHING);
@@ -187,7 +187,7 @@ final class PowerLossTest {
       try {
         run.run(List.of(Samples.large(15, 20, 2, 3_000)));
       } catch (PowerLoss e) {
-        // The sync of the batch: it is torn.
+        // Power failed during the sync, so the batch is torn.
       }
       run.storage.powerLoss(Survival.SOME);
       for (int i = 0; i < 10; i++) {
@@ -218,7 +218,7 @@ final class PowerLossTest {
         try {
           run.run(anyTasks(random, run.reported));
         } catch (PowerLoss e) {
-          // What this test is about.
+          // Expected: this is the injected fault.
         }
         run.storage.powerLoss(Survival.SOME);
         cuts += run.open().cutBytes() > 0 ? 1 : 0;
@@ -270,7 +270,7 @@ final class PowerLossTest {
         .orElse(contents.snapshot().term());
   }
 
-  /** False when the script came to its end before. */
+  /** Returns false if the script finished before the fault. */
   private static boolean runUntilError(Run run, long n) throws Exception {
     run.storage.failAt(n);
     try {
@@ -283,7 +283,7 @@ final class PowerLossTest {
     }
   }
 
-  /** False when the script came to its end before. */
+  /** Returns false if the script finished before the fault. */
   private static boolean runUntilPowerLoss(Run run, long n) throws Exception {
     run.storage.losePowerAt(n);
     try {

@@ -15,8 +15,8 @@ import org.rale.fuzz.Cost;
 import org.rale.raft.Entry;
 
 /**
- * A start with any file ({@link FileScript}). It opens or is refused, and a refused file is left as
- * it is. What opens holds the same at the next start, can be gone on with, and is compacted.
+ * Starts from arbitrary files ({@link FileScript}). A rejected file must be left unchanged. An
+ * accepted file must reopen with the same contents, take further writes, and compact.
  */
 final class RecoveryFuzzTest {
   /** The buffers of reader and writer, and the virtual disk's copies. */
@@ -56,7 +56,7 @@ final class RecoveryFuzzTest {
     return storage.bytes(Layout.FILE);
   }
 
-  /** The scripts are no other language than the file's. */
+  /** Shows that scripts can express real files. */
   @Test
   void seedFilesRoundTripThroughFuzzScriptEncoding() throws Exception {
     for (byte[] image : images().toList()) {

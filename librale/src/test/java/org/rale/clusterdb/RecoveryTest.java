@@ -16,7 +16,7 @@ import org.rale.clusterdb.ClusterDbException.Kind;
 import org.rale.raft.Entry;
 import org.rale.raft.Payload;
 
-/** Every row of the case table, every byte of a file. */
+/** Tests every row of Recovery's decision table, at every byte of a file. */
 final class RecoveryTest {
   /** A file as a run left it, and what it held before its last batch and with it. */
   private static final class Image {
@@ -64,7 +64,7 @@ final class RecoveryTest {
     VirtualStorage storage = new VirtualStorage(new Random(1));
     storage.put(Layout.FILE, bytes);
     ClusterDb.Opened opened = ClusterDb.open(storage, NODE, new Random(3));
-    // What was opened can be gone on with: the next batch fits, and comes back.
+    // The recovered file must accept another batch, and return it after reopening.
     Contents found = Contents.of(opened.recovered());
     DiskTask next = Samples.write(found.last() + 1, found.last() + 2, 1000);
     opened.db().perform(next);

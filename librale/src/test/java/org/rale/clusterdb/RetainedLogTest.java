@@ -9,7 +9,7 @@ import org.rale.raft.HardState;
 import org.rale.raft.Membership;
 import org.rale.raft.SnapshotMeta;
 
-/** What of an applied log is in memory after a start. */
+/** Tests which applied entries stay in memory after startup. */
 class RetainedLogTest {
   private final VirtualStorage storage = new VirtualStorage(new Random(1));
 

@@ -20,7 +20,7 @@ import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
 import org.rale.wire.EntryCodec;
 
-/** The bytes of files, whole and damaged, for tests of what reads them. Each time the same. */
+/** Deterministic intact and damaged files, for tests of their readers. */
 public final class SampleFiles {
   private static final Bytes COLOR = Bytes.utf8("color");
   private static final Bytes ODD = Bytes.wrap(new byte[] {'a', '\t', '"', (byte) 0xff, ' ', 'b'});
@@ -28,7 +28,7 @@ public final class SampleFiles {
 
   private SampleFiles() {}
 
-  /** A log without a snapshot, behind which the file is grown ahead. */
+  /** A log without a snapshot, followed by preallocated space. */
   public static byte[] log() throws Exception {
     return image(
         Samples.join(),

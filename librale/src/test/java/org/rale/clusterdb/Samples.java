@@ -18,7 +18,7 @@ import org.rale.raft.Membership;
 import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
 
-/** Entries, tables and tasks to try the file with. */
+/** Sample entries, tables and tasks. */
 final class Samples {
   static final int NODE = 7;
   static final long CLUSTER = 0x0c1c2c3c4c5c6c7cL;
@@ -30,7 +30,7 @@ final class Samples {
 
   private Samples() {}
 
-  /** An entry of one of the three kinds, told by its index, as is its length. */
+  /** An entry whose kind and length are derived from its index. */
   static Entry entry(long index, long term) {
     return switch ((int) (index % 5)) {
       case 0 -> new Entry(index, term, new Payload.Empty());

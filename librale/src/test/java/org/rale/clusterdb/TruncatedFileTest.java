@@ -21,7 +21,7 @@ import org.rale.raft.Member;
 import org.rale.raft.Membership;
 import org.rale.raft.Payload;
 
-/** A file that a broken copy ended too early is refused, and none that a node left is. */
+/** A file truncated by an interrupted copy is rejected, but no file that a node left behind is. */
 @Tag("slow")
 final class TruncatedFileTest {
   private final VirtualStorage storage = new VirtualStorage(new Random(1));
@@ -201,9 +201,9 @@ final class TruncatedFileTest {
         held = held.after(task);
       }
     } catch (NoRoomException e) {
-      // The file is as it was, and the process may end as well as any other one.
+      // The file is unchanged, and the process can crash here like anywhere else.
     } catch (PowerLoss | IOException e) {
-      // What is left of the task is for the next start to find.
+      // The next start must cope with the partial task.
     }
     if (random.nextInt(3) == 0) {
       disk.processDeath();

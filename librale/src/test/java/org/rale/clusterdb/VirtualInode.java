@@ -6,12 +6,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A file of {@link VirtualStorage}, whatever its name: what is read, and what is durable of it. */
+/** A file of {@link VirtualStorage}, independent of its name, with cached and durable contents. */
 final class VirtualInode {
   private static final int SECTOR_BYTES = 512;
   private static final int PAGE_BYTES = 4096;
 
-  /** Bytes that grow. */
+  /** A growable byte array. */
   private static final class Content {
     private byte[] array = new byte[0];
     private int size;
@@ -103,12 +103,12 @@ final class VirtualInode {
     pending.clear();
   }
 
-  /** What waits for a sync is read as long as the machine lives, and never becomes durable. */
+  /** Unsynced writes stay readable until the next power loss, but never become durable. */
   void dropPending() {
     pending.clear();
   }
 
-  /** Flips the bits of the mask, on the disk and in what is read of it. */
+  /** Flips the bits of the mask, in both the durable and the cached contents. */
   void flip(int offset, int mask) {
     content.array[offset] ^= (byte) mask;
     durable.array[offset] ^= (byte) mask;

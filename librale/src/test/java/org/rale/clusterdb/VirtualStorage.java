@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A directory in memory that is as bad as a disk may be.
+ * An in-memory directory with the worst behavior allowed for a disk.
  *
  * <ul>
  *   <li>What was written since the last sync of its file survives a power loss in any mixture of
@@ -22,12 +22,11 @@ import java.util.random.RandomGenerator;
  *   <li>A write that failed has happened in part.
  * </ul>
  *
- * <p>Each call of the port is one operation, counted from 1 since the last {@link #resetCount};
- * reads and questions are counted too. Chance comes from the generator: the same seed, the same
- * disaster. One thread.
+ * <p>Each storage call is one operation, counted from 1 since the last {@link #resetCount}; reads
+ * and metadata queries are counted too. The same seed gives the same faults. Not thread-safe.
  */
 public final class VirtualStorage implements Storage {
-  /** One call of the port, as a script of {@link #record} shows it. */
+  /** One storage call, as logged after {@link #record}. */
   record Operation(Kind kind, String name, long position, long length) {}
 
   enum Kind {
@@ -44,15 +43,15 @@ public final class VirtualStorage implements Storage {
     CLOSE
   }
 
-  /** How much of what was not durable a power loss leaves. */
+  /** How many unsynced writes survive a power loss. */
   public enum Survival {
     NOTHING,
     EVERYTHING,
-    /** Anything in between, by chance. */
+    /** A random subset. */
     SOME
   }
 
-  /** The power went. Thrown through whatever code ran; nobody may catch it but the test. */
+  /** Signals a power loss. Only the test may catch it. */
   public static final class PowerLoss extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
@@ -70,14 +69,14 @@ public final class VirtualStorage implements Storage {
   private long powerLossAt = Long.MAX_VALUE;
   private long errorAt = Long.MAX_VALUE;
 
-  /** Tests change it beside a disk thread. */
+  /** Tests change it while a disk thread runs. */
   private volatile long capacityBytes = Long.MAX_VALUE;
 
   private volatile boolean copiesOnWrite;
 
   private volatile boolean opensRefused;
 
-  /** Rises with each power loss: open files of the time before are dead. */
+  /** Incremented by each power loss, which invalidates all open files. */
   private int boots;
 
   public VirtualStorage(RandomGenerator random) {
@@ -89,7 +88,7 @@ public final class VirtualStorage implements Storage {
     powerLossAt = count + n;
   }
 
-  /** A power loss that has not come does not come any more. */
+  /** Cancels a scheduled power loss. */
   public void keepPower() {
     powerLossAt = Long.MAX_VALUE;
   }
@@ -112,14 +111,12 @@ public final class VirtualStorage implements Storage {
     copiesOnWrite = copies;
   }
 
-  /**
-   * While it is so, no file can be opened: the process has no descriptor left. The next one has.
-   */
+  /** Simulates running out of file descriptors, until the process restarts. */
   public void refuseOpens(boolean refused) {
     opensRefused = refused;
   }
 
-  /** There is room again, and nothing fails of what was to fail. */
+  /** Lifts the space limit and cancels scheduled failures. */
   public void heal() {
     powerLossAt = Long.MAX_VALUE;
     errorAt = Long.MAX_VALUE;
@@ -139,7 +136,7 @@ public final class VirtualStorage implements Storage {
     errorAt = Long.MAX_VALUE;
   }
 
-  /** Keeps a list of the operations from now on; reads and questions are left out. */
+  /** Starts logging operations, except reads and metadata queries. */
   void record() {
     recording = true;
     operations.clear();
@@ -184,14 +181,14 @@ public final class VirtualStorage implements Storage {
   }
 
   /**
-   * What a power loss took.
+   * The changes lost in a power failure.
    *
-   * @param names changes of the directory
-   * @param writes and truncations, each as a whole or in part
+   * @param names the number of directory changes
+   * @param writes the number of writes and truncations, lost wholly or partly
    */
   public record Loss(int names, int writes) {}
 
-  /** The power goes, and comes back: what the node finds now is what the disk had kept. */
+  /** Cuts and restores the power, leaving only what the disk had kept. */
   public Loss powerLoss(Survival survival) {
     boots++;
     opensRefused = false;
@@ -220,7 +217,7 @@ public final class VirtualStorage implements Storage {
     return new Loss(lostNames, lostWrites);
   }
 
-  /** The process dies, and the machine lives on: everything written is there. */
+  /** Kills the process but not the machine, so all writes stay readable. */
   public void processDeath() {
     boots++;
     opensRefused = false;
@@ -333,7 +330,7 @@ public final class VirtualStorage implements Storage {
     strike(kind, name, position, length).raise(kind, name);
   }
 
-  /** What all files are long together. */
+  /** The total length of all files. */
   public long usedBytes() {
     return names.values().stream().mapToLong(VirtualInode::size).sum();
   }
@@ -411,7 +408,7 @@ public final class VirtualStorage implements Storage {
 
     @Override
     public void close() throws IOException {
-      // Closing what a dead process had open, as a test's clean-up does, is nothing.
+      // Closing a dead process's file, as test cleanup does, has no effect.
       if (!closed && boot == boots) {
         closed = true;
         operation(Kind.CLOSE, name, 0, 0);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.Bytes;
 
-/** Long random histories, the store beside {@link NaiveStore}. */
+/** Compares the store with {@link NaiveStore} over long random histories. */
 @Tag("slow")
 final class DStoreModelTest {
   private static final int SEEDS = 25;
@@ -143,7 +143,7 @@ final class DStoreModelTest {
     assertThat(store.sessions().forgottenThrough()).isEqualTo(model.forgottenThrough);
   }
 
-  /** Those of one revision in any order. */
+  /** Changes of the same revision may be in any order. */
   private static void compare(DStore store, List<KeyChange> all, Bytes key, long revision) {
     long from = Math.max(revision, store.past().historyFloor());
     assertThat(

@@ -93,7 +93,7 @@ final class HashIndexTest {
   private static HashIndex loaded(RowHeap rows, Map<Bytes, Row> model, ToLongFunction<Bytes> hash) {
     HashIndex index = new HashIndex(rows);
     long[] hashes = model.keySet().stream().mapToLong(hash).toArray();
-    // What lies behind them is not looked at.
+    // Elements beyond the count must be ignored.
     long[] more = Arrays.copyOf(hashes, hashes.length + 100);
     Arrays.fill(more, hashes.length, more.length, 0x5555_5555_5555_5555L);
     index.load(more, model.size());

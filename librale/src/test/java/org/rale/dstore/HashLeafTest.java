@@ -6,7 +6,7 @@ import java.util.Random;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Where a hash belongs in a leaf, whatever the guess: against a look at one after the other. */
+/** Compares the leaf's interpolation search with a linear search. */
 final class HashLeafTest {
   private static final int LEVELS = 11;
 
@@ -57,7 +57,7 @@ final class HashLeafTest {
     }
   }
 
-  /** Of a leaf that no table has: the steps must not run over. */
+  /** Larger than any real leaf, to check that the step size does not overflow. */
   @Test
   void findsHashPositionInVeryLargeLeaf() {
     long[] sorted = new long[300_000];
@@ -70,7 +70,7 @@ final class HashLeafTest {
     }
   }
 
-  /** Else the guess would be right and worthless: this is what a level that is wrong would cost. */
+  /** A wrong level would still give correct results, only slowly, so check the estimate itself. */
   @Test
   void interpolatedPositionIsCloseForUniformHashes() {
     Random random = new Random(2);

@@ -17,9 +17,9 @@ import org.rale.bytes.MalformedException;
 import org.rale.fuzz.Cost;
 
 /**
- * The image of a table, as it comes from a leader or a file: pieces, each behind its length (u16).
- * An image has one form for each state, so what is taken gives the same image again. The state hash
- * in the head is put right where it alone is wrong, since no fuzzer would guess it.
+ * Fuzzes table images, given as pieces with a u16 length prefix. Each state has one encoding, so an
+ * accepted image must encode to the same content. If only the state hash is wrong, it is corrected,
+ * since no fuzzer would guess it.
  */
 final class ImageFuzzTest {
   private static final SessionBounds BOUNDS = new SessionBounds(5, 6, 20);
@@ -114,7 +114,7 @@ final class ImageFuzzTest {
     }
   }
 
-  /** What the pieces say, however it was cut into pieces. */
+  /** The content of the pieces, regardless of where they were split. */
   private static Bytes content(List<Bytes> pieces) {
     ByteWriter out = new ByteWriter();
     for (Bytes piece : pieces) {

@@ -171,7 +171,7 @@ final class ImageTest {
     refused(mixed);
   }
 
-  /** Numbers put right, so that only the content can show what is wrong. */
+  /** The pieces are renumbered, so that only their content reveals the damage. */
   @Test
   void S_17_piecesThatWereRenumberedAfterALossOrASwapAreRefused() {
     for (int i = 0; i < pieces.size(); i++) {

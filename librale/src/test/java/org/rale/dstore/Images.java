@@ -22,8 +22,8 @@ final class Images {
   }
 
   /**
-   * Both loaders must come to the same end. What goes on from here is the table of the one or of
-   * the other: they are filled in different ways.
+   * Loads the pieces with both loaders, which must agree. Either table may be returned, since they
+   * are built differently.
    */
   static DStore load(List<Bytes> pieces, SessionBounds bounds) throws MalformedException {
     DStore atOnce;

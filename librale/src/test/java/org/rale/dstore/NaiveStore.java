@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 
-/** What a {@link DStore} must do, said as simply as possible: the model of the tests. */
+/** The simplest possible implementation of {@link DStore}, as a reference model. */
 public final class NaiveStore {
   static final class Client {
     final TreeMap<Long, Outcome> window = new TreeMap<>();
@@ -37,7 +37,7 @@ public final class NaiveStore {
   private long lastChange;
   private boolean advanced;
 
-  /** With the bounds of a real one. */
+  /** Uses the production limits. */
   public NaiveStore() {
     this(SessionBounds.DEFAULT);
   }
@@ -447,7 +447,7 @@ public final class NaiveStore {
     };
   }
 
-  /** What a retry of a transaction is told: values that the keys still have. */
+  /** The reply to a retried transaction, with only the values that are still current. */
   private Outcome recalled(Outcome first, StoreCommand command) {
     if (!(first instanceof Outcome.Txn outcome && command instanceof StoreCommand.Txn txn)) {
       return first;

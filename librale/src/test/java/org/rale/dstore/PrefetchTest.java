@@ -75,7 +75,7 @@ final class PrefetchTest {
     assertThat(found(commands)).isEqualTo(digests);
   }
 
-  /** A store throws at what is no command when it is applied; before that, it may be anything. */
+  /** A malformed command is rejected only when it is applied, so prefetching must tolerate it. */
   @Test
   void garbageInPlaceOfCommandsDoesNoHarm() {
     insert(Bytes.utf8("k"));

@@ -6,7 +6,8 @@ import java.util.Random;
 import org.rale.bytes.Bytes;
 
 /**
- * Commands of a few clients over a few keys, so that they meet: retries, late ones, doubled ones.
+ * Generates colliding commands from a few clients on a few keys, including retries, late commands
+ * and duplicates.
  */
 final class RandomCommands {
   private final Random random;
@@ -32,7 +33,7 @@ final class RandomCommands {
   }
 
   /**
-   * @param index about the log index at which it will stand
+   * @param index the approximate log index of the command
    */
   StoreCommand next(long index, NaiveStore model) {
     if (!sent.isEmpty() && random.nextInt(5) == 0) {
@@ -105,7 +106,7 @@ final class RandomCommands {
     return ms % 100 == 0 ? StoreLimits.MAX_LEASE_TTL_MS - ms : ms;
   }
 
-  /** Mostly one that there is; 0 seldom. */
+  /** Usually an existing lease, and rarely 0. */
   private long lease(NaiveStore model) {
     List<Long> leases = model.leases();
     if (leases.isEmpty() || random.nextInt(20) == 0) {
@@ -165,7 +166,7 @@ final class RandomCommands {
     return steps;
   }
 
-  /** Of one key, of some, seldom of all or none. */
+  /** A range of one or several keys, and rarely of all or none. */
   KeyRange range() {
     Bytes key = key();
     return switch (random.nextInt(8)) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.bytes.Bytes;
 
-/** All rows, in the order of their keys: around the size of a group. */
+/** Tests iteration in key order, with row counts around the group size. */
 final class RowCursorTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 63, 64, 65, 128, 129, 10_000})
@@ -35,7 +35,7 @@ final class RowCursorTest {
         numbers.put(Bytes.wrap(key), number);
       }
       if (random.nextInt(3) == 0) {
-        // The next one gets its number.
+        // The next row reuses its number.
         Bytes gone = model.firstKey();
         model.remove(gone);
         keys.remove(gone.shared());
@@ -43,8 +43,8 @@ final class RowCursorTest {
       }
     }
     RowCursor cursor = new RowCursor(table(model.values(), rows, keys));
-    // What changes behind the freeze is not seen, whenever the group is fetched: neither that keys
-    // go nor that their numbers are given to others.
+    // Changes after the freeze must be invisible, whenever a group is fetched. That includes
+    // deleted keys and reused row numbers.
     for (Row row : model.values()) {
       keys.remove(row.key());
     }
@@ -67,7 +67,7 @@ final class RowCursorTest {
     return new FrozenTable(model.size(), digest, rows.freeze(), keys.freeze(), new Lease[0]);
   }
 
-  /** An image that would be wrong is never ended (S-19). */
+  /** An incorrect image must never be completed (S-19). */
   @Test
   void throwsWhenIndexAndRowsAreInconsistent() {
     RowHeap rows = new RowHeap();

@@ -85,7 +85,7 @@ final class SessionsTest {
   void S_15_leastRecentlyUsedClientIsEvicted() throws Exception {
     put(1, origin(1, 1));
     put(2, origin(2, 1));
-    put(3, origin(1, 1)); // only repeated, but heard of
+    put(3, origin(1, 1)); // a retry also counts as use
     put(4, origin(3, 1));
     assertThat(put(5, origin(2, 1).asRetry())).isEqualTo(FORGOTTEN);
     assertThat(put(6, origin(1, 1).asRetry())).isEqualTo(new Outcome.Stored(1, 1, 1));

@@ -4,8 +4,8 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * What reading an input may cost in memory: a multiple of what came in, never what a length field
- * announces (S-17). Time is bounded by the fuzzer, which takes a slow input for a finding.
+ * Limits the memory for parsing an input to a multiple of its size, whatever its length fields
+ * claim (S-17). The fuzzer limits time itself, by reporting slow inputs.
  */
 public final class Cost {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();

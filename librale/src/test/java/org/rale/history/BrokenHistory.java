@@ -1,6 +1,6 @@
 package org.rale.history;
 
-/** What clients saw can't have happened. */
+/** Thrown if the clients' observations are inconsistent. */
 public final class BrokenHistory extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What clients did and saw, key by key. What is known not to have happened is not in it. */
+/** The clients' operations and results, by key. Operations that definitely failed are omitted. */
 public final class History {
   private final TreeMap<String, List<Op>> byKey = new TreeMap<>();
   private int looks;
@@ -18,7 +18,7 @@ public final class History {
     byKey.getOrDefault(op.key, new ArrayList<>()).remove(op);
   }
 
-  /** The last look at a key. */
+  /** The final read of a key. */
   public void look(Op op) {
     looks++;
     add(op);

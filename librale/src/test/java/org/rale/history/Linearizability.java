@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Whether there is an order of one key's operations that agrees with time and with every answer
- * (Wing and Gong 1993, with Lowe's memory of what was tried). An operation whose outcome nobody was
- * told may stand anywhere after its beginning, or nowhere.
+ * Checks whether one key's operations have an order that agrees with real time and with every reply
+ * (Wing and Gong 1993, with Lowe's memoization). An operation with an unknown outcome may take
+ * effect at any time after its start, or never.
  */
 final class Linearizability {
   private static final int MOST_STATES = 400_000;
@@ -30,13 +30,13 @@ final class Linearizability {
   /** What is known of the revisions that writes got. */
   private final Map<Integer, Long> revisions = new HashMap<>();
 
-  /** The changes whose revisions are known, in the order of these: they came in no other. */
+  /** The changes with known revisions, in revision order, which is their only possible order. */
   private final int[] byRevision;
 
   /**
-   * Of an open change that nobody saw: the one before it that could stand in its place, -1 for
-   * none. It could at any time, having begun earlier; so the later one is never needed before it,
-   * and of many such changes the numbers are tried, not the sets.
+   * For an unobserved change with an unknown outcome, the previous interchangeable one, or -1. The
+   * earlier one can always be placed first, so the search tries counts of such changes instead of
+   * subsets.
    */
   private final int[] twinBefore;
 
@@ -45,7 +45,7 @@ final class Linearizability {
   /** Those in {@link #byRevision}. */
   private final BitSet ranked = new BitSet();
 
-  /** The longest beginning for which an order was found. */
+  /** The longest prefix that could be linearized. */
   private BitSet deepest = new BitSet();
 
   private int deepestState = ABSENT;
@@ -109,7 +109,7 @@ final class Linearizability {
     }
   }
 
-  /** A beginning for which an order was found, and which operation may come next. */
+  /** A linearized prefix, and the next operation to try after it. */
   private final class Beginning {
     final BitSet done;
     final int state;
@@ -124,7 +124,7 @@ final class Linearizability {
       this.nextByRevision = nextByRevision(done);
     }
 
-    /** The next operation that may stand here, by the times; -1 when all were tried. */
+    /** The next operation whose timing allows it here; -1 if all have been tried. */
     int candidate() {
       int i = done.nextClearBit(from);
       from = i + 1;
@@ -159,7 +159,7 @@ final class Linearizability {
     return false;
   }
 
-  /** Goes on from there, unless that was tried before. */
+  /** Continues the search from this state, unless it was already visited. */
   private void push(ArrayDeque<Beginning> path, BitSet done, int state) {
     takeReads(done, state);
     if (!tried.add(new Tried(done, state))) {
@@ -184,7 +184,7 @@ final class Linearizability {
     return -1;
   }
 
-  /** What changes nothing and may stand here, may as well stand here. */
+  /** Places eligible reads greedily, which is safe because they change nothing. */
   private void takeReads(BitSet done, int state) {
     boolean taken = true;
     while (taken) {
@@ -201,7 +201,7 @@ final class Linearizability {
     }
   }
 
-  /** When the first of those ended that are still to be placed; open ones need not be. */
+  /** The earliest end time of the unplaced operations, ignoring those with unknown outcomes. */
   private long firstEnd(BitSet done) {
     long first = Op.OPEN;
     for (int i = done.nextClearBit(0); i < ops.size(); i = done.nextClearBit(i + 1)) {
@@ -211,7 +211,7 @@ final class Linearizability {
   }
 
   /**
-   * @param state who wrote the value that stands, or ABSENT
+   * @param state the operation that wrote the current value, or ABSENT
    */
   private int after(int i, int state) {
     Op op = ops.get(i);

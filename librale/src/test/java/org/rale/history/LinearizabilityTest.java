@@ -78,7 +78,7 @@ final class LinearizabilityTest {
     breaks(put("a", 10, 20, 1), put("c", 22, 25, 3), cas);
   }
 
-  /** Sixty writes of which nobody knows anything, between deletes that each need one of them. */
+  /** Sixty writes with unknown outcomes, and sixty deletes that each require one of them. */
   @Test
   void checkerScalesToManyUnobservedWritesWithUnknownOutcome() {
     List<Op> ops = new ArrayList<>();

@@ -2,7 +2,7 @@ package org.rale.history;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a client asked of one key, and what it was told. */
+/** A client's operation on one key, and its result. */
 public final class Op {
   public enum Kind {
     PUT,
@@ -18,7 +18,7 @@ public final class Op {
   public final Kind kind;
   public final String key;
 
-  /** PUT, CAS: what was to be written, never twice by anybody. GET: what was read. */
+  /** PUT, CAS: the value to write, which is unique. GET: the value read. */
   public @Nullable String value;
 
   /** CAS: the revision it asked for. */
@@ -30,7 +30,7 @@ public final class Op {
   /** The revision told: of the write, or of what was read, or of the mismatch. */
   public long revision;
 
-  /** Whether it did (CAS, DELETE), or found the key (GET, EXISTS). */
+  /** Whether it took effect (CAS, DELETE), or found the key (GET, EXISTS). */
   public boolean yes;
 
   public Op(int client, Kind kind, String key, @Nullable String value, long expected, long from) {
@@ -42,7 +42,7 @@ public final class Op {
     this.from = from;
   }
 
-  /** Nobody was told what became of it. */
+  /** Whether the outcome is unknown. */
   public boolean isOpen() {
     return to == OPEN;
   }

@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Whether revisions are one rising order over all keys: a change that began when a revision was
- * already known to somebody got a higher one, no two changes got the same, and a value is seen at
- * one revision only.
+ * Checks that revisions increase across all keys. A change gets a higher revision than any known
+ * when it began, no two changes share one, and each value has only one.
  */
 final class Revisions {
   private final List<Op> byBegin;
@@ -43,7 +42,7 @@ final class Revisions {
     }
   }
 
-  /** A change that was made, and so has a revision of its own; a refused CAS tells another's. */
+  /** Whether the operation has its own revision. A failed CAS reports that of another change. */
   private static boolean isChange(Op op) {
     return op.kind == Op.Kind.PUT
         || op.kind == Op.Kind.DELETE

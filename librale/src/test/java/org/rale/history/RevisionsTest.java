@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each of the three things that the judge demands is broken once, and each time it says so. */
+/** Violates each of the checker's three rules, and expects it to report them. */
 final class RevisionsTest {
   private static Op op(Op.Kind kind, String key, long from, long to, boolean yes, long revision) {
     Op op = new Op(1, kind, key, "value of " + key, 0, from);

@@ -14,7 +14,7 @@ import org.rale.request.Request;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** What finds room among what waits for a turn, and in which order it is taken. */
+/** Tests the inbox's limits and delivery order. */
 final class InboxTest {
   private static final Identity TWO = new Identity(7, 2, 102);
   private static final long MAX_REQUEST_BYTES = 64 << 20;
@@ -117,7 +117,7 @@ final class InboxTest {
 
     List<ReplicaInput> first = inbox.drain();
     assertThat(first).hasSize(Inbox.MAX_REQUESTS_A_TURN).startsWith(ping(0), ping(1));
-    // What is left lets nobody wait.
+    // Returns at once, because inputs remain.
     inbox.await(Long.MAX_VALUE);
     assertThat(inbox.drain())
         .containsExactly(ping(Inbox.MAX_REQUESTS_A_TURN), new ReplicaInput.Leave());

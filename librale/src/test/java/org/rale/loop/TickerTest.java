@@ -30,8 +30,8 @@ final class TickerTest {
 
   @Test
   void S_13_processPauseYieldsOneWakeEventFollowedByATick() {
-    // A process that is starved without end sees nothing but gaps. If they brought no tick, it
-    // would send no heartbeat and let no request run out of time ever again.
+    // A permanently starved process sees only pauses. Without a tick after each, it would never
+    // send a heartbeat or time out a request again.
     assertThat(after(4 * TICK)).containsExactly(new ReplicaInput.Woke(3), new ReplicaInput.Tick());
     assertThat(after(1_000 * TICK))
         .containsExactly(new ReplicaInput.Woke(999), new ReplicaInput.Tick());

@@ -18,7 +18,7 @@ class NativeDirectoryTest {
     Path file = Files.createFile(dir.resolve("file"));
     assertThat(NativeDirectory.find(List.of(missing, file, dir))).contains(dir);
     assertThat(NativeDirectory.find(List.of(missing, file))).isEmpty();
-    // On Linux, files of this system never run.
+    // On Linux, files in /proc are never executable.
     assertThat(NativeDirectory.find(List.of(Path.of("/proc"), dir))).contains(dir);
     try (var left = Files.list(dir)) {
       assertThat(left).containsExactly(file);

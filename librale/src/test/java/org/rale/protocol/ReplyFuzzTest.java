@@ -18,8 +18,8 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 
 /**
- * A reply as a client reads it. The first byte says which request it answers, the rest is the line.
- * What is no reply is malformed; what is one is the same when it is written and read again.
+ * Fuzzes the client's reply parser. The first byte selects the request, and the rest is the line.
+ * It must either be rejected as malformed, or survive a round trip.
  */
 final class ReplyFuzzTest {
   private static final Bytes KEY = Bytes.utf8("k");

@@ -35,7 +35,7 @@ import org.rale.request.Response.Failed;
  * a request that it holds is the same one when it is written and read again.
  */
 final class RequestFuzzTest {
-  /** What stands in front of the line in the buffer that it is parsed in. */
+  /** The bytes that precede the line in the parser's buffer. */
   private static final int BEFORE = 3;
 
   private static final int SMALL_VALUE = 5;
@@ -102,7 +102,7 @@ final class RequestFuzzTest {
         : ReplyRenderer.render(parsed.form(), Failed.of(ErrorCode.TIMEOUT, "no\u2028line"));
   }
 
-  /** A fault shows a few words of the line, and an id comes back whole: no more than that. */
+  /** An error may echo only a few words of the line, and the request's id. */
   private static void isOneLine(byte[] reply, int lineBytes) {
     assertThat(Utf8.firstNotOneLine(reply, 0, reply.length)).isNegative();
     assertThat(reply).hasSizeLessThan(4096 + 6 * lineBytes);
@@ -138,7 +138,7 @@ final class RequestFuzzTest {
     return command instanceof StoreCommand.OfKey ofKey ? ofKey.value().length() : 0;
   }
 
-  /** What might come of a command, made of the client's own bytes. */
+  /** A possible response to the command, built from the client's own bytes. */
   private static Response response(StoreCommand command) {
     if (command instanceof StoreCommand.Txn txn) {
       return new Response.Txn(
@@ -169,7 +169,7 @@ final class RequestFuzzTest {
         : new Response.Stored(3, 2, 1);
   }
 
-  /** What a node may say to it, made of the client's own bytes. */
+  /** Possible responses to the request, built from the client's own bytes. */
   private static List<Response> responses(Request request) {
     List<Response> responses = new ArrayList<>();
     responses.add(new Failed(ErrorCode.NO_LEADER, "m\n", "d\u0085", "h", 0));

@@ -46,7 +46,7 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Response.Field;
 
-/** What a client writes the server reads as it was meant, and the other way round. */
+/** Requests and responses must survive writing and parsing unchanged. */
 class RoundTripTest {
   private static final Origin ORIGIN = new Origin(-1, Long.MIN_VALUE, 7, 6, true, 5);
   private static final Bytes BINARY = latin("\0\u00ff");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Appends of every kind to one log: what is taken, what is cut and what is committed. */
+/** Tests which appends are accepted, and what they truncate and commit. */
 class AppendCasesTest {
   private static final int LEADER = 2;
 

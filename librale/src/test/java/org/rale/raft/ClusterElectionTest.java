@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.raft.ManualCluster.Packet;
 
-/** Several nodes with different logs and terms, and ways that are cut: who leads in the end. */
+/** Tests who wins elections among nodes with different logs and terms, and under partitions. */
 class ClusterElectionTest {
 
   /** Raft paper, section 5.4.1. */
@@ -158,7 +158,7 @@ class ClusterElectionTest {
     assertThat(cluster.leader()).isZero();
   }
 
-  /** The followers' clocks stand still, so that none of them asks for power. */
+  /** Ticks only the leader, so that no follower campaigns. */
   private static void runLeader(ManualCluster cluster, int ticks) {
     for (int i = 0; i < ticks; i++) {
       cluster.tick(1, 1);
@@ -200,7 +200,7 @@ class ClusterElectionTest {
     cluster.stop(1);
     cluster.hold(packet -> packet.is(Message.VoteRequest.class));
     for (int id : List.of(2, 3)) {
-      // Each is told yes before it hears that the other one asks, too.
+      // Each gets its pre-vote before it sees the other's request.
       cluster.tick(id, TIMEOUT_MAX);
       cluster.receive(id, 5 - id, new Message.PreVoteResponse(1, 2, Denial.NONE));
       assertThat(cluster.raft(id).role()).isEqualTo(Role.CANDIDATE);

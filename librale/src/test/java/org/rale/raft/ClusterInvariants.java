@@ -10,10 +10,10 @@ import org.rale.bytes.Bytes;
 
 /** What must be true of a {@link RandomCluster} after every step (Raft figure 3, and more). */
 final class ClusterInvariants {
-  /** A voter in a life of its disk, in a term. */
+  /** One incarnation of a voter, in one term. */
   private record Ballot(int voter, long incarnation, long term) {}
 
-  /** A candidate in a life of its disk, in a term. */
+  /** One incarnation of a candidate, in one term. */
   private record Campaign(int candidate, long incarnation, long term) {}
 
   /** A read that waits for its answer: who was asked, and what had been committed by then. */
@@ -61,7 +61,7 @@ final class ClusterInvariants {
     }
   }
 
-  /** The message has come, and is answered: who gave a vote is one of the candidate's electors. */
+  /** Records a delivered vote for its candidate. */
   void received(RandomNode to, int from, Message message) {
     if (message instanceof Message.VoteResponse vote && vote.granted()) {
       electors.computeIfAbsent(campaign(to, vote.term()), first -> new HashSet<>()).add(from);
@@ -105,7 +105,7 @@ final class ClusterInvariants {
         refused.add(value);
       }
     } else if (effect instanceof Effect.Note note) {
-      // An error tells the operator of a broken disk or program, and there is none here.
+      // Errors are logged only for broken disks or bugs, and neither is simulated here.
       demand(
           note.event().level() != Event.Level.ERROR,
           "node %s says: %s",

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Followers that need entries which their leader has no more, and what they make of a snapshot. */
+/** Tests followers that need entries that their leader has discarded. */
 class ClusterSnapshotTest {
 
   /** Raft paper, section 7. */

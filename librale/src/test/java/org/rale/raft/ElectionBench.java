@@ -11,9 +11,8 @@ import java.util.function.IntFunction;
 import org.rale.raft.ElectionWorld.Conditions;
 
 /**
- * What timeouts cost and save, over a grid of networks: how long it takes until another node leads
- * when the leader dies, and how many elections there are while nobody does. Fixed timeouts stand
- * beside adaptive ones. All in virtual time, and the same on every run.
+ * Compares fixed and adaptive timeouts over a range of networks, by failover time and by the number
+ * of needless elections. It runs in virtual time, and is deterministic.
  */
 public final class ElectionBench {
   private static final int ROUNDS = 200;
@@ -107,12 +106,12 @@ public final class ElectionBench {
     return world.highestTerm() - before;
   }
 
-  /** From the leader's death until another one may read, sorted. */
+  /** The sorted times from a leader's crash until its successor can serve reads. */
   private static long[] failovers(Conditions conditions, Way way) {
     List<Long> times = new ArrayList<>();
     for (int round = 0; round < ROUNDS; round++) {
       ElectionWorld world = new ElectionWorld(way.settings(), conditions, 1_000 + round);
-      // Long enough for what is learned, and at another moment each time.
+      // Let the timeouts adapt, and vary the moment of the crash.
       world.run(20_000_000 + round * 7_919L);
       while (world.leader() == 0) {
         world.step();

@@ -24,7 +24,7 @@ final class ElectionChart {
 
   private ElectionChart() {}
 
-  /** Rows of one network stand together. */
+  /** Groups the rows by network. */
   static String of(List<ElectionBench.Row> rows) {
     return new ElectionChart().draw(rows);
   }

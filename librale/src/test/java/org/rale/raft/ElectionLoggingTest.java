@@ -7,7 +7,7 @@ import static org.rale.raft.Node.node;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What people read of an election, in the logs of those who had a part in it. */
+/** Tests the log messages of an election's participants. */
 class ElectionLoggingTest {
 
   private static List<String> read(Node node) {

@@ -7,11 +7,11 @@ import java.util.PriorityQueue;
 import java.util.Random;
 
 /**
- * Three nodes and the ways between them in virtual time, with nothing to do but to keep a leader:
- * what timeouts do to a network can be counted here by the hour in a moment.
+ * Three idle nodes and their network in virtual time, to measure hours of election behavior
+ * quickly.
  *
- * <p>Datagrams get lost and overtake each other. What goes over links arrives in order; what is
- * lost there is sent again after a while, and holds up what follows, as TCP does.
+ * <p>Datagrams can be lost and reordered. Links deliver in order: as in TCP, a lost packet is
+ * retransmitted after a delay, and blocks those after it.
  */
 final class ElectionWorld {
   static final int TICK_MICROS = 10_000;
@@ -20,13 +20,13 @@ final class ElectionWorld {
   private static final long RETRANSMISSION_MICROS = 200_000;
 
   /**
-   * What a network is like, and what happens to processes.
+   * Network conditions and process pauses.
    *
    * @param delayMs of each message, one way
    * @param jitterMs how much longer a message may take, at the most
    * @param loss of each datagram
    * @param linkLoss of each packet of a link
-   * @param pauseMs how long a process stands still, once in a while
+   * @param pauseMs how long a process is paused
    * @param pauseEveryMs how often that happens to each, on average; 0: never
    */
   record Conditions(
@@ -43,7 +43,7 @@ final class ElectionWorld {
     private Raft raft;
     private boolean dead;
 
-    /** Until when it stands still. */
+    /** The time until which it is paused. */
     private long stoppedUntil;
 
     private long tickedAt;
@@ -114,7 +114,7 @@ final class ElectionWorld {
     machine(id).dead = true;
   }
 
-  /** Runs for so long; returns false where an event of the time limit was reached before. */
+  /** Runs for the given time. */
   void run(long micros) {
     long end = now + micros;
     while (events.peek().at() <= end) {
@@ -123,7 +123,7 @@ final class ElectionWorld {
     now = end;
   }
 
-  /** The next thing happens. */
+  /** Runs the next event. */
   void step() {
     Event event = events.remove();
     now = event.at();
@@ -147,7 +147,7 @@ final class ElectionWorld {
     at(untilPause() + conditions.pauseMs() * 1_000L, () -> pause(id));
   }
 
-  /** As the loop of a process: what came is stepped before the clock is read. */
+  /** Handles waiting inputs before reading the clock, as the real event loop does. */
   private void tick(int id) {
     Machine machine = machine(id);
     if (machine.dead) {

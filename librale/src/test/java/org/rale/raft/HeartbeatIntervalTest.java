@@ -8,7 +8,7 @@ import static org.rale.raft.Node.node;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How often a leader says that it lives, with losses and without. */
+/** Tests how the heartbeat interval adapts to packet loss. */
 class HeartbeatIntervalTest {
 
   private static int pace(int loss) {

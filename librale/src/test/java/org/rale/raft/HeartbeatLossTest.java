@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
-/** What a follower says of the heartbeats that it did not get. */
+/** Tests a follower's estimate of heartbeat loss. */
 class HeartbeatLossTest {
   private static final int LEADER = 2;
 

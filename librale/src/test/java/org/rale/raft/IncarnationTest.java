@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A membership speaks of disks, not only of ids (S-06). */
+/** A membership identifies disks, not only node ids (S-06). */
 final class IncarnationTest {
   private static final long OLD_DISK = 5;
   private static final long NEW_DISK = 6;

@@ -46,7 +46,7 @@ class InvalidMessagesTest {
     assertThat(node.status().commitIndex()).isEqualTo(2);
   }
 
-  /** An absurd term moves no term: the next one could not be counted any more. */
+  /** Adopting such a term would make the next one overflow. */
   @Test
   void S_17_absurdlyHighTermIsIgnored() {
     long absurd = Long.MAX_VALUE;
@@ -109,7 +109,7 @@ class InvalidMessagesTest {
     }
   }
 
-  /** What was put in the place of everything is what the next start finds. */
+  /** Restarts from the installed snapshot. */
   private static void restart(Effect.Install install) {
     Restored found =
         new Restored(install.hardState(), install.meta(), List.of(), install.meta().index());

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.rale.raft.ManualCluster.Packet;
 
 /**
- * Messages that arrive late, and what is answered to them: a message of a former term says nothing
- * of the present one, nor does a refusal of what was agreed on since (S-07). Votes and heartbeats
- * are datagrams, so they overtake appends in a slow link.
+ * Tests delayed messages. Neither a message of an earlier term nor an outdated rejection may affect
+ * the current state (S-07). Votes and heartbeats are datagrams, so they overtake appends on a slow
+ * link.
  */
 class LateMessagesTest {
   private static final long DISK = 7;

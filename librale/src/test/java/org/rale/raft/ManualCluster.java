@@ -112,7 +112,7 @@ final class ManualCluster {
     host(id).up = false;
   }
 
-  /** Goes on where it stopped: a process that stood still. */
+  /** Resumes a suspended node. */
   void resume(int id) {
     host(id).up = true;
   }
@@ -167,12 +167,12 @@ final class ManualCluster {
         .orElseThrow(() -> new AssertionError("node " + id + " is no peer of node " + leader));
   }
 
-  /** Everything that the node has wished for since it started. */
+  /** All effects that the node has emitted since it started. */
   <E extends Effect> List<E> effects(int id, Class<E> kind) {
     return Node.only(host(id).effects, kind);
   }
 
-  /** The input, and all that comes of it at this node. */
+  /** Handles the input and all its local consequences. */
   List<Effect> step(int id, Input input) {
     Host host = host(id);
     int before = host.effects.size();
@@ -279,7 +279,7 @@ final class ManualCluster {
     }
   }
 
-  /** Delivers what is on its way now and is wanted. The rest, and the answers, wait. */
+  /** Delivers the matching messages now in flight. Other messages and the responses stay queued. */
   void deliver(Predicate<Packet> wanted) {
     List<Packet> now = List.copyOf(network);
     network.clear();
@@ -303,12 +303,12 @@ final class ManualCluster {
     }
   }
 
-  /** Such messages are late: they wait for {@link #release}. */
+  /** Delays matching messages until {@link #release}. */
   void hold(Predicate<Packet> which) {
     holds = which;
   }
 
-  /** The messages that were held back, which are the caller's now; nothing more is held. */
+  /** Removes and returns the held messages, and stops holding. */
   List<Packet> takeHeld() {
     holds = packet -> false;
     List<Packet> late = List.copyOf(held);
@@ -346,13 +346,13 @@ final class ManualCluster {
     cut.add(List.of(from, to));
   }
 
-  /** Every way is open again, and nothing more is lost. */
+  /** Restores all paths, and stops dropping messages. */
   void heal() {
     cut.clear();
     loses = packet -> false;
   }
 
-  /** A silence that all but leaders notice. The node is the first one that asks for power. */
+  /** Lets all followers lose contact with the leader, and makes this node campaign first. */
   void campaign(int first) {
     List<Integer> waiting =
         hosts.values().stream()
@@ -367,7 +367,7 @@ final class ManualCluster {
     settle();
   }
 
-  /** Makes the node the leader: who leads stands still for so long that it gives up. */
+  /** Makes the node the leader, after pausing the current leader until it steps down. */
   void elect(int id) {
     for (int other : hosts.keySet()) {
       if (other != id && host(other).up && raft(other).role() == Role.LEADER) {

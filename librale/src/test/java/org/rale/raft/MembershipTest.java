@@ -120,9 +120,9 @@ class MembershipTest {
   }
 
   /**
-   * Raft dissertation, section 4.2.2. Found by random clusters: of two voters the leader takes its
-   * own vote away, crashes, and is the only one whose log can win. If it asked for nothing, nobody
-   * could lead any more.
+   * Raft dissertation, section 4.2.2. Found by random clusters: of two voters the leader removes
+   * itself, crashes, and is the only one whose log can win. If it did not campaign, nobody could
+   * lead any more.
    */
   @Test
   void nodeWithUncommittedRemovalCanStillBeElected() {

@@ -9,11 +9,11 @@ import java.util.stream.Stream;
 import org.rale.bytes.Bytes;
 
 /**
- * One node for tests of the rules: brings it into a state in few words, and hands out the exact
- * effects of each input. Its disk does nothing until {@link #sync} is called.
+ * A single Raft node for unit tests. It is concise to set up, and returns the exact effects of each
+ * input. Its disk does nothing until {@link #sync} is called.
  *
- * <p>The random wait is always the shortest, so that a node asks for power after exactly {@link
- * #TIMEOUT} silent ticks.
+ * <p>The random timeout is always the minimum, so it campaigns after exactly {@link #TIMEOUT}
+ * silent ticks.
  */
 final class Node {
   static final int TIMEOUT = 10;
@@ -41,7 +41,9 @@ final class Node {
       return new Disk(id, settings, new HardState(hardState.term(), candidate), base, terms);
     }
 
-    /** The terms of the entries, from the one behind the snapshot on; the last is the node's. */
+    /**
+     * Sets the terms of the entries after the snapshot. The last becomes the node's current term.
+     */
     Disk log(long... entryTerms) {
       long last = entryTerms.length == 0 ? 0 : entryTerms[entryTerms.length - 1];
       HardState state = new HardState(Math.max(hardState.term(), last), hardState.votedFor());
@@ -166,7 +168,7 @@ final class Node {
     return raft.status();
   }
 
-  /** The effects of the input, without what is only for people to read. */
+  /** The effects of the input, without log messages. */
   List<Effect> step(Input... inputs) {
     for (Input input : inputs) {
       raft.step(input);

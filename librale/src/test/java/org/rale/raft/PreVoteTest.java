@@ -6,7 +6,7 @@ import static org.rale.raft.Node.send;
 
 import org.junit.jupiter.api.Test;
 
-/** Asking before campaigning (dissertation 9.6). */
+/** Tests pre-votes (dissertation 9.6). */
 class PreVoteTest {
 
   /** Raft dissertation, section 9.6. */

@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Leadership goes to the voter of higher priority, once that is steady, and not to and fro. */
+/** Leadership moves to a voter of higher priority once that is stable, without flapping. */
 class PriorityTransferTest {
   private static final Message ASKS = new Message.TimeoutNow(1);
 
-  /** Looked at once in a timeout, and for the first time when it was looked at before. */
+  /** Stability is checked once per timeout, and counts only from the second check. */
   private static final int LONG_ENOUGH = STEADY + 3 * TIMEOUT;
 
   /** Lets so many ticks pass in which the peers answer every append. */

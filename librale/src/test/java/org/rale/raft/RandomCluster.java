@@ -12,14 +12,14 @@ import org.rale.bytes.Bytes;
 import org.rale.wire.DatagramCodec;
 
 /**
- * A whole cluster of bare rules, driven at random from one seed: messages are lost, doubled and
- * late, links stand still while datagrams overtake them, disks are slow, nodes crash and come back
+ * A cluster of bare Raft nodes, driven at random from one seed: messages are lost, duplicated and
+ * delayed, links stall while datagrams overtake them, disks are slow, nodes crash and come back
  * with what was durable, links break, members come and go, snapshots replace logs. {@link
  * ClusterInvariants} checks after every step that nothing impossible happened; {@link #heal} then
  * demands that the cluster works again.
  */
 final class RandomCluster {
-  /** More wait on the network than this: some are dropped. */
+  /** Beyond this many packets in flight, some are dropped. */
   private static final int MAX_PACKETS = 150;
 
   private static final int MAX_LATE = 20;
@@ -32,12 +32,12 @@ final class RandomCluster {
   private final Map<Integer, RandomNode> nodes = new TreeMap<>();
   private final List<Packet> network = new ArrayList<>();
 
-  /** Copies of messages that arrive once more when their time is long over. */
+  /** Duplicates that are delivered much later. */
   private final List<Packet> late = new ArrayList<>();
 
   private final Set<List<Integer>> cut = new HashSet<>();
 
-  /** Ways whose link stands still: what it carries waits, and datagrams pass. */
+  /** Paths whose link is stalled; datagrams still pass. */
   private final Set<List<Integer>> stalled = new HashSet<>();
 
   private final ClusterInvariants facts;
@@ -183,7 +183,7 @@ final class RandomCluster {
     }
   }
 
-  /** A node that believes to lead, be it rightly or not: the interesting one to read at. */
+  /** A node that believes it is the leader, rightly or not, which makes reads there interesting. */
   private RandomNode anyLeader() {
     List<RandomNode> leaders =
         nodes.values().stream()
@@ -217,7 +217,7 @@ final class RandomCluster {
               ? new Input.LinkBroken(anyNode().id)
               : new Input.Unlinked(anyNode().id));
     } else if (dice < 22) {
-      // A leader that slept for long asks for power again, and may lead a later term.
+      // After a long pause, a leader campaigns again, and may lead a later term.
       RandomNode sleeper = random.nextBoolean() ? anyLeader() : node;
       step(sleeper.isUp() ? sleeper : node, new Input.Woke(random.nextInt(40)));
     } else if (dice < 25) {
@@ -233,8 +233,8 @@ final class RandomCluster {
   }
 
   /**
-   * Whether no node can believe that this one is a member, nor tells it still that it is none, so
-   * that its disk may be emptied.
+   * Whether its disk can be wiped: no node can consider it a member, or is still notifying it of
+   * its removal.
    */
   private boolean isForgotten(RandomNode node) {
     return nodes.values().stream()
@@ -267,7 +267,7 @@ final class RandomCluster {
     if (random.nextInt(4) == 0) {
       cut.clear();
     } else if (random.nextBoolean()) {
-      // A leader that is cut off goes on believing for a while: then stale reads are near.
+      // An isolated leader does not step down at once, which invites stale reads.
       int lonely = random.nextBoolean() ? anyLeader().id : node.id;
       for (int other : nodes.keySet()) {
         cut.add(List.of(lonely, other));
@@ -298,7 +298,7 @@ final class RandomCluster {
     }
   }
 
-  /** One step away from the membership in force, as a caller of the rules would take it. */
+  /** Returns a membership that differs from the current one by a single valid change. */
   private Membership changed(RaftStatus leader) {
     Membership now = leader.membership();
     RandomNode node = anyNode();

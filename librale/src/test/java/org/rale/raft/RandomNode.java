@@ -25,14 +25,14 @@ final class RandomNode {
   private final Random random;
   private final Deque<Write> disk = new ArrayDeque<>();
 
-  /** Another number each time the disk is emptied. */
+  /** Changes each time the disk is wiped. */
   private long incarnation;
 
   private HardState hardState = HardState.INITIAL;
   private SnapshotMeta snapshot;
   private final List<Entry> entries = new ArrayList<>();
 
-  /** What the last batch said. */
+  /** The commit index of the last batch. */
   private long commit;
 
   private @Nullable Raft raft;
@@ -44,7 +44,7 @@ final class RandomNode {
     this.incarnation = 100L + id;
     this.snapshot = new SnapshotMeta(0, 0, founders);
     if (!founders.isEmpty() && random.nextBoolean()) {
-      // It was there when others asked for power in vain.
+      // Start in a later term, as if earlier elections had failed.
       this.hardState = new HardState(random.nextInt(8), 0);
     }
   }
@@ -87,7 +87,7 @@ final class RandomNode {
   }
 
   void start() {
-    // A file says at least how far its snapshot goes, and how much of the log is kept is free.
+    // The commit index is at least the snapshot's; any amount of applied log may be retained.
     appliedIndex = Math.max(snapshot.index(), commit);
     long base = snapshot.index() + random.nextInt((int) (appliedIndex - snapshot.index()) + 1);
     List<Entry> gone = entries.subList(0, (int) (base - snapshot.index()));
@@ -135,7 +135,7 @@ final class RandomNode {
     }
   }
 
-  /** The place of what is applied. */
+  /** Snapshot metadata for the applied index. */
   SnapshotMeta metaNow() {
     return new SnapshotMeta(
         appliedIndex, raft().termAt(appliedIndex), raft().membershipAt(appliedIndex));

@@ -151,7 +151,7 @@ class ReadIndexTest {
     assertThat(follower.receive(2, new Message.ReadIndexResponse(1, request.id(), 4))).isEmpty();
   }
 
-  /** Node 1, whose opening entry node 2 has. */
+  /** Local reads and followers' requests count against the same limit. */
   @Test
   void S_16_localAndFollowerReadsShareOnePendingLimit() {
     Node leader = ready();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What a leader sends, and what it believes of the answers. */
+/** Tests what a leader sends, and how it handles the responses. */
 class ReplicationTest {
 
   /** Raft paper, figure 2, Leaders 1. */
@@ -233,7 +233,7 @@ class ReplicationTest {
     leader.step(new Input.ChangeMembership(2, voters(1, 2).with(member(3, false))));
     assertThat(leader.raft().departing()).isEmpty();
     assertThat(match(leader, 3)).isZero();
-    // An answer of its former life counts for nothing, and its short log is no loss.
+    // A response from its former incarnation is ignored, and its short log is not data loss.
     leader.receive(3, accepted(1, 4, 2, 2));
     assertThat(match(leader, 3)).isZero();
     leader.receive(3, refused(1, 99, 2, 0, 0, 0));

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Stories of clusters in small text files. A line that starts with {@code >} is what the command
- * before it must print. {@code -Drale.raft.rewrite=true} writes what is printed now in its place;
- * read the difference before it is committed.
+ * Runs cluster scenarios from small text files. A line that starts with {@code >} is the expected
+ * output of the preceding command. {@code -Drale.raft.rewrite=true} replaces it with the actual
+ * output; review the diff before committing.
  */
 class ScriptTest {
   private static final Path SCRIPTS = Path.of("src", "test", "resources", "raft");

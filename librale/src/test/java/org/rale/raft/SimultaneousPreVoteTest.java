@@ -63,7 +63,7 @@ class SimultaneousPreVoteTest {
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);
   }
 
-  /** Nobody gives way to one that is no voter: it may ask for ever. */
+  /** A non-voter may send pre-votes forever without being elected. */
   @Test
   void S_10_preCandidateDoesNotYieldToNonVoter() {
     Node node = node(5, 5, 6, 7).start();
@@ -72,7 +72,7 @@ class SimultaneousPreVoteTest {
     assertThat(node.raft().role()).isEqualTo(Role.PRE_CANDIDATE);
   }
 
-  /** The other is turned down once only: it may be the one that reaches a majority. */
+  /** The rival may be the only node that can reach a majority. */
   @Test
   void rivalIsDeniedOnlyInFirstRound() {
     Node node = asking(1);

@@ -21,7 +21,9 @@ class TimerTest {
     return new Timer(settings, new Random(1));
   }
 
-  /** The leader of term 1 says so often something, that many ticks apart. */
+  /**
+   * Receives the given number of heartbeats from the leader of term 1, at this interval in ticks.
+   */
   private void hear(int times, int apart) {
     for (int i = 0; i < times; i++) {
       now += apart;

@@ -86,7 +86,7 @@ final class AddVoterTest {
     assertThat(node.replica().raftStatus().membership().contains(3)).isTrue();
   }
 
-  /** A link that outlived its machine names a disk that is no more: the next counts. */
+  /** A link can outlive its machine, and so name a disk that no longer exists. */
   @Test
   void S_06_addRestartsWithNewDiskIfFirstLinkWasStale() {
     ManualReplica node = addingThree();
@@ -122,7 +122,7 @@ final class AddVoterTest {
         .isEqualTo("node 3 can't join: so it is");
   }
 
-  /** Whatever stands in the log is committed, with node 2. */
+  /** Commits the whole log with node 2's acknowledgement. */
   private static void commit(ManualReplica node) {
     node.sync();
     node.hear(2, node.accepted(node.replica().raftStatus().lastIndex()));
@@ -312,7 +312,7 @@ final class AddVoterTest {
     assertThat(failure(node, remove).hint()).startsWith("wait, or end it with REMOVE 3");
   }
 
-  /** What an earlier REMOVE, lost sight of, meant is gone; the ADD is of the disk after it. */
+  /** The retried REMOVE targets a disk that is already gone; the ADD is for its successor. */
   @Test
   void S_15_retriedRemoveOfOldIncarnationDoesNotCancelAddOfLearner() {
     ManualReplica node = addingThree();

@@ -17,7 +17,7 @@ import org.rale.wire.Identity;
 
 /** The first moments of a cluster that {@code cluster_members} founds. */
 final class BootstrapTest {
-  /** Of the founding, the leader's empty one, and the promotion of node 2. */
+  /** The index after the founding entry and the leader's empty one. */
   private static final long PROMOTION = 3;
 
   /** Node 1 has founded the cluster and leads it, the only voter. */
@@ -178,7 +178,7 @@ final class BootstrapTest {
     assertThat(node.answers).isEmpty();
     assertThat(node.replica().raftStatus().lastIndex()).isLessThan(PROMOTION);
 
-    // Node 2 holds what there is, so it becomes a voter, and acknowledges that, and the change.
+    // Node 2 catches up, becomes a voter, and acknowledges its promotion and the change.
     node.link(2, node.replica().identity().clusterId());
     node.hear(2, node.accepted(PROMOTION - 1));
     node.sync();

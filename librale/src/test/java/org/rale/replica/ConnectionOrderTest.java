@@ -21,7 +21,7 @@ import org.rale.request.Response;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** Changes and reads of one connection, under way together. */
+/** Tests the order of pipelined changes and reads on one connection. */
 final class ConnectionOrderTest {
   private static final long CONNECTION = 7;
 

@@ -15,7 +15,7 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.wire.PeerMessage;
 
-/** Node 1 has no way to a leader that serves others. */
+/** Node 1 can't reach a leader that still serves other nodes. */
 final class CutOffFromLeaderTest {
   private static final Failed ELSEWHERE =
       new Failed(
@@ -26,12 +26,12 @@ final class CutOffFromLeaderTest {
           0,
           List.of("10.0.0.3:7401"));
 
-  /** Ticks in which others may pass for offline. */
+  /** The ticks until silent peers count as offline. */
   private static final int ELECTION = 60;
 
   private static final Request GET = new Request.Get(Bytes.utf8("k"), false);
 
-  /** Node 3 answers each question of node 1 for its pre-vote. */
+  /** Ticks, while node 3 answers each of node 1's pre-vote requests. */
   private static void ticks(ManualReplica node, int count, Denial denial) {
     for (int i = 0; i < count; i++) {
       int asked = node.messages(3, Message.PreVoteRequest.class).size();
@@ -116,7 +116,7 @@ final class CutOffFromLeaderTest {
     node.turn(new ReplicaInput.LinkDown(2));
     ticks(node, ELECTION / 2, Denial.LEADER_HEARD);
     long client = node.submit(GET);
-    // Node 3 misses it as well by now.
+    // Node 3 has now lost the leader too.
     ticks(node, ELECTION, Denial.LOG_BEHIND);
     assertThat(node.answer(client)).isNull();
   }

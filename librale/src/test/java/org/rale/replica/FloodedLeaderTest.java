@@ -14,7 +14,7 @@ import org.rale.request.Response;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** A leader holds a flood back beside clients that ask for little. */
+/** A leader throttles a flooding client while light clients are active. */
 final class FloodedLeaderTest {
   @Test
   void singleWriteTriggersFloodThrottlingButBackupDoesNot() {

@@ -16,7 +16,7 @@ import org.rale.wire.Handshake;
 import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
-/** What nodes say that are linked to this one and belong elsewhere, or are not who they should. */
+/** Tests messages from nodes of another cluster, or with an unexpected identity. */
 final class ForeignMessagesTest {
   private static final long OTHER_CLUSTER = 0xc2;
 

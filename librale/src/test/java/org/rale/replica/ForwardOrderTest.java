@@ -18,7 +18,7 @@ import org.rale.wire.PeerMessage;
 import org.rale.wire.PeerMessage.Forward;
 import org.rale.wire.PeerMessage.ForwardReply;
 
-/** No change is taken before the one before it on its connection was. */
+/** A leader accepts a forwarded change only after its predecessor on the same connection. */
 final class ForwardOrderTest {
   private static final Identity THREE = new Identity(ManualReplica.CLUSTER, 3, 103);
 
@@ -43,7 +43,7 @@ final class ForwardOrderTest {
     return node.replica().raftStatus().lastIndex();
   }
 
-  /** What node 3 was told of it, if anything but success. */
+  /** The errors that node 3 received for this request. */
   private static List<ErrorCode> refusals(ManualReplica node, long id) {
     return node.sent.stream()
         .filter(each -> each.to() == 3)
@@ -141,8 +141,7 @@ final class ForwardOrderTest {
     node.turn(asked(3, "c"));
     assertThat(node.forwards(2).get(2).after()).isZero();
 
-    // Turned away since the one before it was lost: it is sent again, and names whom it follows
-    // now.
+    // Rejected because its predecessor was lost, so it is resent with its current predecessor.
     node.turn(asked(4, "d"));
     Forward fourth = node.forwards(2).get(3);
     assertThat(fourth.after()).isEqualTo(node.forwards(2).get(2).id());
@@ -175,7 +174,7 @@ final class ForwardOrderTest {
     assertThat(((Request.Change) again.get(1).request()).command().origin().retry()).isFalse();
   }
 
-  /** Connections have other numbers in each process of a node, and are no requests. */
+  /** Connection ids differ between a node's processes, and don't collide with request ids. */
   @Test
   void forwardedConnectionIdIsStableAndDistinctFromRequestIds() {
     ManualReplica node = ManualReplica.inCluster().following();
@@ -187,7 +186,7 @@ final class ForwardOrderTest {
     assertThat(Math.abs(sent.get(0).connection() - sent.get(0).id())).isGreaterThan(1L << 60);
   }
 
-  /** Longer than what was turned away waits. */
+  /** Waits longer than the retry delay. */
   private static void rest(ManualReplica node) {
     for (int i = 0; i < 10; i++) {
       node.turn(new ReplicaInput.Tick());

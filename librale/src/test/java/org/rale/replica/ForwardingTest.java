@@ -20,7 +20,7 @@ import org.rale.wire.PeerMessage.Forward;
 import org.rale.wire.PeerMessage.ForwardLost;
 import org.rale.wire.PeerMessage.ForwardReply;
 
-/** Requests that node 1 passes on to a leader, and those that others pass on to it. */
+/** Tests the requests that node 1 forwards to a leader, and those forwarded to it. */
 final class ForwardingTest {
   private static final Bytes LONG = Bytes.wrap(new byte[1 << 20]);
   private static final Response STORED = new Response.Stored(12, 12, 1);
@@ -124,7 +124,7 @@ final class ForwardingTest {
     node.turn(from(3, new ForwardReply(node.forwards(3).get(0).id(), full)));
     assertThat(node.answer(client)).isNull();
     assertThat(node.forwards(3)).hasSize(1);
-    // It rests before it comes again.
+    // The retry is delayed.
     node.ticks(2);
     assertThat(node.forwards(3)).hasSize(2);
     node.turn(from(3, new ForwardReply(node.forwards(3).get(1).id(), STORED)));
@@ -183,7 +183,7 @@ final class ForwardingTest {
     int atOnce = (int) (RequestForwarder.WINDOW_BYTES >> 20) - 1;
     assertThat(node.forwards(2)).hasSize(atOnce);
 
-    // A short one that comes later goes no earlier.
+    // A later small write does not overtake the queue.
     node.submit(put("last", Bytes.utf8("v")));
     assertThat(node.forwards(2)).hasSize(atOnce);
     for (int i = 0; i < 20; i++) {
@@ -234,7 +234,7 @@ final class ForwardingTest {
     assertThat(again).hasSize((int) (RequestForwarder.WINDOW_BYTES >> 20) - 1);
     assertThat(again).allMatch(each -> origin(each).retry());
     again.forEach(each -> node.turn(from(3, new ForwardReply(each.id(), STORED))));
-    // Those that stood in line were never sent: they are no retries.
+    // The queued writes were never sent, so they are not marked as retries.
     assertThat(node.forwards(3)).hasSize(12);
     assertThat(node.forwards(3).subList(again.size(), 12)).noneMatch(each -> origin(each).retry());
   }

@@ -69,7 +69,7 @@ final class KeyWatchesTest {
     return node.submit(new Request.Wait(bytes(key), revision));
   }
 
-  /** The leader tells how far a read of this node has to wait. */
+  /** Answers this node's read index request as the leader. */
   private void readIndex(long index) {
     List<Message.ReadIndexRequest> asked = node.messages(2, Message.ReadIndexRequest.class);
     node.hear(2, new Message.ReadIndexResponse(2, asked.get(asked.size() - 1).id(), index));

@@ -17,7 +17,7 @@ import org.rale.request.Response.Failed;
 
 /** WATCH-LEADER at node 1 of three. */
 final class LeaderWatchesTest {
-  /** A node of this priority, whose peers have the same, is silent no longer. */
+  /** The longest election timeout of a node whose peers have the same priority. */
   private static final int LONGEST_TIMEOUT = 20;
 
   private static final int LONGEST_TICKS = LeaderWatches.LONGEST_MS / 10;

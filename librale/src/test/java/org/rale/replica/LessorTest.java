@@ -31,7 +31,7 @@ final class LessorTest {
   private static final long LEASE = 12;
   private static final long TTL_MS = 1_000;
 
-  /** What the ttl is, and the tick for what came since the clock was read. */
+  /** The ttl, plus one tick for requests that arrived after the clock was read. */
   private static final int TTL_TICKS = 101;
 
   private long last = 11;
@@ -91,7 +91,7 @@ final class LessorTest {
     return Stream.of(2, 3)
         .flatMap(peer -> node.messages(peer, Message.AppendRequest.class).stream())
         .flatMap(request -> request.entries().stream())
-        .distinct() // What nobody acknowledges is sent again, and to both.
+        .distinct() // Unacknowledged entries are resent, to both followers.
         .flatMap(LessorTest::expiry)
         .toList();
   }
@@ -198,7 +198,7 @@ final class LessorTest {
   void S_13_leadersProcessPauseDoesNotCountAgainstTtl() {
     ManualReplica node = granted();
     ticks(node, TTL_TICKS - 10);
-    // What came meanwhile is read before the clock: nobody knows when it was sent.
+    // Inputs that arrived during the pause are handled first, since their send time is unknown.
     node.turn(new ReplicaInput.Woke(15), new ReplicaInput.Tick());
     node.hear(2, node.accepted(last));
     assertThat(expiries(node)).isEmpty();

@@ -31,13 +31,13 @@ import org.rale.wire.Identity;
 import org.rale.wire.LeaseMessage;
 import org.rale.wire.PeerMessage;
 
-/** Node 1 of three, whose every input is given by the test; its disk is done when the test says. */
+/** Node 1 of three. The test supplies every input, and decides when disk writes complete. */
 final class ManualReplica implements Outbox {
   static final long CLUSTER = 0xc1;
 
   static final long MAX_OPERATION_BYTES = 56 << 20;
 
-  /** Seven answers a turn, none of which says much. */
+  /** Allows seven small replies per turn. */
   static final long READ_BYTES = 3_500;
 
   /** How long a client waits, in ticks. */
@@ -45,10 +45,10 @@ final class ManualReplica implements Outbox {
 
   static final Membership THREE = new Membership(List.of(member(1), member(2), member(3)));
 
-  /** What left for a node. */
+  /** A message sent to a peer. */
   record Sent(int to, PeerMessage message) {}
 
-  /** A client was answered. */
+  /** A reply to a client. */
   record Answer(long token, Response response) {}
 
   final List<Sent> sent = new ArrayList<>();
@@ -69,8 +69,8 @@ final class ManualReplica implements Outbox {
   }
 
   /**
-   * @param snapshot in the file, with so much log behind it
-   * @param meta up to where the log is applied
+   * @param snapshot the snapshot in the file
+   * @param meta the position up to which the log is applied
    */
   private ManualReplica(
       Identity identity,
@@ -210,7 +210,7 @@ final class ManualReplica implements Outbox {
     return new Message.AppendResponse(2, sequence(2), true, index, 0, 0, index);
   }
 
-  /** Node 3 holds nothing. */
+  /** A rejection from node 3, whose log is empty. */
   Message.AppendResponse refused() {
     List<Message.AppendRequest> requests = messages(3, Message.AppendRequest.class);
     Message.AppendRequest last = requests.get(requests.size() - 1);
@@ -264,20 +264,20 @@ final class ManualReplica implements Outbox {
     replica.flush();
   }
 
-  /** The disk does all that it was told. */
+  /** Completes all pending disk tasks. */
   void sync() {
     while (!tasks.isEmpty()) {
       turn(new ReplicaInput.DiskDone(tasks.remove().sequence()));
     }
   }
 
-  /** The compaction that the disk was told and has not done yet. */
+  /** The pending compaction. */
   DiskTask.Compact compaction() {
     return (DiskTask.Compact)
         tasks.stream().filter(DiskTask.Compact.class::isInstance).findFirst().orElseThrow();
   }
 
-  /** The disk does what it was told, but for compactions, whose numbers it gives. */
+  /** Completes the pending disk tasks except compactions, and returns the numbers of those. */
   List<Long> syncAllButCompactions() {
     List<Long> compactions = new ArrayList<>();
     while (!tasks.isEmpty()) {
@@ -296,14 +296,14 @@ final class ManualReplica implements Outbox {
         new Request.Change(new StoreCommand.Put(origin, Bytes.utf8(key), Bytes.utf8(value))));
   }
 
-  /** A client asks, and has a second of patience: {@link #PATIENCE} ticks. */
+  /** Submits a client request with a timeout of one second, or {@link #PATIENCE} ticks. */
   long submit(Request request) {
     long token = ++tokens;
     turn(new ReplicaInput.Submit(token, request, 1000));
     return token;
   }
 
-  /** What the client was told; null: nothing yet. */
+  /** The reply to the client; null if there is none yet. */
   @Nullable Response answer(long token) {
     return answers.stream()
         .filter(each -> each.token() == token)
@@ -318,7 +318,7 @@ final class ManualReplica implements Outbox {
     }
   }
 
-  /** Requests that were passed on to the node, as long as nobody took them out. */
+  /** The recorded requests that were forwarded to the node. */
   List<PeerMessage.Forward> forwards(int to) {
     return sent.stream()
         .filter(each -> each.to() == to && each.message() instanceof PeerMessage.Forward)

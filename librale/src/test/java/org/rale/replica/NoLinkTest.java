@@ -12,7 +12,7 @@ import org.rale.request.Response;
 import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
 
-/** A node that hears its leader by datagrams, and that nobody lets in. */
+/** A node receives its leader's datagrams, but its links are refused. */
 final class NoLinkTest {
   private static final String WHY = "node 1 is known with another cluster.db";
 

@@ -11,7 +11,7 @@ import org.rale.request.Request;
 
 /** Reads at a leader, which node 2 confirms. */
 final class PendingReadsTest {
-  /** Answers of 512 bytes that a turn gives: one more than fit, for the last one may pass. */
+  /** The 512-byte replies per turn: one more than fit, since the last may exceed the budget. */
   private static final int A_TURN = (int) (ManualReplica.READ_BYTES / 512) + 1;
 
   private static ReplicaInput[] gets(int count) {

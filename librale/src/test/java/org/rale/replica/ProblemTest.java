@@ -15,7 +15,7 @@ import org.rale.request.Response;
 import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
 
-/** What a person reads who looks at a node that is not well. */
+/** Tests the explanation that an unhealthy node gives to its operator. */
 final class ProblemTest {
   private static final String MISSING =
       "2 of 3 voters must be online and only node 1 is;"

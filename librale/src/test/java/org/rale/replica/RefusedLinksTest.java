@@ -9,13 +9,13 @@ import org.rale.wire.Handshake;
 import org.rale.wire.HandshakeCodec;
 import org.rale.wire.Identity;
 
-/** What node 1 says of links that are refused. */
+/** Tests how node 1 logs refused links. */
 final class RefusedLinksTest {
   private static final int MINUTE = 6_000;
 
   private final ManualReplica node = ManualReplica.inNoCluster();
 
-  /** Node 2 dials, is welcomed, and says why it will not have this node. */
+  /** Node 2 connects, is accepted, and then rejects this node with the given reason. */
   private void parts(String reason) {
     Identity two = new Identity(ManualReplica.CLUSTER, 2, 102);
     node.turn(new ReplicaInput.LinkUp(two, 1, HandshakeCodec.VERSION));

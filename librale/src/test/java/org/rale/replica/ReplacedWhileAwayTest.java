@@ -70,7 +70,7 @@ final class ReplacedWhileAwayTest {
     electsNodeOne();
   }
 
-  /** The commit index is not on the disk. That a later membership was proposed is. */
+  /** The commit index is not on disk, but a later membership entry implies the commit. */
   @Test
   void S_06_electionSucceedsWhenMissedReplacementIsOnlyInPeersLog() {
     start(BEFORE, LOG.subList(0, 4));

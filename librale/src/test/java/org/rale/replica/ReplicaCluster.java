@@ -29,8 +29,8 @@ import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
 /**
- * Nodes that start with what a test puts on their disks, in a world without faults: messages take a
- * round, and who admits each other is linked.
+ * A cluster of replicas whose initial disks the test supplies. There are no random faults: messages
+ * take one round, and nodes that admit each other are linked.
  */
 final class ReplicaCluster {
   static final long CLUSTER = 0xc1;
@@ -155,7 +155,7 @@ final class ReplicaCluster {
     return node;
   }
 
-  /** No link to it stands, and none comes about until it is joined again. */
+  /** Disconnects the node until it is joined again. */
   void cut(int id) {
     cut.add(id);
   }
@@ -164,7 +164,7 @@ final class ReplicaCluster {
     cut.remove(id);
   }
 
-  /** It is gone, and nobody has noticed yet. */
+  /** Stops the node without notifying its peers. */
   void stop(int id) {
     nodes.remove(id);
   }
@@ -173,7 +173,7 @@ final class ReplicaCluster {
     return nodes.get(id);
   }
 
-  /** Ticks until it holds; false when it does not within so many. */
+  /** Ticks until the condition holds; returns false if the limit is reached first. */
   boolean within(int ticks, BooleanSupplier holds) {
     for (int i = 0; i < ticks && !holds.getAsBoolean(); i++) {
       tick();
@@ -218,7 +218,7 @@ final class ReplicaCluster {
     }
   }
 
-  /** All links between them break, and stand again at once. */
+  /** Breaks all links, and reconnects them at once. */
   void breakLinks() {
     for (Node one : nodes.values()) {
       for (Node other : nodes.values()) {

@@ -13,7 +13,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Field;
 
-/** What STATUS and LIST say of the ways to the others, and who lags. */
+/** Tests the network paths and replication lag in STATUS and LIST. */
 final class ReportsTest {
   private static final PathInfo UDP = new PathInfo(PathInfo.Use.UDP, 213, 80, 40, 4, 12);
 

@@ -18,9 +18,9 @@ import org.rale.wire.PeerMessage.Forward;
 import org.rale.wire.PeerMessage.ForwardLost;
 import org.rale.wire.PeerMessage.ForwardReply;
 
-/** A REMOVE whose first attempt was lost sight of, while the node may have been added again. */
+/** Retries a REMOVE with an unknown outcome, while the node may have been added again. */
 final class RetriedRemovalTest {
-  /** Of node 3's cluster.db, as the membership has it. */
+  /** Node 3's incarnation in the membership. */
   private static final long KNOWN = 103;
 
   private static final long OLDER = 3;
@@ -103,7 +103,7 @@ final class RetriedRemovalTest {
     assertThat(node.sent).contains(removed);
   }
 
-  /** It lags, and does not know the member yet that was just added. */
+  /** The node lags, and does not know the newly added member yet. */
   @Test
   void S_15_removalOfUnknownMemberIsNotRetried() {
     ManualReplica node = ManualReplica.inCluster().following();

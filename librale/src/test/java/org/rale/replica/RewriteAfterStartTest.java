@@ -7,9 +7,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.rale.raft.Message;
 
-/** A node whose file had more log than it may have when it started. */
+/** A node starts with a log that is already long enough for a rewrite. */
 final class RewriteAfterStartTest {
-  /** A constant of 1 MiB would do. */
+  /** Above the rewrite threshold of 1 MiB. */
   private static final long LOG_BYTES = 2 << 20;
 
   /** A tick of 10 ms. */

@@ -30,7 +30,7 @@ final class SizeLimitTest {
     return node.submit(new Request.Change(new StoreCommand.Delete(Origin.NONE, Bytes.utf8(key))));
   }
 
-  /** What was taken is held by node 2 and on the own disk. */
+  /** Makes the accepted writes durable locally and on node 2. */
   private void commit(int count) {
     node.sync();
     last += count;

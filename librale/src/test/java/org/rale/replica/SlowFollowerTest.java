@@ -14,7 +14,7 @@ import org.rale.raft.Message;
 import org.rale.raft.Payload;
 import org.rale.raft.RaftStatus;
 
-/** A follower that takes more in a turn than it applies in one. */
+/** A follower receives more entries per turn than it applies. */
 final class SlowFollowerTest {
   private static final int ENTRY_BYTES = 100_000;
 

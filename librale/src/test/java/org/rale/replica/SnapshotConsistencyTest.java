@@ -16,7 +16,7 @@ import org.rale.raft.Payload;
 import org.rale.raft.SnapshotMeta;
 import org.rale.replica.snapshot.SnapshotSender;
 
-/** A snapshot says of itself what it holds. */
+/** A snapshot's content must match its metadata. */
 final class SnapshotConsistencyTest {
   @Test
   void S_14_snapshotStartedDuringCommitMatchesItsIndex() throws MalformedException {
@@ -24,7 +24,7 @@ final class SnapshotConsistencyTest {
     node.put("k", "v", Origin.NONE);
     node.sync();
 
-    // Node 3 needs what is gone, and node 2's answer commits: both in one turn.
+    // In one turn, node 3 asks for discarded entries and node 2's response commits a write.
     node.turn(ManualReplica.heard(3, node.refused()), ManualReplica.heard(2, node.accepted(12)));
 
     long index = node.messages(3, Message.SnapshotPiece.class).get(0).meta().index();

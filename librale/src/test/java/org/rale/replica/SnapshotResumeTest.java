@@ -27,7 +27,7 @@ final class SnapshotResumeTest {
   private static final int KEYS = 200;
   private static final int VALUE_BYTES = 100_000;
 
-  /** A key in each, a head, the history and an end. */
+  /** One piece per key, plus the header, the history and the end. */
   private static final int PIECES = KEYS + 3;
 
   private static final int BREAKS = 4;

@@ -10,7 +10,7 @@ import org.rale.raft.Message;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** A member is removed whose connection stands, and that takes nothing and says nothing. */
+/** Removes a member that stays connected, but neither reads nor responds. */
 final class UnresponsiveRemovedMemberTest {
   private static final int CHANGES = 300;
   private static final Bytes VALUE = Bytes.wrap(new byte[10_000]);
@@ -35,7 +35,7 @@ final class UnresponsiveRemovedMemberTest {
       leader.hear(2, leader.accepted(13 + i));
       assertThat(leader.answer(client)).isInstanceOf(Response.Stored.class);
     }
-    // What is sent to it without an answer has a bound.
+    // The unacknowledged messages to it are bounded.
     assertThat(leader.messages(3, Message.AppendRequest.class).size() - before)
         .isLessThan(CHANGES / 2);
 

@@ -11,8 +11,8 @@ import org.rale.bytes.MalformedException;
 import org.rale.fuzz.Cost;
 
 /**
- * A datagram. The input is one without magic and checksum; it is read as bytes off the wire, too.
- * Each datagram has one form: what is taken is written as the bytes that it was read from.
+ * Fuzzes datagrams. The input is tried both raw and with magic and checksum added. The encoding is
+ * canonical, so an accepted datagram must encode to the same bytes.
  */
 final class DatagramFuzzTest {
   private static final byte[] MAGIC = {(byte) 0x8e, 'R', 'D'};

@@ -12,9 +12,9 @@ import org.rale.bytes.MalformedException;
 import org.rale.fuzz.Cost;
 
 /**
- * A frame of a link. The input is a frame without its length and checksum, which no fuzzer would
- * guess: u8 kind, payload; it is read as bytes off the wire, too. Each message has one form: what
- * is taken is written as the bytes that it was read from.
+ * Fuzzes link frames. The input (u8 kind, payload) is tried both raw and with length and checksum
+ * added, which no fuzzer would guess. The encoding is canonical, so an accepted message must encode
+ * to the same bytes.
  */
 final class LinkFuzzTest {
   private static final int FIXED_BYTES = 64 << 10;
@@ -82,7 +82,7 @@ final class LinkFuzzTest {
     for (PeerMessage message : messages) {
       byte[] written = written(message);
       int length = LinkCodec.wanted(bytes, 0, bytes.length);
-      // A reason that only a later version has becomes one of this one's.
+      // A reason from a later version is mapped to a known one, so it does not round-trip.
       if (!(message instanceof PeerMessage.Parting)) {
         assertThat(written).isEqualTo(Arrays.copyOf(bytes, length));
       }

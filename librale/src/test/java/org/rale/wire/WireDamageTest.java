@@ -77,8 +77,8 @@ class WireDamageTest {
   }
 
   /**
-   * The two version bytes stand outside the checksum: their layout is for ever. What may come of it
-   * is that an older version is spoken.
+   * The two version bytes have a fixed layout, outside the checksum. At worst, corrupting them
+   * selects an older version.
    */
   @Test
   void S_17_everyFlippedHandshakeByteIsDetectedOrHarmless() throws Exception {

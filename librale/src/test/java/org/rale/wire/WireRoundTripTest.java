@@ -17,7 +17,7 @@ import org.rale.raft.Message;
 import org.rale.request.Request;
 import org.rale.request.Response;
 
-/** What is written is read again, for every kind of everything. */
+/** Every kind of message must survive encoding and decoding. */
 class WireRoundTripTest {
   private static final int ROUNDS = 300;
 
@@ -116,7 +116,7 @@ class WireRoundTripTest {
   }
 
   private PeerMessage overLink(PeerMessage message) throws Exception {
-    // Not at 0, so that an offset that is left out somewhere is seen.
+    // Use a nonzero offset, to catch code that ignores it.
     writer.clear();
     writer.u16(7);
     LinkCodec.encode(message, writer);
@@ -125,7 +125,7 @@ class WireRoundTripTest {
     return LinkCodec.decode(writer.array(), 2, length);
   }
 
-  /** What concerns the node alone that was asked, and never goes over a link. */
+  /** Requests that are answered locally, and never sent over a link. */
   private static final Set<Class<?>> ANSWERED_HERE =
       Set.of(
           Request.Backup.class,

@@ -30,7 +30,7 @@ import org.rale.request.Response.Failed;
 import org.rale.wire.Datagram.Stamps;
 import org.rale.wire.PeerMessage.Raft;
 
-/** The bytes of a released version never change, and nodes without a common version part. */
+/** The bytes of a released version never change, and nodes without a common version disconnect. */
 class WireVersionTest {
   private static final Identity IDENTITY =
       new Identity(0x1122334455667788L, 3, 0x0102030405060708L);

@@ -19,7 +19,7 @@ import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
 import org.rale.dstore.TxnOp;
 
-/** The node as a client of the table: nothing that is open is forgotten there. */
+/** The node assigns client ids so that the table never forgets a pending change. */
 final class ChangeIdsTest {
   private static final int WINDOW = StoreLimits.MAX_SESSION_OUTCOMES;
   private static final Bytes KEY = Bytes.utf8("key");
