@@ -82,7 +82,7 @@ final class Bounds {
     return command instanceof StoreCommand.Put put ? refuseLease(put.lease()) : null;
   }
 
-  /** The codecs take no negative numbers, and no lease has one. */
+  /** The codecs reject negative numbers, and no lease id is negative. */
   private static @Nullable Failed refuseLease(long lease) {
     return lease >= 0
         ? null

@@ -43,10 +43,14 @@ import org.slf4j.LoggerFactory;
 final class Engine {
   private static final Logger LOG = LoggerFactory.getLogger("org.rale.replica");
 
-  /** More than there are monitors. They pile up only while the node's loop stands still. */
+  /**
+   * More than any realistic number of monitors. Requests pile up only while the loop is stalled.
+   */
   private static final int MAX_METRICS_ASKED = 64;
 
-  /** After this many turns within a tick, waking for every tick is cheaper than planning a rest. */
+  /**
+   * After this many turns within a tick, waking for every tick is cheaper than scheduling a sleep.
+   */
   private static final int BUSY_TURNS = 8;
 
   private final Inbox inbox =
@@ -58,7 +62,7 @@ final class Engine {
   private final AtomicLong tokens = new AtomicLong();
   private final RequestMeter meter = new RequestMeter();
 
-  /** Who wants to know the metrics after the next turn. */
+  /** The callbacks that get the metrics after the next turn. */
   private final BlockingQueue<Consumer<NodeMetrics>> metricsAsked =
       new ArrayBlockingQueue<>(MAX_METRICS_ASKED);
 
@@ -232,7 +236,7 @@ final class Engine {
     }
     turnsSinceTick = ticks.idle().isEmpty() && ticks.due().isEmpty() ? turnsSinceTick + 1 : 0;
     if (ticker.rest(turnsSinceTick < BUSY_TURNS ? replica.idleTicks() : 0) && !scheduled) {
-      // A thread in await() may count on a longer rest.
+      // A thread in await() may have planned a longer sleep.
       inbox.wake();
     }
     publishTable();
@@ -257,7 +261,7 @@ final class Engine {
     if (metricsAsked.isEmpty()) {
       return;
     }
-    // Those who ask anew in their callback are told after the next turn.
+    // Requests made from within a callback are served after the next turn.
     List<Consumer<NodeMetrics>> askers = new ArrayList<>();
     metricsAsked.drainTo(askers);
     for (Consumer<NodeMetrics> asker : askers) {

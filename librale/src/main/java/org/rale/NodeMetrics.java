@@ -6,7 +6,7 @@ import org.rale.replica.ReplicaMetrics;
 import org.rale.request.ErrorCode;
 
 /**
- * What a node tells of itself for monitoring. Counts begin with the process.
+ * A node's metrics. Counters start at zero with the process.
  *
  * @param leaderChanges how often this node has come to know a leader, or the same one in another
  *     term

@@ -22,7 +22,7 @@ final class RequestMeter {
   private final LongAdder changesEnded = new LongAdder();
   private final LongAdder changesFailed = new LongAdder();
 
-  /** With all codes from the start. */
+  /** Contains every code from the start. */
   private final Map<ErrorCode, LongAdder> errors = new EnumMap<>(ErrorCode.class);
 
   /** By the class of the request or, for a change, of its command. */
@@ -131,7 +131,7 @@ final class RequestMeter {
     count.increment();
   }
 
-  /** Whether the cluster could not make the change, rather than that its client asked in vain. */
+  /** Whether the failure is the cluster's, rather than the client's. */
   private static boolean isOfCluster(ErrorCode code) {
     return switch (code) {
       case NO_LEADER, TIMEOUT, UNKNOWN_OUTCOME, OVERLOADED, SHUTTING_DOWN, NOT_MEMBER, INTERNAL ->

@@ -12,7 +12,7 @@ import org.rale.bytes.Bytes;
 import org.rale.request.Secret;
 
 /**
- * What the cluster knows of its tokens for joining.
+ * The cluster's join tokens.
  *
  * @param lastNodeId the highest node id that is known to have been used
  * @param open the tokens that had not expired at the last change

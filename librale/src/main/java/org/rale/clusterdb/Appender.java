@@ -6,9 +6,9 @@ import org.rale.raft.HardState;
 
 /** Appends batches to cluster.db, and keeps the file longer than its content. */
 final class Appender {
-  /** Gives up disk space that the log needs more. */
+  /** Frees disk space for the log. */
   interface Room {
-    /** Returns whether there was any to give up. */
+    /** Returns whether any space was freed. */
     boolean free() throws IOException;
   }
 
@@ -49,7 +49,7 @@ final class Appender {
     return commit;
   }
 
-  /** Goes on in a new file, which ends with its content. */
+  /** Switches to a new file, which has no preallocated space. */
   void switchTo(FrameWriter next, EntryPositions index) {
     writer = next;
     size = next.position();
@@ -62,7 +62,7 @@ final class Appender {
     commit = index;
   }
 
-  /** Takes back what a task did that found no room. */
+  /** Restores term, vote and commit index after a write ran out of space. */
   void rollBack(HardState formerState, long formerCommit) {
     hardState = formerState;
     commit = formerCommit;
@@ -82,7 +82,7 @@ final class Appender {
    * Writes the batch into the room that {@link #growFor} made.
    *
    * <p>A file system that copies on write, such as btrfs, needs new space even for that, and takes
-   * it when it accepts the write. So a lack of it is told here, before the sync. A part of the
+   * it when it accepts the write. So a full disk is reported here, before the sync. A part of the
    * batch may then be in the file; it does not count without its end mark, and the same bytes are
    * written over it when there is room.
    */

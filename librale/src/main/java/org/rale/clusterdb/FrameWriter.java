@@ -155,7 +155,7 @@ final class FrameWriter {
   }
 
   /**
-   * Takes back the batch that was begun last, which a later call writes again.
+   * Discards the current batch, which a later call writes again.
    *
    * @param position where it began
    */

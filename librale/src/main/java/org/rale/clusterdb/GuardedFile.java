@@ -98,8 +98,8 @@ final class GuardedFile implements Storage.StorageFile {
   }
 
   /**
-   * Java hides the error number, so only repetition tells a passing error, such as ENOMEM, from a
-   * lasting one, such as ESTALE after another NFS client has deleted the file.
+   * Java hides the error number, so only repetition tells a transient error, such as ENOMEM, from a
+   * permanent one, such as ESTALE after another NFS client has deleted the file.
    */
   private @Nullable String examine() {
     for (int attempt = 1; ; attempt++) {
@@ -154,7 +154,7 @@ final class GuardedFile implements Storage.StorageFile {
     try {
       file.write(position, source);
       size = Math.max(size, end);
-    } catch (ResourceExhaustedException e) { // A full disk may have taken a part.
+    } catch (ResourceExhaustedException e) { // The write may be partial.
       size = file.size();
       invalidate(position, end);
       throw e;

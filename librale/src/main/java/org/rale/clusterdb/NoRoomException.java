@@ -3,8 +3,8 @@ package org.rale.clusterdb;
 import java.io.IOException;
 
 /**
- * The system lacks the disk space or another resource for a write. The file has all that it had,
- * and can still be used. The message has the figures.
+ * The system lacks the disk space or another resource for a write. The file is intact, and can
+ * still be used. The message has the figures.
  */
 public final class NoRoomException extends IOException {
   private static final long serialVersionUID = 1L;

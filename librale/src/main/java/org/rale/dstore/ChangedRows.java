@@ -58,7 +58,7 @@ final class ChangedRows implements Rows {
     if (changed.isEmpty()) {
       return rows.list(range, limit);
     }
-    // As many more as may turn out to be deleted
+    // Fetch extra rows, to make up for those that turn out to be deleted.
     int more = (int) Math.min(Integer.MAX_VALUE, (long) limit + changed.size());
     List<Row> under = rows.list(range, more);
     List<Row> merged = new ArrayList<>();

@@ -3,7 +3,7 @@ package org.rale.dstore;
 /**
  * A lease, as clients see it.
  *
- * @param id the log index of the command that granted it
+ * @param id chosen by the store; see {@link StoreCommand.SkipLeaseIds}
  * @param ttlMs how long it lasts if nobody keeps it alive, in milliseconds
  * @param keys how many keys are attached to it
  */

@@ -234,18 +234,18 @@ final class NestedRun {
     int wanted = whole && isCut(read, count) ? count : Math.min(read.limit(), count);
     int spare = whole ? spareRows : 0;
     List<Row> listed = rows.list(read.range(), Math.min(wanted, left() + spare));
-    // Rows that do not fit into the result have taken their time, too.
+    // Rows omitted from the result still count as work.
     spareRows -= Math.min(spare, listed.size());
     rowsLeft -= Math.max(0, listed.size() - spare);
     List<StepResult.KeyItem> items = items(listed, extent);
-    // Who changes something must not learn afterwards that the answer has only a part.
+    // A transaction that writes must fail, rather than commit with a truncated result.
     if (mayChange && (items.size() < wanted || isCut(read, count))) {
       refuse(Outcome.Refused.TOO_LARGE);
     }
     return new StepResult.Found(items, count);
   }
 
-  /** Whether somebody who wants all rows gets only as many as there may be. */
+  /** Whether a read of all rows was truncated by the row limit. */
   private static boolean isCut(Step.Read read, int count) {
     return read.limit() == StoreLimits.MAX_READ_ROWS && count > read.limit();
   }
@@ -275,7 +275,7 @@ final class NestedRun {
     return StepResult.KeyItem.of(row);
   }
 
-  /** Counts a row of the result, whose size is limited if it may have to travel. */
+  /** Counts a row against the result's size, which is limited if it may be sent to another node. */
   private void addToResult(int bytes) {
     resultBytes += ITEM_BYTES + bytes;
     if (mayChange && resultBytes > StoreLimits.MAX_TXN_RESULT_BYTES) {

@@ -45,7 +45,8 @@ final class SparseHistory {
   /** Notes that a row was overwritten or deleted at the revision. */
   void replaced(Row old, long revision, boolean deleted) {
     crowdedBytesLeft -= PastEntry.Version.bytesOf(old);
-    // The next thinning would drop it, which takes a flood of writes a tenth of the node's time.
+    // The next thinning would drop it anyway. Under a write flood, that work takes a tenth of the
+    // node's time.
     if (deleted || crowdedBytesLeft < 0 || !crowded.covers(old.key())) {
       PastEntry.Version version = new PastEntry.Version(old, revision, deleted, true);
       add(old.value().length > maxBytes / LARGEST_VALUES ? version.withoutValue() : version);

@@ -50,7 +50,7 @@ final class StepRules {
 
   /** Returns the same for a transaction that goes into the log. */
   static @Nullable String faultInLog(Step.Branch txn) {
-    // Each node knows other states, and all have to come to the same result.
+    // Nodes retain different revisions, but must all compute the same result.
     return oldestRead(txn) != 0 ? "a read of an older revision, in the log" : fault(txn);
   }
 

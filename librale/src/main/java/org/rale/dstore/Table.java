@@ -194,7 +194,7 @@ final class Table implements Rows, NestedRun.Past {
     return row;
   }
 
-  /** Stores a row that a transaction made of the present one. */
+  /** Stores a row that a transaction has derived from the current one. */
   void put(Row row) {
     long hash = SipHash.of(row.key());
     int number = hashes.find(hash, row.key());

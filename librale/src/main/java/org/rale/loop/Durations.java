@@ -8,9 +8,11 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Counts durations by their length. Any thread may add and read them. */
+/** A thread-safe histogram of durations. */
 public final class Durations {
-  /** The upper ends of the ranges, in microseconds. What is longer goes to one more range. */
+  /**
+   * The upper bounds of the buckets, in microseconds. Longer durations go to an overflow bucket.
+   */
   private static final long[] BOUNDS_MICROS = {
     100,
     250,
@@ -36,11 +38,11 @@ public final class Durations {
   private final AtomicLong added = new AtomicLong();
 
   /**
-   * What was counted so far.
+   * A snapshot of the histogram.
    *
-   * @param boundsMicros the upper ends of the ranges, themselves within them, in microseconds
-   * @param counts how many durations each range has, and last, how many were longer
-   * @param sumMicros all durations together, in microseconds
+   * @param boundsMicros the inclusive upper bounds of the buckets, in microseconds
+   * @param counts the count of each bucket, followed by that of the overflow bucket
+   * @param sumMicros the sum of all durations, in microseconds
    */
   public record Histogram(List<Long> boundsMicros, List<Long> counts, long sumMicros) {
     public Histogram {

@@ -55,8 +55,8 @@ public final class Inbox {
   }
 
   /**
-   * Sets whom to tell whenever {@link #await} would return, for a taker that does not wait there.
-   * It is called on any thread, and must not block.
+   * Sets a callback that runs whenever {@link #await} would return, for a consumer that does not
+   * block there. It is called on any thread, and must not block.
    */
   public void listen(Runnable taker) {
     listener = taker;

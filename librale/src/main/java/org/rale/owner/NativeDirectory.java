@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /** Finds a directory into which this user can unpack a native library, and load it from there. */
 public final class NativeDirectory {
-  /** The libraries take a fifth of it. */
+  /** About five times the size of the libraries. */
   private static final long ROOM_BYTES = 1 << 20;
 
   private NativeDirectory() {}

@@ -144,7 +144,7 @@ public final class JsonLine {
   <T> JsonLine array(List<T> items, BiConsumer<JsonLine, T> element) {
     open('[');
     Iterator<T> left = items.iterator();
-    // The first element stands here, so that every later batch begins with a comma.
+    // Write the first element now, so that every later batch begins with a comma.
     if (left.hasNext()) {
       element.accept(this, left.next());
     }

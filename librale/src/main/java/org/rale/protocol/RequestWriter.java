@@ -209,7 +209,7 @@ public final class RequestWriter {
     if (request instanceof Request.Read) {
       return Verb.RANGE;
     }
-    // The other requests are called like their commands.
+    // The other request classes are named after their commands.
     return Verb.valueOf(request.getClass().getSimpleName().toUpperCase(Locale.ROOT));
   }
 

@@ -23,16 +23,16 @@ final class Delays {
   /** A process pauses while it loads its code, which says nothing about its machine. */
   private static final int START_MS = 2_000;
 
-  /** For how long a slow sync counts, and a pause that came alone. */
+  /** How long a slow sync or an isolated pause is remembered. */
   private static final int SHORT_MEMORY_MS = 10_000;
 
-  /** For how long a pause counts that came within this time after another one. */
+  /** How long a pause is remembered if it follows another within this time. */
   private static final int LONG_MEMORY_MS = 30_000;
 
   /** A longer sync counts as this long, so that one hang does not delay the next election. */
   private static final int LONGEST_SYNC_MS = 4_000;
 
-  /** The highest of some values, each of which counts until a tick. */
+  /** The maximum of a set of values, each of which expires at some tick. */
   private static final class Peak {
     private record Value(int ticks, long until) {}
 

@@ -13,7 +13,7 @@ public sealed interface Input {
   record Tick() implements Input {}
 
   /**
-   * The process stood still for this many ticks. What it knew about other nodes is out of date
+   * The process was paused for this many ticks. What it knew about other nodes is out of date
    * (S-13), and it can't blame the leader for the silence.
    */
   record Woke(int missedTicks) implements Input {}

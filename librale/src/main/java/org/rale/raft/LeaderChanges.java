@@ -23,7 +23,10 @@ final class LeaderChanges {
   private final int steadyTicks;
   private final ArrayDeque<Long> changes = new ArrayDeque<>();
 
-  /** The ticks of hand-overs to a higher priority that failed: this node led on or led again. */
+  /**
+   * The ticks of failed transfers to a higher priority, after which this node still led, or led
+   * again.
+   */
   private final ArrayDeque<Long> failures = new ArrayDeque<>();
 
   private int last = Core.NOBODY;

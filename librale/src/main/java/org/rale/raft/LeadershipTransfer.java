@@ -78,7 +78,7 @@ final class LeadershipTransfer {
     return target != 0;
   }
 
-  /** Has the successor asked again, because the request may have got lost. */
+  /** Schedules another request to the successor, because the last one may have been lost. */
   void askAgain() {
     asked = false;
   }
@@ -198,7 +198,8 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Whether the node is another voter, and has acknowledged entries as lately as slow disks allow.
+   * Whether the node is another voter that has acknowledged entries recently, allowing for slow
+   * disks.
    */
   private boolean hasStoredLately(int id) {
     return id != core.self()

@@ -139,7 +139,7 @@ public record RaftSettings(
   }
 
   /**
-   * Returns how long a process must be overdue to notice that it stood still (S-13): half of the
+   * Returns how long a process must be overdue to notice that it was paused (S-13): half of the
    * shortest election timeout, so that the rest of it is left to hear the leader again.
    */
   public int pauseTicks() {

@@ -21,7 +21,7 @@ final class Applier {
   /** A backlog of unapplied entries is worked off in about this many turns. */
   private static final int BACKLOG_TURNS = 8;
 
-  /** What it costs to delete a key of a range or a lease, in bytes that a turn may apply. */
+  /** The cost of deleting one key of a range or lease, in bytes of the turn's apply budget. */
   private static final int DELETION_BYTES = 256;
 
   /**
@@ -42,7 +42,7 @@ final class Applier {
   /** Whether the latest entry deletes more keys than its turn had time for. */
   private boolean interrupted;
 
-  /** The entries that Raft has handed out together with that one, and that follow it. */
+  /** The later entries of the same batch, which wait for that deletion to finish. */
   private List<Entry> held = List.of();
 
   Applier(
@@ -154,7 +154,7 @@ final class Applier {
     }
   }
 
-  /** Goes on with the latest entry, as far as this turn has time. */
+  /** Continues applying the latest entry, within this turn's budget. */
   private void resume() {
     DStore store = context.store();
     deletionsLeft -= store.resume(Math.max(1, deletionsLeft));

@@ -41,7 +41,7 @@ public sealed interface ReplicaInput {
   record LinkDown(int nodeId) implements ReplicaInput {}
 
   /**
-   * A link to the node broke, but another one still stands. The last messages in both directions
+   * A link to the node broke, but another one remains open. The last messages in both directions
    * may be lost.
    */
   record LinkBroke(int nodeId) implements ReplicaInput {}

@@ -64,7 +64,10 @@ public final class RequestRouter {
   private final Bootstrap bootstrap;
   private final LocalReplies local;
 
-  /** Raft tells these three of reads and changes, and other nodes tell the last one. */
+  /**
+   * Raft's results for reads and changes go to these components; peers' replies go to the
+   * forwarder.
+   */
   final PendingReads reads;
 
   final Proposals proposals;
@@ -196,8 +199,8 @@ public final class RequestRouter {
     } else if (context.leads()) {
       lead(operation);
     } else if (operation.requester instanceof Requester.Node) {
-      // The node that forwarded it took this one for the leader. It decides itself where to send it
-      // next.
+      // The forwarding node mistook this one for the leader, and will choose the next target
+      // itself.
       operations.answer(operation, Failures.notLeader(context.nodeId()));
     } else if (context.links.isUp(context.raft().leaderId())) {
       Response tooOld = formats.refusalToForward(operation.request(), context.raft().leaderId());
@@ -341,9 +344,7 @@ public final class RequestRouter {
     retry(Long.MAX_VALUE);
   }
 
-  /**
-   * The node shuts down. Requests that only wait for news are ended, so that they don't delay it.
-   */
+  /** Begins the shutdown. Watches and waits are ended, so that they don't delay it. */
   void leave() {
     for (Operation operation : operations.awaitingNews()) {
       end(operation, Failures.shuttingDown(context.nodeId()));
@@ -353,7 +354,7 @@ public final class RequestRouter {
   /**
    * Tries parked requests again if there is a leader, and refuses them if this node is cut off.
    *
-   * @param tick requests that have to rest beyond this tick stay parked
+   * @param tick requests whose retry delay lasts beyond this tick stay parked
    */
   private void retry(long tick) {
     if (context.raft().leaderId() < 0 && cutOff.refusal() == null) {

@@ -4,14 +4,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request about users, roles, logging in and joining. It is none of {@link Request}, because the
+ * A request about users, roles, logging in and joining. It is not a {@link Request}, because the
  * daemon carries it out before anything reaches the table.
  */
 public sealed interface AccessRequest {
   /** The role that every cluster has, and that allows everything. */
   String ADMIN = "admin";
 
-  /** The user that nodes are to each other. No other one can have the name. */
+  /** The reserved user name with which nodes log in to each other. */
   String NODE = "raled";
 
   /** Returns whether the request changes users or roles. */
@@ -25,7 +25,7 @@ public sealed interface AccessRequest {
         || this instanceof RotationStep);
   }
 
-  /** Makes the connection one of this user. */
+  /** Authenticates the connection as this user. */
   record Login(String user, Secret password) implements AccessRequest {}
 
   /**

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 /** The reply to an {@link AccessRequest}. */
 public sealed interface AccessResponse {
   /**
-   * It was done.
+   * The request succeeded.
    *
-   * @param message a sentence that says what
+   * @param message a confirmation for the client
    */
   record Done(String message) implements AccessResponse {}
 
@@ -74,6 +74,6 @@ public sealed interface AccessResponse {
     }
   }
 
-  /** It was not done. */
+  /** The request was refused. */
   record Refused(Response.Failed failure) implements AccessResponse {}
 }

@@ -30,7 +30,7 @@ public record AccessRight(Kind kind, KeyRange range) {
     return range.equals(KeyRange.of(range.from()));
   }
 
-  /** The kinds of rights. None of the first two includes the other. */
+  /** The kinds of rights. Reading and writing don't imply each other. */
   public enum Kind {
     /** To read and watch keys. */
     READ,

@@ -35,7 +35,7 @@ public record NodeInfo(
   /** The value of {@code matchIndex} and {@code lag} if this node does not lead. */
   public static final long UNKNOWN = -1;
 
-  /** A {@code lag} above this is more than a busy leader has under way. */
+  /** A {@code lag} above this exceeds what a busy leader normally has in flight. */
   public static final long FAR_BEHIND = 50_000;
 
   /** Creates a member without measurements. */

@@ -103,7 +103,7 @@ public sealed interface Response {
   /**
    * A lease was granted.
    *
-   * @param lease the id of the lease, which is the revision of its grant
+   * @param lease the id of the lease
    * @param ttlMs how long the lease lasts after each renewal, in milliseconds
    */
   record LeaseGranted(long lease, long ttlMs) implements Response {}

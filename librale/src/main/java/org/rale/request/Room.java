@@ -3,12 +3,12 @@ package org.rale.request;
 /** How close the data is to one of its limits, {@code max_size} or the memory. */
 public enum Room {
   AMPLE,
-  /** It is time to act, as the alert RaleStoreNearlyFull has it. */
+  /** Nearly full, by the threshold of the alert RaleStoreNearlyFull. */
   LOW,
   /** Writes that add data are refused. */
   NONE;
 
-  /** Most writes need less room than this, and some more. */
+  /** Enough space for most writes, though not for all. */
   private static final long WRITE_BYTES = 4 << 10;
 
   private static final double LOW_SHARE = 0.8;

@@ -1,7 +1,7 @@
 package org.rale.request;
 
 /**
- * A password. It prints as nothing, so that no log or message shows it by accident.
+ * A password. Its string form omits the text, so that no log or message shows it by accident.
  *
  * @param text the password itself
  */

@@ -37,7 +37,7 @@ public record JoinToken(String fingerprint, String secret, List<InetSocketAddres
   private static final int CHECK_BYTES = 2;
   private static final int MAX_SERVERS = 5;
 
-  /** More than {@link #MAX_SERVERS} host names of the maximum length take. */
+  /** Longer than a token with {@link #MAX_SERVERS} host names of the maximum length. */
   private static final int MAX_CHARS = 4_096;
 
   private static final HexFormat HEX = HexFormat.of();

@@ -4,7 +4,7 @@ import java.util.Optional;
 
 /** Guesses which word was meant by a mistyped one. */
 public final class Nearest {
-  /** Longer words are no typing errors, and comparing them would take long. */
+  /** Longer words are not typing errors, and would be slow to compare. */
   private static final int MAX_CHARS = 64;
 
   private Nearest() {}

@@ -88,7 +88,7 @@ public final class Deadlines {
   }
 
   /**
-   * Has the end of each lease proposed whose time is up.
+   * Proposes the expiry of each lease whose time is up.
    *
    * <p>That is repeated if the lease is still there when its entry is overdue. The first proposal
    * may have been refused, because too much waits for a majority or a hand-over is under way.

@@ -64,7 +64,7 @@ public final class Renewals {
     return now + 1;
   }
 
-  /** Lets messages tell of ages above 24 days, which only nodes that know format 5 can read. */
+  /** Allows ages above 24 days in messages. Only nodes that know format 5 can read them. */
   public void allowLongAges() {
     maxAgeMs = Renewal.MAX_AGE_MS;
   }

@@ -64,8 +64,8 @@ final class AddVoter implements MembershipTask {
 
   /**
    * The incarnation of a disk that was added and does not exist any more; 0: none. When a machine
-   * loses its power, its link stands until the silence is noticed. By then another disk may have
-   * its id and address.
+   * loses its power, its link stays open until the silence is noticed. By then another disk may
+   * have its id and address.
    */
   private long lostDisk;
 

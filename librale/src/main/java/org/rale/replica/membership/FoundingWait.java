@@ -15,7 +15,7 @@ final class FoundingWait {
   }
 
   void tick() {
-    // A paused process takes no calls, so a long gap counts only as a short one (S-13).
+    // A paused process accepts no connections, so a long pause counts only as a short one (S-13).
     long longestStep = context.config.ticks(context.config.foundingWaitMs() / 10);
     ticksLeft = Math.max(0, ticksLeft - Math.min(context.now() - lastTick, longestStep));
     lastTick = context.now();

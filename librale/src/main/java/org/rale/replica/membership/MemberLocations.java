@@ -39,7 +39,7 @@ public final class MemberLocations {
   /** Where this node has last dialled each linked node with success. */
   private final Map<Integer, Location> reached = new TreeMap<>();
 
-  /** This node's latest report; null as long as it knows of no difference, and sends none. */
+  /** This node's latest report; null until it learns of a changed address. */
   private @Nullable Locations told;
 
   private List<Member> moving = List.of();
@@ -109,7 +109,7 @@ public final class MemberLocations {
     }
   }
 
-  /** Has all linked nodes try this address for the member. */
+  /** Asks all linked nodes to try this address for the member. */
   void ask(int id, Location at) {
     if (!at.equals(asked.put(id, at))) {
       context.viewChanged();
@@ -134,7 +134,9 @@ public final class MemberLocations {
     context.links.all().forEach(peer -> tell(peer.nodeId()));
   }
 
-  /** Draws the conclusions from a changed view. */
+  /**
+   * Recomputes the moving members after a change of the view, and reports any news to the peers.
+   */
   public void update() {
     Membership members = context.membership();
     asked.keySet().removeIf(id -> !members.contains(id) || isRecorded(id, asked.get(id)));

@@ -149,7 +149,7 @@ public final class MemberMoves {
     return member.host().matches("[0-9.]+|.*:.*");
   }
 
-  /** An old copy of the member's disk shows itself by its answer to the leader's probe. */
+  /** An old copy of the member's disk is exposed by its response to the leader's probe. */
   private boolean hasShownItsLog(Member member) {
     return context.peer(member.id()).filter(PeerStatus::isReplicating).isPresent();
   }
@@ -274,7 +274,7 @@ public final class MemberMoves {
                                 "upgrade all nodes before you move another one")));
   }
 
-  /** What a member has said that is linked to another process with this node's disk. */
+  /** The refusal from a member that is linked to another process with this node's disk. */
   private Optional<String> twinRefusal() {
     return context.membership().members().stream()
         .flatMap(member -> context.links.refusal(member.id()).stream())

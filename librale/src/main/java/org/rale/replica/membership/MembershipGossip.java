@@ -108,7 +108,7 @@ public final class MembershipGossip {
     }
   }
 
-  /** Whether a node told something that has no link, so that it will be forgotten. */
+  /** Whether any gossip came from a node without a link, and so is due to expire. */
   public boolean hasStrangers() {
     for (var each : heard.values()) {
       if (!isLinked(each.from())) {

@@ -23,7 +23,7 @@ interface MembershipTask {
   /** The membership change or hand-over that the task asked for was refused. */
   void refused(Refusal refusal);
 
-  /** The request's time is up: the task has to come to a proper end. */
+  /** The request has timed out, so the task must clean up and finish. */
   void expire();
 
   /**

@@ -92,7 +92,10 @@ final class TransferLeadership implements MembershipTask {
     end(failed(ErrorCode.TIMEOUT, "no new leader was heard in time"));
   }
 
-  /** Does nothing, because that is the purpose. The new leader's first heartbeat ends the task. */
+  /**
+   * Does nothing, since losing leadership is the goal. The new leader's first heartbeat ends the
+   * task.
+   */
   @Override
   public void leadershipLost() {}
 

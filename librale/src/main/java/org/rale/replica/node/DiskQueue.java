@@ -26,7 +26,7 @@ public final class DiskQueue {
   /** The number of the last task that makes something durable. */
   private long lastWrite;
 
-  /** What waits for a task beside its own consequence, by the task's number and in order. */
+  /** The actions that wait for each task besides its own callback, in order, by task number. */
   private final Map<Long, List<Runnable>> waiting = new HashMap<>();
 
   DiskQueue(Outbox out) {
@@ -65,7 +65,7 @@ public final class DiskQueue {
     }
   }
 
-  /** The disk lacks something for its tasks. Returns whether that is news. */
+  /** Records that the disk lacks a resource. Returns whether that is a change. */
   public boolean full(Lack missing) {
     boolean news = missing != lack;
     lack = missing;

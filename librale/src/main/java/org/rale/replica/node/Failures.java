@@ -61,7 +61,7 @@ public final class Failures {
   }
 
   /**
-   * For a WATCH or WAIT that finds no place to wait.
+   * For a WATCH or WAIT that exceeds the limit on waiting requests.
    *
    * @param seen the revision up to which a WATCH has missed nothing; 0 for a WAIT
    */
@@ -243,8 +243,8 @@ public final class Failures {
   }
 
   /**
-   * For a node that forwarded a change while the one before it was not taken. It tries again when
-   * it knows more about that one.
+   * For a forwarded change whose predecessor was not accepted. The sender retries once it knows the
+   * predecessor's outcome.
    */
   public static Failed outOfTurn() {
     return Failed.of(

@@ -86,7 +86,7 @@ public final class NodeContext {
     now++;
   }
 
-  /** The process stood still for this many ticks. */
+  /** The process was paused for this many ticks. */
   public void slept(int ticks) {
     now += ticks;
   }
@@ -275,7 +275,7 @@ public final class NodeContext {
     return raft.status().peers().stream().filter(peer -> peer.id() == id).findFirst();
   }
 
-  /** The tick from which on it makes sense to ask a node again that has turned a request away. */
+  /** The earliest tick at which to retry a request that a node has rejected. */
   public long afterRest() {
     return now + config.raft().heartbeatTicks();
   }
@@ -285,7 +285,7 @@ public final class NodeContext {
     return 3L * config.raft().electionTicksMax() + raft.pauseAllowance();
   }
 
-  /** After how many ticks an entry is overdue that a healthy node was asked to store. */
+  /** The ticks within which a healthy node should have stored an entry. */
   public long writePatience() {
     return (long) config.raft().electionTicksMax() + raft.diskAllowance();
   }

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.rale.raft.Membership;
 
-/** Says in words which voters are missing when nobody can lead. */
+/** Describes which voters are missing when no leader can be elected. */
 public final class Quorum {
   private Quorum() {}
 
@@ -39,8 +39,7 @@ public final class Quorum {
 
   /**
    * The voters that are linked, but have been silent for so long that a leader would call them
-   * offline; empty if there are none. The link to a node that stands still breaks only after a
-   * while.
+   * offline; empty if there are none. The link to a suspended node breaks only after a while.
    */
   public static Optional<String> silent(NodeContext context) {
     long patienceMs = context.patience() * context.config.tickMs();

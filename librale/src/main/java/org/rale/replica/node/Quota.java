@@ -32,7 +32,7 @@ public final class Quota {
     bytes += size;
   }
 
-  /** Frees the room of an item that was counted. */
+  /** Releases the quota of an item. */
   public void give(long size) {
     items--;
     bytes -= size;

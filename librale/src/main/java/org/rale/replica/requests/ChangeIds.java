@@ -9,15 +9,14 @@ import org.rale.dstore.StoreCommand;
 import org.rale.dstore.StoreLimits;
 
 /**
- * Gives a client id and a sequence number to changes that came without them. So the node may try
- * such a change again elsewhere, and the table applies it once (S-15).
+ * Assigns a client id and a sequence number to changes that arrive without them, so that the node
+ * can retry them elsewhere and the table still applies each once (S-15).
  *
- * <p>The table remembers a bounded number of outcomes for each client id. Of any older change it
- * says that it may have been made. That must not happen to a change that was never made and that so
- * many others have overtaken, as when the leader holds a flood of one connection while thousands of
- * other changes pass it. So while the oldest open change of an id is that far behind, new changes
- * get another id. There is at most one id more than there are such changes, and each is used again
- * when it has room.
+ * <p>The table remembers a bounded number of outcomes per client id, and reports an unknown outcome
+ * for anything older. That must not happen to an unapplied change that many others have overtaken,
+ * as when the leader throttles one connection while thousands of other changes pass. So while an
+ * id's oldest pending change is that far behind, new changes get another id. There is at most one
+ * more id than there are such changes, and each is reused when it has room.
  */
 public final class ChangeIds {
   private final RandomGenerator random;

@@ -40,7 +40,7 @@ public final class KeyWatches {
   /** How many answers of full length one turn gives. */
   private static final int ANSWERS_A_TURN = 16;
 
-  /** What it costs to look at one change, in bytes that a turn may answer. */
+  /** The cost of examining one change, in bytes of the turn's reply budget. */
   private static final long LOOK_BYTES = 64;
 
   private final NodeContext context;
@@ -186,10 +186,7 @@ public final class KeyWatches {
         : ((Request.Wait) operation.request()).key();
   }
 
-  /**
-   * Serves one request that was {@link #ready}. Returns what that cost, in bytes that a turn may
-   * answer.
-   */
+  /** Serves one {@link #ready} request. Returns the cost, in bytes of the turn's reply budget. */
   private long serve(Operation operation) {
     long floor = context.store().past().historyFloor();
     long from = operation.index();

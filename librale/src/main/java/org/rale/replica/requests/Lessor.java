@@ -68,7 +68,7 @@ public final class Lessor {
 
   private record Received(int from, LeaseMessage message) {}
 
-  /** What a leader has from the moment at which the entry that opened its term is applied. */
+  /** The leader's lease state, which exists once the first entry of its term is applied. */
   private record Tenure(long term, Deadlines deadlines, Announcements announcements) {}
 
   private final NodeContext context;
@@ -212,7 +212,7 @@ public final class Lessor {
 
   /**
    * Answers a GRANT whose entry was applied, in the term in which this node appended it. A former
-   * leader can't know whether the lease has ended since, and has the new one asked.
+   * leader can't know whether the lease has ended since, so it retries at the new one.
    */
   void granted(Operation operation, long lease) {
     Tenure open = open();

@@ -10,7 +10,7 @@ import org.rale.request.Response;
 public final class Operation {
   /** What the request waits for. */
   public enum Phase {
-    /** It is parked, and is tried (again) when there is a leader or when it has rested. */
+    /** It is parked until there is a leader, or until its retry delay has passed. */
     WAITING,
     /**
      * Raft was asked to append it, or for a read index, and has not answered. It may be in the log

@@ -53,7 +53,7 @@ public final class Operations {
 
   private long nextId;
 
-  /** For how many ticks a request rests that is to be tried again later. */
+  /** The retry delay, in ticks. */
   private final long restTicks;
 
   private long now;
@@ -146,7 +146,7 @@ public final class Operations {
   }
 
   /**
-   * Parks the request, so that it is tried again after a rest.
+   * Parks the request, so that it is tried again after a delay.
    *
    * @param maybeAppended whether the last attempt may have been appended all the same
    * @param untilTick the request is not tried before this tick, unless the leader changes
@@ -196,7 +196,7 @@ public final class Operations {
     return byDeadline.first() - now - 1;
   }
 
-  /** The requests that wait for news, in any phase, the oldest first. */
+  /** The watches and waits, in any phase, oldest first. */
   public List<Operation> awaitingNews() {
     return byId.values().stream()
         .filter(operation -> operation.request().awaitsNews())
@@ -248,12 +248,12 @@ public final class Operations {
   }
 
   /**
-   * Whether another attempt may tell what became of a change. That is so if the change was not
-   * taken this time, but an earlier attempt may have been applied. The next attempt then tells, if
-   * it is taken in time; until then nothing is certain.
+   * Whether a retry may reveal the outcome of a change. That is the case if this attempt was
+   * rejected, but an earlier one may have been applied. The outcome stays unknown until a retry is
+   * accepted.
    *
-   * <p>A full store and an unsupported command may last. Other requests of the connection must not
-   * wait for that, because one of them may make the room.
+   * <p>A full store or an unsupported command may persist, however. The connection's other requests
+   * must not wait for that, because one of them may free the space.
    */
   private static boolean nextAttemptMayTell(Operation operation, Response response) {
     ConnectionQueue queue = operation.queue();
@@ -317,8 +317,8 @@ public final class Operations {
   }
 
   /**
-   * Whether a request without a queue counts as light use. Waiting for news or fetching a backup
-   * does not, because that takes long anyway.
+   * Whether a request without a queue counts as light use. Watching or fetching a backup does not,
+   * because that takes long anyway.
    */
   private static boolean isLight(Operation operation) {
     return operation.requester instanceof Requester.Client
@@ -326,7 +326,7 @@ public final class Operations {
         && !Backups.isLocal(operation.request());
   }
 
-  /** A request of the queue got on, so the ones after it may be able to begin. */
+  /** A request in the queue has made progress, so later ones may be able to begin. */
   public void markDue(ConnectionQueue queue) {
     if (queue.isDue()) {
       due.add(queue);

@@ -35,7 +35,7 @@ public final class PendingReads {
 
   private static final int KEY_FIXED_BYTES = 32;
 
-  /** What it costs to undo a change, in bytes that a turn may answer. */
+  /** The cost of undoing one change, in bytes of the turn's reply budget. */
   private static final long CHANGE_BYTES = 64;
 
   private final NodeContext context;

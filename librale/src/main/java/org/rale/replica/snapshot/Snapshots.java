@@ -66,7 +66,9 @@ public final class Snapshots {
 
   private long formerLogBytes;
 
-  /** After a compaction was given up, none begins before this tick; and how long that rest was. */
+  /**
+   * After an aborted compaction: the earliest tick for the next one, and the length of that delay.
+   */
   private long restsUntil;
 
   private long restTicks;
@@ -237,16 +239,14 @@ public final class Snapshots {
   }
 
   /**
-   * Whether a snapshot comes or goes, or the file has to be rewritten once a rest is over. These
-   * look at the clock in each tick.
+   * Whether a snapshot is being sent or received, or a rewrite awaits its retry. These check the
+   * clock on every tick.
    */
   public boolean isUnderWay() {
     return receiver != null || !senders.isEmpty() || context.now() < restsUntil;
   }
 
-  /**
-   * Sends pieces again that got no answer, and drops a half-received snapshot that does not go on.
-   */
+  /** Resends unacknowledged pieces, and drops an incoming snapshot that has stalled. */
   public void tick() {
     if (receiver != null && !context.raft().isInstalling() && isObsolete(receiver)) {
       receiver = null;
@@ -340,8 +340,8 @@ public final class Snapshots {
   }
 
   /**
-   * A compaction was given up, because the disk has no room for it. The file is as it was, and the
-   * next attempt comes after a rest.
+   * A compaction was aborted for lack of disk space. The file is unchanged, and the next attempt
+   * follows after a delay.
    */
   public void givenUp(Lack lack, String why) {
     compacting = false;
