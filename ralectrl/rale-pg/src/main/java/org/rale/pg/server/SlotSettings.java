@@ -127,7 +127,8 @@ final class SlotSettings {
       if (uses && host.settings().slots().enabled() && !isUsers(SLOT_NAME)) {
         return false;
       }
-    } else if (postmaster.receivesWal()) {
+    } else if (postmaster.receivesWal() || (postmaster.isStarting() && postmaster.startup() == 0)) {
+      // Before the startup process exists, nothing has asked for WAL.
       movedAt = now;
       return false;
     } else if (uses
