@@ -2,6 +2,7 @@ package org.rale.process.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -9,6 +10,9 @@ import org.rale.process.Until;
 
 /** Some processes of a machine, as they were when it was asked. The IDs are the machine's own. */
 public final class Processes {
+  /** The unit of the times in /proc. */
+  private static final Duration TICK = Duration.ofMillis(10);
+
   private final Site site;
   private final Namespace namespace;
   private final String title;
@@ -49,6 +53,18 @@ public final class Processes {
   private boolean isAlive(long pid) {
     String stat = Unchecked.textOf(namespace.path("/proc/" + pid + "/stat"));
     return !stat.isEmpty() && !stat.contains(") Z ");
+  }
+
+  /** Returns their processor time, including that of the children that have ended. */
+  public Duration processorTime() {
+    // The four times follow the eleventh field after the name.
+    return TICK.multipliedBy(
+        pids.stream()
+            .map(pid -> Unchecked.textOf(namespace.path("/proc/" + pid + "/stat")))
+            .flatMap(
+                stat -> Stream.of(stat.replaceFirst(".*\\) ", "").split(" ")).skip(11).limit(4))
+            .mapToLong(Long::parseLong)
+            .sum());
   }
 
   public void awaitExit() {

@@ -36,25 +36,15 @@ public final class PgFailoverBench {
   }
 
   private static void printThroughput() {
-    System.out.println("transactions a second, under rale-pg / with plain PostgreSQL");
+    Throughput.printHeader();
     for (int run = 0; run < Options.RUNS; run++) {
       withCluster(
           2,
           cluster -> {
-            Throughput throughput = new Throughput(cluster);
-            Throughput.Rates managed = throughput.underAgents();
-            Throughput.Rates plain = throughput.plain();
-            System.out.printf(
-                "with a synchronous standby %s, alone %s%n",
-                ratio(managed.synchronous(), plain.synchronous()),
-                ratio(managed.alone(), plain.alone()));
+            new Throughput(cluster).compare();
             return true;
           });
     }
-  }
-
-  private static String ratio(int managed, int plain) {
-    return String.format(Locale.ROOT, "%d / %d = %.2f", managed, plain, (double) managed / plain);
   }
 
   /** Returns whether all trials have passed their checks. */
