@@ -28,7 +28,7 @@ import org.rale.raft.SnapshotMeta;
 import org.rale.request.Response;
 import org.rale.wire.EntryCodec;
 
-/** BACKUP of servers that are well, break off, or garble what they send; DB on what it writes. */
+/** BACKUP from servers that work, disconnect or corrupt the data, and DB on the resulting file. */
 class BackupTest {
   private static final int KEYS = 40;
   private static final SnapshotMeta META =
@@ -75,13 +75,13 @@ class BackupTest {
         new Response.BackupBegun(7, 0xabc, KEYS, 4, KEYS, table.liveBytes(), meta.toBytes()));
   }
 
-  /** Gives what is asked for, up to the end of the connection. */
-  private FakeServer.Conduct giving() {
-    return givingUpTo(Integer.MAX_VALUE);
+  /** Serves the requested pieces until the client disconnects. */
+  private FakeServer.Conduct servingBackup() {
+    return disconnectingAt(Integer.MAX_VALUE);
   }
 
-  /** Reads so many requests, and breaks off instead of the answer to the last one. */
-  private FakeServer.Conduct givingUpTo(int requests) {
+  /** Reads this many requests, and disconnects instead of answering the last. */
+  private FakeServer.Conduct disconnectingAt(int requests) {
     return peer -> {
       int number = 0;
       for (String line = peer.read(); line != null; line = peer.read()) {
@@ -112,7 +112,7 @@ class BackupTest {
     return program.run(words.toArray(String[]::new));
   }
 
-  private void assertWhole(Program.Run run) throws Exception {
+  private void assertComplete(Program.Run run) throws Exception {
     assertThat(run.exit()).as(run.err()).isZero();
     assertThat(run.out()).isEqualTo(directory + OK + Files.size(file) + " bytes\n");
     try (ClusterDbFile opened = ClusterDbFile.open(file)) {
@@ -124,7 +124,7 @@ class BackupTest {
     assertThat(directory.toFile().list()).containsExactly("backup");
   }
 
-  private void assertNothing(Program.Run run, int exit, String error) {
+  private void assertFailsWithoutFile(Program.Run run, int exit, String error) {
     assertThat(run.exit()).isEqualTo(exit);
     assertThat(run.err()).contains(error);
     assertThat(run.out()).isEmpty();
@@ -134,9 +134,9 @@ class BackupTest {
   @Test
   void backupIsFetchedOverOneConnection() throws Exception {
     // Any further connection would be left without an answer.
-    try (FakeServer server = FakeServer.tcp(giving(), FakeServer.silent())) {
+    try (FakeServer server = FakeServer.tcp(servingBackup(), FakeServer.silent())) {
       Program.Run run = backup(server);
-      assertWhole(run);
+      assertComplete(run);
       assertThat(run.err()).isEmpty();
       assertThat(server.requests()).hasSize(pieces.size() + 1);
       assertThat(server.requests().get(0)).startsWith("{\"command\":\"BACKUP\",\"timeout_ms\":");
@@ -145,7 +145,7 @@ class BackupTest {
 
   @Test
   void localBackupPrintsJsonSummary() throws Exception {
-    try (FakeServer server = FakeServer.tcp(giving())) {
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
       Program.Run run = backup(server, "--local", "-o", "json");
       assertThat(run.out())
           .isEqualTo(
@@ -157,8 +157,9 @@ class BackupTest {
 
   @Test
   void pieceIsRequestedAgainAfterLostReply() throws Exception {
-    try (FakeServer server = FakeServer.tcp(givingUpTo(4), givingUpTo(3), giving())) {
-      assertWhole(backup(server));
+    try (FakeServer server =
+        FakeServer.tcp(disconnectingAt(4), disconnectingAt(3), servingBackup())) {
+      assertComplete(backup(server));
       assertThat(server.requests()).filteredOn(line -> line.contains("\"piece\":2,")).hasSize(2);
       assertThat(server.requests()).filteredOn(line -> line.contains("\"piece\":4,")).hasSize(2);
       assertThat(server.requests()).hasSize(pieces.size() + 3);
@@ -167,21 +168,21 @@ class BackupTest {
 
   @Test
   void givesUpOnServerThatKeepsDisconnecting() throws Exception {
-    try (FakeServer server = FakeServer.tcp(givingUpTo(3), givingUpTo(1))) {
-      assertNothing(backup(server), 3, "no server could be reached");
+    try (FakeServer server = FakeServer.tcp(disconnectingAt(3), disconnectingAt(1))) {
+      assertFailsWithoutFile(backup(server), 3, "no server could be reached");
     }
   }
 
   @Test
   void backupRestartsOnTheNextServer() throws Exception {
     try (FakeServer full = FakeServer.tcp(FakeServer.failing("OVERLOADED", "too many"));
-        FakeServer dying = FakeServer.tcp(givingUpTo(3), givingUpTo(1));
-        FakeServer server = FakeServer.tcp(giving())) {
+        FakeServer dying = FakeServer.tcp(disconnectingAt(3), disconnectingAt(1));
+        FakeServer server = FakeServer.tcp(servingBackup())) {
       String all =
           String.join(
               ",", FakeServer.closedAddress(), full.address(), dying.address(), server.address());
       Program.Run run = backup(new Program(), all);
-      assertWhole(run);
+      assertComplete(run);
       assertThat(run.err())
           .contains("warning: " + full.address() + ": too many\n")
           .contains("warning: " + dying.address() + ": no server could be reached\n");
@@ -194,8 +195,9 @@ class BackupTest {
     int at = piece.indexOf("data_base64") + 500;
     char other = piece.charAt(at) == 'A' ? 'B' : 'A';
     pieces.set(3, piece.substring(0, at) + other + piece.substring(at + 1));
-    try (FakeServer server = FakeServer.tcp(giving())) {
-      assertNothing(backup(server), 1, "error: piece 3 of the backup was damaged in transit\n");
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertFailsWithoutFile(
+          backup(server), 1, "error: piece 3 of the backup was damaged in transit\n");
     }
   }
 
@@ -203,19 +205,19 @@ class BackupTest {
   void unknownBackupOrWrongPieceFailsTheBackup() throws Exception {
     pieces.set(
         3, "{\"status\":\"error\",\"code\":\"BAD_REQUEST\",\"message\":\"has no backup 7\"}\n");
-    try (FakeServer server = FakeServer.tcp(giving())) {
-      assertNothing(backup(server), 1, "error: has no backup 7\n");
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertFailsWithoutFile(backup(server), 1, "error: has no backup 7\n");
     }
     pieces.set(3, pieces.get(4));
-    try (FakeServer server = FakeServer.tcp(giving())) {
-      assertNothing(backup(server), 1, "BACKUP: expected piece 3, got another\n");
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertFailsWithoutFile(backup(server), 1, "BACKUP: expected piece 3, got another\n");
     }
   }
 
   @Test
   void existingFileIsOverwrittenOnlyWithForce() throws Exception {
     Files.writeString(file, "mine");
-    try (FakeServer server = FakeServer.tcp(giving())) {
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
       backup(server)
           .failed(
               1,
@@ -226,7 +228,7 @@ class BackupTest {
                   .formatted(file));
       assertThat(server.requests()).isEmpty();
       assertThat(file).hasContent("mine");
-      assertWhole(backup(server, "--force"));
+      assertComplete(backup(server, "--force"));
     }
   }
 
@@ -234,7 +236,7 @@ class BackupTest {
   void clusterDbIsNotOverwrittenEvenWithForce() throws Exception {
     byte[] node = SampleFiles.whole();
     Files.write(file, node);
-    try (FakeServer server = FakeServer.tcp(giving())) {
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
       backup(server, "--force")
           .failed(
               1,
@@ -250,8 +252,8 @@ class BackupTest {
 
   @Test
   void dbCheckReportsDamagedBackupAsUnusable() throws Exception {
-    try (FakeServer server = FakeServer.tcp(giving())) {
-      assertWhole(backup(server));
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertComplete(backup(server));
     }
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2]++;
@@ -263,9 +265,9 @@ class BackupTest {
 
   @Test
   void progressBarIsShownOnATerminal() throws Exception {
-    try (FakeServer server = FakeServer.tcp(giving())) {
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
       Program.Run run = backup(new Program().onTerminal(), server.address());
-      assertWhole(run);
+      assertComplete(run);
       assertThat(run.err())
           .startsWith("\r\033[K[" + "-".repeat(30) + "]  0%, 0.0 of about 0.8 MiB\r\033[K")
           .endsWith("\r\033[K");
@@ -274,8 +276,8 @@ class BackupTest {
 
   @Test
   void dbCommandRecognizesABackupFile() throws Exception {
-    try (FakeServer server = FakeServer.tcp(giving())) {
-      assertWhole(backup(server));
+    try (FakeServer server = FakeServer.tcp(servingBackup())) {
+      assertComplete(backup(server));
     }
     String note =
         "ralectrl: note: this is a backup of cluster 0000000000000abc, not a node's data file\n";

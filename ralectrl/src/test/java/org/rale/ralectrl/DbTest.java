@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.clusterdb.SampleFiles;
 
-/** DB on files that are whole, torn, damaged, or something else. */
+/** DB on files that are intact, torn, damaged, or something else. */
 class DbTest {
   private static final FileTime LONG_AGO = FileTime.fromMillis(1_000_000_000_000L);
   private static final String UNCOMMITTED =
@@ -33,7 +33,7 @@ class DbTest {
 
   @TempDir private Path directory;
 
-  /** What stood in the files that were made here. */
+  /** The original contents of the files that this test created. */
   private final List<byte[]> made = new ArrayList<>();
 
   private Path file(byte[] bytes) throws IOException {

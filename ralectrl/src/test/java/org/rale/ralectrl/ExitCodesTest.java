@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rale.request.ErrorCode;
 
-/** How the program ends for each failure that a server can reply. */
+/** The exit code for each error that a server can return. */
 class ExitCodesTest {
 
   @ParameterizedTest

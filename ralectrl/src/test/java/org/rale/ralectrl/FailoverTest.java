@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What happens when a server does not answer, or not as one would like. */
+/** Retries and failover when a server is unreachable, silent or returns an error. */
 class FailoverTest {
   private static final String VALUE =
       "{\"status\":\"ok\",\"key\":\"k\",\"value\":\"v\",\"revision\":1,\"created_revision\":1,"

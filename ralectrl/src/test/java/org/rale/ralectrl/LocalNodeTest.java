@@ -33,7 +33,7 @@ class LocalNodeTest {
     Path raled = script("printf '%s\\n' \"$@\" > " + directory + "/arguments; echo ready");
     Path stdout = directory.resolve("stdout");
     Files.writeString(stdout, "before\n");
-    try (FakeServer node = onceThereIs(directory.resolve("arguments"))) {
+    try (FakeServer node = startOnceFileExists(directory.resolve("arguments"))) {
       start(raled, "--stdout", stdout.toString()).printed("node 1 started\n");
       assertThat(node.requests()).isNotEmpty();
     }
@@ -98,7 +98,7 @@ class LocalNodeTest {
         peer -> {
           if (peer.read().contains("STOP")) {
             try {
-              // The client has the answer, and is gone again, while the process still lives.
+              // The client gets its reply and disconnects while the process is still running.
               peer.write("{\"status\":\"ok\",\"message\":\"stopping\"}\n");
               peer.read();
             } finally {
@@ -117,7 +117,7 @@ class LocalNodeTest {
     }
   }
 
-  /** As the kernel sees it: this machine's own Process hears of it somewhat later. */
+  /** Asks the kernel, because Java's Process notices the exit a little later. */
   private static boolean hasEnded(long pid) throws IOException {
     try {
       String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
@@ -198,8 +198,8 @@ class LocalNodeTest {
     assertThat(run.err()).contains("the node is not running", "connection refused");
   }
 
-  /** A node that opens its control socket as soon as there is the file. */
-  private FakeServer onceThereIs(Path file) throws IOException {
+  /** Starts a node that opens its control socket as soon as the file exists. */
+  private FakeServer startOnceFileExists(Path file) throws IOException {
     Path hidden = directory.resolve("hidden.sock");
     FakeServer node = FakeServer.unix(hidden, FakeServer.replying("{}"));
     Thread opener =

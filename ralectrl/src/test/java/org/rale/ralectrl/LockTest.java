@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How LOCK gets a lock, and what it does where it is not told how that ended. */
+/** How LOCK acquires and releases a lock, including after an unknown outcome. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LockTest {
   private static final String FREE =
@@ -62,7 +62,7 @@ class LockTest {
       return this;
     }
 
-    /** Does that before it answers such a request. */
+    /** Runs the action before answering a matching request. */
     OneLock at(String words, Runnable action) {
       moment = words;
       then = action;
@@ -162,7 +162,7 @@ class LockTest {
     }
   }
 
-  /** The answer was lost, and the key is ours: the lease in it is nobody else's. */
+  /** The reply was lost, but the lease in the key shows that the lock is ours. */
   @Test
   void unknownOutcomeIsResolvedByReadingTheLockKey() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, UNKNOWN, heldBy("%s")))) {
@@ -172,7 +172,7 @@ class LockTest {
     }
   }
 
-  /** It may come yet: by then its lease must be gone. */
+  /** The transaction may still be applied, so its lease must be revoked. */
   @Test
   void unconfirmedAcquisitionRevokesItsLease() throws IOException {
     try (FakeServer server = FakeServer.tcp(new OneLock(FREE, UNKNOWN, FREE))) {
@@ -188,7 +188,7 @@ class LockTest {
     }
   }
 
-  /** Somebody revoked it after the last KEEPALIVE: the next holder may have been there already. */
+  /** The lease was revoked after the last KEEPALIVE, so another client may have held the lock. */
   @Test
   void missingLeaseAtReleaseIsReportedAsLostLock() throws IOException {
     String gone =
@@ -222,14 +222,14 @@ class LockTest {
     String refused = "{\"status\":\"error\",\"code\":\"INTERNAL\",\"message\":\"no\"}";
     try (FakeServer server =
         FakeServer.tcp(new OneLock(FREE, TAKEN, heldBy("%s")).revoking(refused))) {
-      assertThat(mutely(server, "sh", "-c", "exit 3")).isEqualTo(3);
+      assertThat(runWithBrokenStderr(server, "sh", "-c", "exit 3")).isEqualTo(3);
     }
     try (FakeServer server = FakeServer.tcp(new OneLock(heldBy("other"), TAKEN, "%s"))) {
-      assertThat(mutely(server, "true")).isEqualTo(121);
+      assertThat(runWithBrokenStderr(server, "true")).isEqualTo(121);
     }
   }
 
-  private static int mutely(FakeServer server, String... command) {
+  private static int runWithBrokenStderr(FakeServer server, String... command) {
     OutputStream broken =
         new OutputStream() {
           @Override
@@ -272,7 +272,7 @@ class LockTest {
     }
   }
 
-  /** As the virtual machine does it for a signal to this process, but done when it returns. */
+  /** Calls the signal's handler as the JVM would, but synchronously. */
   private static void raise(String name) {
     try {
       Class<?> signalType = Class.forName("sun.misc.Signal");

@@ -25,7 +25,7 @@ final class Program {
     return this;
   }
 
-  /** Somebody sees the standard error. */
+  /** Treats standard error as a terminal. */
   Program onTerminal() {
     terminal = true;
     return this;
@@ -40,20 +40,20 @@ final class Program {
     return new Run(exit, Bytes.wrap(out.toByteArray()), err.toString(StandardCharsets.UTF_8));
   }
 
-  /** What came of it. */
+  /** The exit code and output of a run. */
   record Run(int exit, Bytes bytes, String err) {
     String out() {
       return bytes.toText();
     }
 
-    /** It succeeded, and printed this and nothing else. */
+    /** Asserts success, with exactly this output. */
     void printed(String text) {
       assertThat(err).isEmpty();
       assertThat(out()).isEqualTo(text);
       assertThat(exit).isZero();
     }
 
-    /** It failed with this code, and printed this on standard error and nothing else. */
+    /** Asserts this exit code, with exactly this on standard error and no other output. */
     void failed(int code, String text) {
       assertThat(err).isEqualTo(text);
       assertThat(out()).isEmpty();

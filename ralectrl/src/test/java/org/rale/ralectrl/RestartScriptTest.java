@@ -60,7 +60,7 @@ class RestartScriptTest {
         PosixFilePermissions.fromString("rwx------"));
   }
 
-  /** The fields may use {@code $now}, and the last of a name counts. */
+  /** The fields may use {@code $now}. If a field is repeated, the last one wins. */
   private void node(int id, String fields) throws IOException {
     script(
         "node" + id,
@@ -78,7 +78,7 @@ class RestartScriptTest {
     return process.waitFor();
   }
 
-  private void givesUpBecause(String reason) throws Exception {
+  private void assertRefused(String reason) throws Exception {
     assertThat(run()).as(output).isEqualTo(1);
     assertThat(output)
         .contains("nothing was restarted", reason)
@@ -105,7 +105,7 @@ class RestartScriptTest {
           restart*) cp now restarted ;;
         esac
         """);
-    givesUpBecause("service.conf, which differs from raled.conf");
+    assertRefused("service.conf, which differs from raled.conf");
   }
 
   @Test
@@ -113,7 +113,7 @@ class RestartScriptTest {
     script(
         "node3",
         "printf 'ralectrl: %s\\n' 'error: no server' 'detail: bad certificate' >&2; exit 3");
-    givesUpBecause("node 3 at 10.0.0.3:7401 did not answer: no server; bad certificate");
+    assertRefused("node 3 at 10.0.0.3:7401 did not answer: no server; bad certificate");
   }
 
   @ParameterizedTest
@@ -126,7 +126,7 @@ class RestartScriptTest {
   })
   void unhealthyPeerPreventsTheRestart(String field, String reason) throws Exception {
     node(3, WELL + ", " + field);
-    givesUpBecause("node 3 at 10.0.0.3:7401 " + reason);
+    assertRefused("node 3 at 10.0.0.3:7401 " + reason);
   }
 
   @Test
@@ -151,12 +151,12 @@ class RestartScriptTest {
     script(
         "node3",
         "[ $(($(cat now) % 200)) = 0 ] && echo 'STATUS: node_id=3, state=starting, read_bytes=5'");
-    givesUpBecause("no progress for 300 s");
+    assertRefused("no progress for 300 s");
   }
 
   @Test
   void aLockThatIsNeverReleasedIsNamed() throws Exception {
     script("lock", "echo c");
-    givesUpBecause("another node is being restarted: c");
+    assertRefused("another node is being restarted: c");
   }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each way to name the server, and which of them counts. */
+/** The ways to select the server, and their precedence. */
 class ServerSelectionTest {
   private static final FakeServer.Conduct PONG =
       FakeServer.replying("{\"status\":\"ok\",\"message\":\"PONG\"}");
@@ -151,7 +151,7 @@ class ServerSelectionTest {
   @Test
   void invalidDefaultConfigurationFallsBackToTheDefaultAddress() throws IOException {
     Path file = configure("nonsense\n");
-    // Something may listen there, so it is the failure's address that is looked at, if any.
+    // A real node may be listening there, so check the address only if the command fails.
     Program.Run run = atHome().run("PING", "-t", "0.5");
     if (run.exit() != 0) {
       assertThat(run.err()).contains("127.0.0.1:7401: ", file + ":1: this line is not a setting");
@@ -171,7 +171,7 @@ class ServerSelectionTest {
 
   @Test
   void defaultsToLoopbackPort7401() {
-    // Something may listen there, so it is the failure's address that is looked at, if any.
+    // A real node may be listening there, so check the address only if the command fails.
     Program.Run run = new Program().with("RALE_SERVER", " ").run("PING", "-t", "0.5");
     if (run.exit() != 0) {
       assertThat(run.err()).contains("127.0.0.1:7401");

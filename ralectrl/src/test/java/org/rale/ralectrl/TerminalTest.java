@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** What a person at a terminal is told, and a script is not. */
+/** Extra explanations that are printed only on a terminal. */
 class TerminalTest {
   private static Program.Run run(Program program, String command, FakeServer.Conduct conduct)
       throws IOException {

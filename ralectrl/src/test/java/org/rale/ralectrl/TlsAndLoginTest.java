@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** TLS and logins: where ralectrl finds them, and what it says of those that fail. */
+/** Where ralectrl finds its TLS files and login, and how it reports their failures. */
 @Tag("slow")
 class TlsAndLoginTest {
   private static final String PONG = "{\"status\":\"ok\",\"message\":\"PONG\"}";
@@ -309,7 +309,7 @@ class TlsAndLoginTest {
     assertThat(run.err()).contains("other users can read or write " + file, "chmod 600 " + file);
   }
 
-  /** Git keeps no such modes. */
+  /** Copies the file to set its permissions, which Git does not preserve. */
   private String copy(String name, String mode) throws IOException {
     Path file = Files.copy(FILES.resolve(name), directory.resolve(name));
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode)).toString();

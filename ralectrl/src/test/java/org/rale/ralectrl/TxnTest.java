@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What TXN takes, sends and prints, and how it ends. */
+/** The input, request, output and exit code of TXN. */
 class TxnTest {
   private static final String DOCUMENT =
       """

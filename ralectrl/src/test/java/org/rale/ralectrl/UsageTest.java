@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.ralectrl.commands.Catalog;
 
-/** Help, and what is said of a command line that is wrong. */
+/** Help and usage errors. */
 class UsageTest {
 
   @ParameterizedTest

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Values go in and come out as the bytes that they are. */
+/** PUT and GET preserve the bytes of a value. */
 class ValuesTest {
   private static final String STORED =
       "{\"status\":\"ok\",\"key\":\"k\",\"revision\":1,\"created_revision\":1,\"version\":1}";
@@ -85,7 +85,7 @@ class ValuesTest {
     assertThat(get(bytes)).startsWith(bytes).hasSize(5).endsWith('\n');
   }
 
-  /** What arrives at the server of a value from standard input. */
+  /** Returns the value that the server receives for this standard input. */
   private static byte[] put(byte[] value) throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.replying(STORED))) {
       new Program().reading(value).run("-s", server.address(), "PUT", "k", "-").printed("OK\n");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.rale.ralectrl.FakeServer.Conduct;
 
-/** WATCH-LEADER against servers that say what they are told to. */
+/** WATCH-LEADER against scripted servers. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WatchLeaderTest {
   private static String leader(int id, int term) {
@@ -27,7 +27,7 @@ class WatchLeaderTest {
     return "{\"status\":\"ok\",\"leader_id\":-1,\"term\":" + term + "}";
   }
 
-  /** Says these, one for each request, and closes. */
+  /** Sends these replies, one for each request, and disconnects. */
   private static Conduct saying(String... replies) {
     return peer -> {
       for (String reply : replies) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.rale.ralectrl.FakeServer.Conduct;
 
-/** WATCH and WAIT against servers that say what they are told to. */
+/** WATCH and WAIT against scripted servers. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WatchTest {
   private static String put(String key, String value, long revision) {
@@ -27,7 +27,7 @@ class WatchTest {
         .formatted(String.join(",", events), revision);
   }
 
-  /** Says these, one for each request, and closes. */
+  /** Sends these replies, one for each request, and disconnects. */
   private static Conduct saying(String... replies) {
     return peer -> {
       for (String reply : replies) {

@@ -276,7 +276,7 @@ final class Daemon {
   }
 
   private synchronized void renewCertificates() {
-    CertificateRenewal.Result result = renewal.look(config, Instant.now());
+    CertificateRenewal.Result result = renewal.poll(config, Instant.now());
     if (result.config().isPresent()) {
       apply(result.config().get());
       result.problems().forEach(Daemon::log);

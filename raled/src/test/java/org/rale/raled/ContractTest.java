@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** contract.md names tests that are there, in each row at least one. */
+/** Each row of contract.md cites at least one test, and every cited test exists. */
 class ContractTest {
   private static final Path PAGE = Path.of("src/test/resources/org/rale/raled/contract.md");
   private static final List<String> MODULES =
@@ -66,7 +66,7 @@ class ContractTest {
     assertThat(rows()).hasSizeGreaterThan(50).allMatch(row -> tests(row).find());
   }
 
-  /** Of the last column, which holds names of tests and nothing else. */
+  /** Reads the last column, which holds only names of tests. */
   private static Matcher tests(String row) {
     return NAME.matcher(row.substring(row.lastIndexOf(" | ")));
   }

@@ -10,7 +10,7 @@ import org.rale.raled.config.NodeConfig;
 import org.rale.raled.process.ExitCode;
 import org.rale.raled.process.StartException;
 
-/** A node that does nothing but tell what it was asked to do. */
+/** A node that only records the calls to it. */
 public final class FakeNode implements Node {
   final List<String> calls = new CopyOnWriteArrayList<>();
   private final NodeConfig config;

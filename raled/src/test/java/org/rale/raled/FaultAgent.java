@@ -2,7 +2,7 @@ package org.rale.raled;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** An agent of the virtual machine that lets a thread of the daemon go wrong (S-18). */
+/** A Java agent that makes a thread of the daemon fail (S-18). */
 public final class FaultAgent {
   private FaultAgent() {}
 

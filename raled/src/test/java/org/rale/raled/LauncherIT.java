@@ -39,10 +39,10 @@ class LauncherIT {
   private static final String JAVA_HOME = System.getProperty("java.home");
 
   /**
-   * What is started in the background of a shell without job control ignores INT, by nohup HUP, and
-   * so does all that it starts; a virtual machine then takes no handler for it.
+   * Restores default signal handling. Background jobs inherit SIGINT as ignored, nohup does the
+   * same for SIGHUP, and the JVM installs no handler for an ignored signal.
    */
-  private static final List<String> HEARING_INT =
+  private static final List<String> DEFAULT_SIGNALS =
       succeeds("env", "--default-signal=INT,HUP", "true")
           ? List.of("env", "--default-signal=INT,HUP")
           : List.of();
@@ -81,7 +81,7 @@ class LauncherIT {
   void endAll() throws IOException {
     started.forEach(Process::destroyForcibly);
     if (Files.exists(pidFile)) {
-      // Empty where the daemon ended while it wrote.
+      // The file is empty if the daemon exited while writing it.
       Files.readString(pidFile)
           .lines()
           .map(Long::valueOf)
@@ -104,7 +104,7 @@ class LauncherIT {
   }
 
   private ProcessBuilder command(Path launcher, String... args) {
-    List<String> command = new ArrayList<>(HEARING_INT);
+    List<String> command = new ArrayList<>(DEFAULT_SIGNALS);
     command.add(launcher.toString());
     command.addAll(List.of(args));
     ProcessBuilder builder = new ProcessBuilder(command).directory(dir.toFile());
@@ -159,7 +159,7 @@ class LauncherIT {
     return Files.writeString(dir.resolve("n.conf"), text + more).toString();
   }
 
-  /** What raled says when it serves. */
+  /** Returns raled's ready line. */
   private String ready(int nodeId) {
     return "raled: node %d ready (rale %s:%d/udp, dstore %s:%d/tcp, control s)"
         .formatted(nodeId, OwnAddress.TEXT, ralePort, OwnAddress.TEXT, dstorePort);
@@ -231,7 +231,7 @@ class LauncherIT {
     assertThat(pidFile).doesNotExist();
   }
 
-  /** jcmd and jstack send QUIT to a process that they find no socket of, and QUIT ends this one. */
+  /** jcmd and jstack send SIGQUIT if they find no attach socket, and SIGQUIT would kill raled. */
   @Test
   void aThreadDumpDoesNotStopTheDaemon() throws Exception {
     Process process = startNode("");
@@ -245,7 +245,7 @@ class LauncherIT {
     assertThat(process.waitFor()).isZero();
   }
 
-  /** A graceful stop waits for the request under way, and this one is for an hour. */
+  /** A graceful stop waits for requests in flight, and this one has a timeout of an hour. */
   @Test
   void secondSigintSkipsTheGracefulShutdown() throws Exception {
     Process process = startNode("communication_timeout = 3600\n");
@@ -337,7 +337,7 @@ class LauncherIT {
     await(dir, () -> !Files.exists(pidFile));
   }
 
-  /** Something that files tell. */
+  /** A condition that is checked by reading files. */
   private interface Condition {
     boolean holds() throws IOException;
   }

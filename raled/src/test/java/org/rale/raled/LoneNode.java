@@ -11,7 +11,7 @@ import org.rale.replica.ClusterView;
 import org.rale.request.Limits;
 import org.rale.wire.PeerMessage;
 
-/** A cluster of one node without a network, for tests of what stands in front of a node. */
+/** A cluster of one node without a network, for tests of the layers above the node. */
 public final class LoneNode {
   private LoneNode() {}
 

@@ -1,8 +1,8 @@
 package org.rale.raled;
 
 /**
- * An address on loopback that is this process's alone: all of 127.0.0.0/8 is there, and a process
- * id, which has 22 bits at most, picks one. So all ports are free, whatever else the machine runs.
+ * A loopback address that is unique to this process. It is derived from the process ID, whose 22
+ * bits fit into 127.0.0.0/8, so other test runs can't occupy its ports.
  */
 public final class OwnAddress {
   public static final String TEXT = text(ProcessHandle.current().pid());

@@ -7,11 +7,11 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
 /**
- * A block of ports on 127.0.0.1 that no other test run uses: a run listens on the first port of its
- * block as long as it lives, and gives each of the others to one server.
+ * A block of ports on 127.0.0.1 that no other test run uses. A run reserves its block by listening
+ * on the first port, and gives each of the others to one server.
  *
- * <p>They lie below those that Linux gives to connections: one that a client happened to get would
- * be taken when its node starts again.
+ * <p>The blocks lie below Linux's ephemeral range. Otherwise an outgoing connection could take the
+ * port of a node that is restarting.
  */
 public final class Ports implements AutoCloseable {
   private static final int FIRST = 20_000;
@@ -33,12 +33,12 @@ public final class Ports implements AutoCloseable {
     throw new IllegalStateException("all ports for tests are taken, from " + FIRST + " on");
   }
 
-  /** A port that is free for UDP and for TCP, and is given to nobody else. */
+  /** Returns a port that is free for both UDP and TCP, and that no other test gets. */
   public static int free() {
     return OWN.next();
   }
 
-  /** The ports of servers that ended are given again after all others. */
+  /** Reuses the ports of stopped servers only after all others. */
   synchronized int next() {
     int first = mark.getLocalPort();
     for (int tries = 1; tries < BLOCK; tries++) {

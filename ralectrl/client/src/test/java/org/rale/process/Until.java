@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waiting for what a process says, as long as a slow machine may need. */
+/** Polls for a condition, with a timeout that allows for slow machines. */
 public final class Until {
   public static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /**
-   * Between two questions lies a twentieth of the time waited so far, within these bounds, so that
+   * The pause between polls is a twentieth of the time waited so far, within these bounds, so that
    * polling doesn't slow down the processes.
    */
   private static final long MIN_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
@@ -19,14 +19,14 @@ public final class Until {
   private Until() {}
 
   /**
-   * Asks until the answer is true. A question that can't be asked yet, since nobody listens, is one
-   * without an answer.
+   * Polls until the condition is true. A poll that fails because the server is not listening yet
+   * counts as false.
    */
   public static void holds(String what, Callable<Boolean> question) {
     holds(what, PATIENCE, question);
   }
 
-  /** The same with another limit. An interrupt ends the wait. */
+  /** Polls with the given timeout. An interrupt ends the wait. */
   public static void holds(String what, Duration limit, Callable<Boolean> question) {
     long start = System.nanoTime();
     Exception last = null;

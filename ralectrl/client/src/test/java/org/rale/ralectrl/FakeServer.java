@@ -25,7 +25,7 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/** A server that does what a test says, one connection after the other. */
+/** A scripted server, which serves one connection at a time. */
 public final class FakeServer implements AutoCloseable {
   static final String STATUS =
       "{\"status\":\"ok\",\"node_id\":1,\"role\":\"leader\",\"cluster_size\":3,"
@@ -90,7 +90,7 @@ public final class FakeServer implements AutoCloseable {
     thread.start();
   }
 
-  /** Each connection gets the next conduct, and those after the last one that. */
+  /** Each connection gets the next conduct; the last one is repeated. */
   public static FakeServer tcp(Conduct... conducts) throws IOException {
     return tcp(InetAddress.getLoopbackAddress(), conducts);
   }
@@ -132,7 +132,7 @@ public final class FakeServer implements AutoCloseable {
         "{\"status\":\"error\",\"code\":\"%s\",\"message\":\"%s\"}".formatted(code, message));
   }
 
-  /** Reads all that comes, and says nothing until the client is gone. */
+  /** Reads requests and never replies. */
   public static Conduct silent() {
     return peer -> {
       String line = peer.read();
@@ -142,7 +142,7 @@ public final class FakeServer implements AutoCloseable {
     };
   }
 
-  /** Takes so many requests, replies to STATUS alone, and closes the connection. */
+  /** Reads this many requests, replies only to STATUS, and closes the connection. */
   public static Conduct closingAfter(int lines) {
     return peer -> {
       for (int line = 0; line < lines; line++) {
@@ -183,7 +183,7 @@ public final class FakeServer implements AutoCloseable {
     return socket;
   }
 
-  /** All lines that came, in order. */
+  /** Returns all lines received, in order. */
   public List<String> requests() {
     return List.copyOf(requests);
   }
@@ -204,7 +204,10 @@ public final class FakeServer implements AutoCloseable {
     return listener.socket().getInetAddress().getHostAddress();
   }
 
-  /** An address where nothing listens: its port is taken, so that nobody else can. */
+  /**
+   * Returns an address that refuses connections. Its port stays bound, so that nothing else can use
+   * it.
+   */
   public static String closedAddress() throws IOException {
     SocketChannel taken = SocketChannel.open();
     taken.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -212,7 +215,7 @@ public final class FakeServer implements AutoCloseable {
     return "127.0.0.1:" + ((InetSocketAddress) taken.getLocalAddress()).getPort();
   }
 
-  /** A socket file whose process is gone. */
+  /** Creates a stale socket file. */
   static void leaveBehind(Path path) throws IOException {
     try (ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       listener.bind(UnixDomainSocketAddress.of(path));

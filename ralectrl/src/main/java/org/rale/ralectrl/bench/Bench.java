@@ -20,7 +20,7 @@ import org.rale.request.ErrorCode;
 /** Runs one benchmark: puts missing keys if the operation needs them, warms up, and measures. */
 public final class Bench {
   /**
-   * How many requests are under way while keys are put or deleted. With large values there are
+   * How many requests are in flight while keys are put or deleted. With large values there are
    * fewer, so that all values together have at most {@link #PASS_BYTES}.
    */
   private static final int PASS_OUTSTANDING = 256;
@@ -76,16 +76,16 @@ public final class Bench {
    */
   public int fill() throws Failure, IOException {
     BitSet left = all();
-    pass(Pass.Step.CHECK, left, "looking for keys", 1);
+    pass(KeySweep.Step.CHECK, left, "looking for keys", 1);
     int missing = left.cardinality();
     for (int pass = 1; pass <= MAX_PASSES && !left.isEmpty() && !stopped.get(); pass++) {
-      pass(Pass.Step.PUT, left, "putting keys", pass);
+      pass(KeySweep.Step.PUT, left, "putting keys", pass);
     }
     // A linearizable read waits until the server has applied these changes. After it, GET LOCAL
     // finds them, too.
     BitSet last = new BitSet();
     last.set(settings.keys() - 1);
-    pass(Pass.Step.CHECK, last, "looking for keys", 1);
+    pass(KeySweep.Step.CHECK, last, "looking for keys", 1);
     return missing;
   }
 
@@ -93,7 +93,7 @@ public final class Bench {
   public void clean() throws Failure, IOException {
     BitSet left = all();
     for (int pass = 1; pass <= MAX_PASSES && !left.isEmpty() && !stopped.get(); pass++) {
-      pass(Pass.Step.DELETE, left, "deleting keys", pass);
+      pass(KeySweep.Step.DELETE, left, "deleting keys", pass);
     }
   }
 
@@ -104,16 +104,16 @@ public final class Bench {
   }
 
   /**
-   * Goes once through the remaining keys.
+   * Makes one pass over the remaining keys.
    *
    * @param left the numbers of the remaining keys; those that are done are removed
    * @param attempt the number of this pass, from 1
    * @throws Failure if keys remain after the last pass
    */
-  private void pass(Pass.Step step, BitSet left, String what, int attempt)
+  private void pass(KeySweep.Step step, BitSet left, String what, int attempt)
       throws Failure, IOException {
     int keys = left.cardinality();
-    Pass pass = new Pass(step, settings, left);
+    KeySweep pass = new KeySweep(step, settings, left);
     int outstanding = Math.max(1, Math.min(PASS_OUTSTANDING, PASS_BYTES / settings.valueBytes()));
     Lane lane = lane(outstanding, pass, stopped::get);
     lane.connect();
@@ -126,7 +126,7 @@ public final class Bench {
     } finally {
       progress("");
     }
-    if (step != Pass.Step.CHECK && attempt == MAX_PASSES && !left.isEmpty()) {
+    if (step != KeySweep.Step.CHECK && attempt == MAX_PASSES && !left.isEmpty()) {
       throw Failure.of(
           ExitCode.FAILED,
           ErrorCode.INTERNAL,
@@ -152,7 +152,7 @@ public final class Bench {
     int connections = settings.connections();
     for (int index = 0; index < connections; index++) {
       int outstanding = (settings.outstanding() + index) / connections;
-      lanes.add(lane(outstanding, new Measure(settings, random.split(), tally), stop));
+      lanes.add(lane(outstanding, new RandomWork(settings, random.split(), tally), stop));
     }
     for (Lane lane : lanes) {
       lane.connect();

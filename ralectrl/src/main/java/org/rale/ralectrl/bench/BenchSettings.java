@@ -8,7 +8,7 @@ import java.time.Duration;
  * @param readsPercent the share of reads in MIX, 0 to 100
  * @param valueBytes the size of each value
  * @param keys the number of keys, at most {@link #MAX_KEYS}
- * @param outstanding the number of requests under way on all connections together, at least one for
+ * @param outstanding the number of requests in flight on all connections together, at least one for
  *     each
  * @param measured how long to measure
  * @param warmUp how long to run before that; may be zero

@@ -13,7 +13,7 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.request.Limits;
 
 /**
- * One connection of the benchmark. It keeps a fixed number of requests under way.
+ * One connection of the benchmark. It keeps a fixed number of requests in flight.
  *
  * <p>Each reply makes room for the next request. The lane reads all replies that have arrived, and
  * sends the new requests in one write. Once it has begun, only the thread of its {@link Driver}
@@ -49,7 +49,7 @@ final class Lane {
   private final BenchReply reply = new BenchReply();
 
   /**
-   * When each request under way was written. This is a ring buffer that starts at {@code oldest}.
+   * When each request in flight was written. This is a ring buffer that starts at {@code oldest}.
    */
   private final long[] writtenAt;
 
@@ -60,7 +60,7 @@ final class Lane {
   /** Up to this position the input has no line end. */
   private int searchedTo;
 
-  /** When the server last replied, or when a request was sent with no other under way. */
+  /** When the server last replied, or when a request was sent with no other in flight. */
   private long heardAt;
 
   /** Whether any request on this connection succeeded. */
@@ -82,8 +82,8 @@ final class Lane {
 
   /**
    * @param connector opens the first connection, and another one whenever one breaks. Its timeout
-   *     is also how long a server may be silent while requests are under way
-   * @param outstanding how many requests are under way
+   *     is also how long a server may be silent while requests are in flight
+   * @param outstanding how many requests are in flight
    * @param stop once this returns true, the lane sends no more requests, but waits for the replies
    *     to the earlier ones
    */
@@ -220,7 +220,7 @@ final class Lane {
     pauseNanos = nanos;
   }
 
-  /** Closes the connection, and counts the requests under way as lost. */
+  /** Closes the connection, and counts the requests in flight as lost. */
   private void disconnect(String why) {
     int lost = underWay;
     underWay = 0;

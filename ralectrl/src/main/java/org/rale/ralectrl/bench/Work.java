@@ -14,10 +14,10 @@ interface Work {
   void replied(BenchReply reply, long nanos);
 
   /**
-   * Handles a broken connection. The replies to the requests under way are lost, so their outcome
+   * Handles a broken connection. The replies to the requests in flight are lost, so their outcome
    * is unknown.
    *
-   * @param requests how many requests were under way
+   * @param requests how many requests were in flight
    */
   void lost(int requests, String why);
 

@@ -12,11 +12,11 @@
  *
  * <ul>
  *   <li>The benchmark is a closed loop: a server that stalls gets fewer requests meanwhile. A stall
- *       counts once for each request under way, and not for those that would have been sent.
+ *       counts once for each request in flight, and not for those that would have been sent.
  *   <li>A latency lasts from just before the request is written to just after the reply is read, so
  *       it includes the client and the network.
  *   <li>Percentiles are exact to a thousandth.
- *   <li>Errors are counted, but are not part of the latencies. Requests that were under way on a
+ *   <li>Errors are counted, but are not part of the latencies. Requests that were in flight on a
  *       broken connection may have been carried out or not.
  * </ul>
  */

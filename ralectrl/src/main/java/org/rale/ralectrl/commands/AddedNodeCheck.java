@@ -15,7 +15,7 @@ import org.rale.request.Response;
 
 /**
  * Compares what ADD has recorded with what the node says of itself. The leader has verified only
- * its ID and TCP address. A difference is no error, because a port may be forwarded.
+ * its ID and TCP address. A difference is not an error, because a port may be forwarded.
  */
 final class AddedNodeCheck {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -26,7 +26,7 @@ final class AddedNodeCheck {
     List<String> doubts;
     try (SingleServerClient node = connect(added, context)) {
       doubts =
-          doubts(
+          discrepancies(
               added,
               node.ask(new Request.Status()).as(Response.StatusReport.class),
               node.ask(new Request.ListNodes()).as(Response.Nodes.class).nodes());
@@ -97,7 +97,7 @@ final class AddedNodeCheck {
     }
   }
 
-  static List<String> doubts(
+  static List<String> discrepancies(
       Request.Add added, Response.StatusReport status, List<NodeInfo> members) {
     List<String> doubts = new ArrayList<>();
     if (status.number("node_id") != added.id()) {

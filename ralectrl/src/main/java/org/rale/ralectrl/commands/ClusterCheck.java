@@ -49,7 +49,7 @@ final class ClusterCheck {
   }
 
   private static ServerReply firstWorking(CommandContext context, Duration timeout) throws Failure {
-    // The local node may start meanwhile, so the servers are chosen anew.
+    // The local node may start meanwhile, so the servers are chosen again.
     List<ServerAddress> servers = context.servers();
     List<String> earlier = new ArrayList<>();
     for (int index = 0; ; index++) {

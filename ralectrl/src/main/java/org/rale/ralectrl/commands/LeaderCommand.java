@@ -63,7 +63,7 @@ final class LeaderCommand implements Subcommand {
         status.fields().stream()
             .anyMatch(field -> field.name().equals("node_id") && field.value().equals(id));
     if (leader.leaderId() < 0) {
-      exitCode = ExitCode.NOBODY_LEADS;
+      exitCode = ExitCode.NO_LEADER_KNOWN;
     } else {
       exitCode = itself ? ExitCode.DONE : ExitCode.ANOTHER_LEADS;
     }

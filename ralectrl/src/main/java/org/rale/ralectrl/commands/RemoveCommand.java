@@ -71,7 +71,7 @@ final class RemoveCommand implements Subcommand {
               .filter(node -> node.id() != removed && !node.role().equals("learner"))
               .count();
     } catch (Failure e) {
-      // The removal stands all the same.
+      // The removal has succeeded regardless.
       return;
     }
     if (voters == 1 || voters == 2) {

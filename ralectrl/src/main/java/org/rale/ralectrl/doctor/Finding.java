@@ -14,7 +14,7 @@ record Finding(Level level, String check, String message, String hint, String co
     this(level, check, message, hint, "");
   }
 
-  /** The best comes first. */
+  /** Ordered from best to worst. */
   enum Level {
     OK,
     /** The cluster works, but needs attention, or a part of it could not be checked. */

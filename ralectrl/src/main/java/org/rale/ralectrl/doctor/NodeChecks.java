@@ -37,7 +37,7 @@ final class NodeChecks {
       } else if (!node.answers()) {
         silent(check, node, seen.filter(NodeInfo::online).isPresent());
       } else if (!node.text("state").equals("ok")) {
-        unwell(check, node);
+        reportUnhealthy(check, node);
       } else if (seen.filter(each -> each.lag() > NodeInfo.FAR_BEHIND).isPresent()) {
         check.warning(
             "%s lacks %d log entries".formatted(node.name(), seen.get().lag()),
@@ -71,7 +71,7 @@ final class NodeChecks {
   }
 
   /** The node itself says what is wrong and what to do. */
-  private static void unwell(Check check, ExaminedNode node) {
+  private static void reportUnhealthy(Check check, ExaminedNode node) {
     String message = "%s is in state %s".formatted(node.name(), node.text("state"));
     switch (node.text("state")) {
       case "starting" -> check.problem(message, "Wait until it has read its data.");

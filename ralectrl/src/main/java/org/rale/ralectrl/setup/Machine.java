@@ -132,7 +132,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
             + " 1; }");
   }
 
-  /** Creates the directories, and lets the service write to that of the data. */
+  /** Creates the directories, and lets the service write to the data directory. */
   public void makeDirectories(Path data) throws Failure, IOException {
     Optional<Owner> owner = packaged ? Optional.empty() : Owner.serviceOf(data);
     if (owner.isPresent()) {
@@ -270,7 +270,7 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
     certificates("", "authority", tls("").toString());
   }
 
-  /** Issues the node's certificate, for the key that is there or a new one. */
+  /** Issues the node's certificate, for the existing key or a new one. */
   public void issueCertificate(String name, String address) throws Failure, IOException {
     // With the name in the certificate, clients can use that too.
     issueCertificate(

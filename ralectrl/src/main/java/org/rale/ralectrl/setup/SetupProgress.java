@@ -20,8 +20,8 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Secret;
 
 /**
- * The file beside the configuration that says how far an unfinished INIT or JOIN has come. Its lock
- * keeps a second one from running at the same time.
+ * The file beside the configuration that records the progress of an unfinished INIT or JOIN. Its
+ * lock keeps a second one from running at the same time.
  */
 public final class SetupProgress implements Closeable {
   /** The last step that was begun. The file holds its name, and a line with {@link #machine}. */

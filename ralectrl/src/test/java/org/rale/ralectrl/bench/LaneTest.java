@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.rale.ralectrl.client.ConnectionSecurity;
 import org.rale.ralectrl.client.ServerAddress;
 
-/** One connection: what goes out when, which reply belongs to which request, what breaks it. */
+/** Pipelining, reply matching and failure handling on one benchmark connection. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LaneTest {
   private static final Duration PATIENT = Duration.ofSeconds(30);
@@ -39,7 +39,7 @@ class LaneTest {
     assertThat(threads.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
   }
 
-  /** GETs of keys 0, 1, 2, ..., and what became of them. */
+  /** Sends GETs of keys 0, 1, 2, ..., and records their outcomes. */
   private static class Gets implements Work {
     final int count;
     final List<String> replies = new ArrayList<>();
@@ -237,7 +237,7 @@ class LaneTest {
         server(
             (in, out) -> {
               while (in.readLine() != null) {
-                // Says nothing.
+                // Never replies.
               }
             });
     Server second = server(LaneTest::echoing);
@@ -254,7 +254,7 @@ class LaneTest {
     Server only = server((in, out) -> write(out, in.readLine().isEmpty() ? "" : "OK: 1\n"));
     run(work, 1, PATIENT, only);
     assertThat(work.replies).containsExactly("OK: 1");
-    // The system may take connections for the server until its port is closed.
+    // The kernel may accept connections until the server's port is closed.
     assertThat(work.reasons).last().asString().contains("no server could be");
   }
 
@@ -268,7 +268,7 @@ class LaneTest {
               in.readLine();
               write(out, "OK: 1\nOK: 2\nOK: 3\n");
             });
-    // The third line is found together with the second one, when nothing is under way any more.
+    // The third line is read together with the second, when no request is in flight any more.
     run(work, 2, PATIENT, first);
     assertThat(work.replies).containsExactly("OK: 1", "OK: 2");
     assertThat(work.lost).isZero();

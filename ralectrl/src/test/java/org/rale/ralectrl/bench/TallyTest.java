@@ -30,7 +30,7 @@ class TallyTest {
           7,
           Duration.ofSeconds(5));
 
-  /** Latencies of 1, 2, ..., 10,000 us, in an order that is not theirs. */
+  /** Latencies of 1, 2, ..., 10,000 microseconds, shuffled. */
   private static Tally known() {
     Tally tally = new Tally();
     for (int index = 0; index < 10_000; index++) {

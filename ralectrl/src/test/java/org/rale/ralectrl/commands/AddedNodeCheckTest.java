@@ -13,8 +13,9 @@ class AddedNodeCheckTest {
   private static final List<Field> STATUS =
       List.of(Field.of("node_id", 2), Field.of("node_name", "b"), Field.of("rale_port", 7400));
 
-  private static List<String> doubts(String name, String host, int port, List<Field> status) {
-    return AddedNodeCheck.doubts(
+  private static List<String> discrepancies(
+      String name, String host, int port, List<Field> status) {
+    return AddedNodeCheck.discrepancies(
         new Request.Add(2, name, host, port, 7401),
         new Response.StatusReport(status),
         List.of(
@@ -24,13 +25,13 @@ class AddedNodeCheckTest {
 
   @Test
   void warnsOfWrongPortWrongNameAndLoopbackAddress() {
-    assertThat(doubts("b", "10.0.0.2", 7400, STATUS)).isEmpty();
-    assertThat(doubts("a", "10.0.0.2", 7040, STATUS))
+    assertThat(discrepancies("b", "10.0.0.2", 7400, STATUS)).isEmpty();
+    assertThat(discrepancies("a", "10.0.0.2", 7040, STATUS))
         .containsExactly(
             "node 2 was added with rale_port 7040, but listens on 7400",
             "node 2 was added as a, but its node_name is b",
             "node 1 is also named a");
-    assertThat(doubts("b", "127.0.0.1", 7400, STATUS))
+    assertThat(discrepancies("b", "127.0.0.1", 7400, STATUS))
         .singleElement()
         .asString()
         .contains("loopback");
@@ -38,6 +39,6 @@ class AddedNodeCheckTest {
 
   @Test
   void portIsNotCheckedIfAnOlderNodeOmitsIt() {
-    assertThat(doubts("b", "10.0.0.2", 7040, STATUS.subList(0, 2))).isEmpty();
+    assertThat(discrepancies("b", "10.0.0.2", 7040, STATUS.subList(0, 2))).isEmpty();
   }
 }

@@ -34,7 +34,7 @@ class ChecksTest {
           + " certificate_renewal=automatic peer_1_links=both peer_2_links=both peer_3_links=both"
           + " peer_1_last_datagram_ms=9 peer_2_last_datagram_ms=900 peer_3_last_datagram_ms=900";
 
-  /** The nodes that the others don't hear. */
+  /** The nodes that the others report as offline. */
   private final Set<Integer> offline = new HashSet<>();
 
   private NodeInfo member(int id, PathInfo.Use use) {
@@ -53,7 +53,7 @@ class ChecksTest {
         -1);
   }
 
-  /** The last field of a name counts. A node without fields has not answered. */
+  /** If a field is repeated, the last one wins. A node without fields has not answered. */
   private ExaminedNode node(int id, String fields) {
     Map<String, String> status = new HashMap<>();
     Stream.of(fields.split(" "))

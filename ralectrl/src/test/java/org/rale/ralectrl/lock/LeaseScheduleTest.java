@@ -13,12 +13,12 @@ import org.rale.ralectrl.lock.LeaseSchedule.Step;
 class LeaseScheduleTest {
   private static final Duration TTL = Duration.ofSeconds(10);
 
-  /** Where System.nanoTime() begins is nobody's business; here it overflows within the test. */
+  /** System.nanoTime() has an arbitrary origin. This one overflows during the test. */
   private static final long GRANTED = Long.MAX_VALUE - 2_000_000_000L;
 
   private final LeaseSchedule schedule = new LeaseSchedule(TTL, GRANTED);
 
-  /** So many milliseconds behind the GRANT. */
+  /** Returns the time this many milliseconds after the GRANT. */
   private static long at(long ms) {
     return GRANTED + ms * 1_000_000;
   }
@@ -107,7 +107,7 @@ class LeaseScheduleTest {
     expectWait(8001, 9000);
   }
 
-  /** It ended meanwhile, and nobody saw when. */
+  /** The command exited at an unknown time, so it may have run without the lock. */
   @Test
   void lockCountsAsLostFromTheKillDeadline() {
     expectWait(100, 3333);
@@ -116,7 +116,7 @@ class LeaseScheduleTest {
     assertThat(schedule.isTerminating()).isFalse();
   }
 
-  /** Behind that a REVOKE that finds no lease says nothing of the command. */
+  /** After that time, a missing lease at REVOKE does not show that the command lost the lock. */
   @Test
   void leaseMayExpireSlightlyBeforeItsTtl() {
     assertThat(schedule.mayHaveEnded(at(9499))).isFalse();

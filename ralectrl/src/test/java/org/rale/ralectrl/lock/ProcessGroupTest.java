@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whether something of a command is left, and that nothing is behind its end. */
+/** Detecting and killing the remaining processes of a command. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProcessGroupTest {
   @TempDir Path home;
@@ -26,7 +26,7 @@ class ProcessGroupTest {
     return group;
   }
 
-  /** One that makes the next one and ends, all the time: each is there for a moment only. */
+  /** Each process forks a successor and exits, so none lives for more than a moment. */
   @Test
   void groupThatKeepsForkingIsNotReportedAsGone() throws Exception {
     Path script =

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.ralectrl.commands.Catalog;
 import org.rale.ralectrl.output.Failure;
 
-/** What is read without picocli is what picocli reads. */
+/** The fast parser gives the same results as picocli. */
 class ArgumentReaderTest {
   private static final int LINES = 3000;
 

@@ -158,7 +158,7 @@ public final class Access implements AutoCloseable {
     users.refresh(
         TIMEOUT_MS,
         response -> {
-          if (CurrentUsers.tellsOfUsers(response) && !administratorKnown) {
+          if (CurrentUsers.isAuthoritative(response) && !administratorKnown) {
             administratorKnown = true;
             if (users().users().values().stream().noneMatch(User::isAdmin)) {
               log.warn(

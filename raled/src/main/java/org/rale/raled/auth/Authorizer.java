@@ -53,7 +53,8 @@ public record Authorizer(Access access) {
       node.submit(hidden, timeoutMs, response -> reply.accept(withoutKeys(response)));
       return;
     }
-    Consumer<Response> allowed = request.awaitsNews() ? judgedAgain(caller, hidden, reply) : reply;
+    Consumer<Response> allowed =
+        request.awaitsNews() ? recheckingRights(caller, hidden, reply) : reply;
     boolean required = access.isRequired();
     if (!required && caller.equals(Caller.NOBODY)) {
       // Most clusters have no users, and working out the rights that a request needs takes time.
@@ -83,7 +84,8 @@ public record Authorizer(Access access) {
   }
 
   /** While a request waits, its caller may lose the right, or logins may become required. */
-  private Consumer<Response> judgedAgain(Caller caller, Request request, Consumer<Response> reply) {
+  private Consumer<Response> recheckingRights(
+      Caller caller, Request request, Consumer<Response> reply) {
     return response -> {
       Failed late = access.isRequired() ? access.refusal(caller, Need.of(request)) : null;
       reply.accept(late == null ? response : late);
@@ -117,7 +119,7 @@ public record Authorizer(Access access) {
             reply.accept(failed);
             return;
           }
-          // Without the lease, this is a retry, or its client is told that there is none.
+          // If the lease is missing, this is either a retry or will fail with "lease not found".
           node.submit(request, timeoutMs, reply);
         });
   }

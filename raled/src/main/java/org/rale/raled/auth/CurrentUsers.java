@@ -95,11 +95,11 @@ final class CurrentUsers {
         && looking.compareAndSet(false, true)) {
       lookedAt = applied;
       lookedNanos = now;
-      look(
+      fetch(
           /* local= */ true,
           TIMEOUT_MS,
           response -> {
-            if (response instanceof Failed failed && !saysThereAreNone(failed)) {
+            if (response instanceof Failed failed && !meansNoUsers(failed)) {
               lookedAt = -1;
             }
             looking.set(false);
@@ -109,11 +109,11 @@ final class CurrentUsers {
 
   /** Reads the users linearizably, and passes on the node's reply after {@link #known} has it. */
   void refresh(int timeoutMs, Consumer<Response> then) {
-    look(
+    fetch(
         /* local= */ false,
         timeoutMs,
         response -> {
-          if (tellsOfUsers(response)) {
+          if (isAuthoritative(response)) {
             confirmed = true;
           }
           then.accept(response);
@@ -121,7 +121,7 @@ final class CurrentUsers {
   }
 
   /** Whether this reply to a {@link #refresh} is the cluster's current version. */
-  static boolean tellsOfUsers(Response response) {
+  static boolean isAuthoritative(Response response) {
     return !(response instanceof Failed failed) || failed.code() == ErrorCode.KEY_NOT_FOUND;
   }
 
@@ -130,7 +130,7 @@ final class CurrentUsers {
     return confirmed;
   }
 
-  private void look(boolean local, int timeoutMs, Consumer<Response> then) {
+  private void fetch(boolean local, int timeoutMs, Consumer<Response> then) {
     node.submit(
         new Request.Get(UsersKey.KEY, local),
         timeoutMs,
@@ -147,14 +147,14 @@ final class CurrentUsers {
             return;
           }
           boolean unknown = now == null || now.fault() != null;
-          if (unknown && response instanceof Failed failed && saysThereAreNone(failed)) {
+          if (unknown && response instanceof Failed failed && meansNoUsers(failed)) {
             known = new Known(0, Users.NONE, null);
           }
           then.accept(response);
         });
   }
 
-  private static boolean saysThereAreNone(Failed failed) {
+  private static boolean meansNoUsers(Failed failed) {
     return failed.code() == ErrorCode.KEY_NOT_FOUND || failed.code() == ErrorCode.NOT_MEMBER;
   }
 

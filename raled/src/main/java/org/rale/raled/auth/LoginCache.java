@@ -6,8 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Logins that were checked before, so that a client that comes often costs the slow hash only once.
- * The cached digest of a password is useless without a random key that never leaves this process.
+ * Logins that were checked before, so that a returning client costs the slow hash only once. The
+ * cached digest of a password is useless without a random key that never leaves this process.
  */
 final class LoginCache {
   /** More than the clients of a node. */

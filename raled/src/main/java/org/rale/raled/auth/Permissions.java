@@ -18,8 +18,8 @@ public final class Permissions {
 
   /**
    * The HTTP paths and gRPC methods that need no login: the probes of load balancers, the calls
-   * that clients of etcd make before they log in, and two streams that refuse each request by
-   * itself.
+   * that clients of etcd make before they log in, and two streams that refuse each request
+   * individually.
    */
   private static final Set<String> OPEN_ENDPOINTS =
       Set.of(

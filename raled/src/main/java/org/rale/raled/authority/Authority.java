@@ -21,7 +21,7 @@ import org.rale.tls.Certificates;
  * @param pem the text of ca.crt
  * @param key the text of ca.key
  */
-record Authority(X509Certificate certificate, String pem, Secret key, Lineage lineage) {
+record Authority(X509Certificate certificate, String pem, Secret key, AuthorityChain lineage) {
   static Authority read(Path keyFile) throws Refusal {
     if (!Files.exists(keyFile)) {
       throw new Refusal(
@@ -45,7 +45,10 @@ record Authority(X509Certificate certificate, String pem, Secret key, Lineage li
                           "It does not match the first certificate in " + file + "."))
               .get(0);
       return new Authority(
-          certificate, pem, new Secret(key), Lineage.of(certificate, keyFile.resolveSibling("")));
+          certificate,
+          pem,
+          new Secret(key),
+          AuthorityChain.of(certificate, keyFile.resolveSibling("")));
     } catch (AccessDeniedException e) {
       throw new Refusal(
           ErrorCode.NOT_SUPPORTED,

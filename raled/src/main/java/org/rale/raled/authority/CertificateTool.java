@@ -40,13 +40,13 @@ record CertificateTool(Path script) {
       throws Refusal {
     String name = file.getFileName().toString().replaceFirst("\\.crt$", "");
     return run(
-        Map.of("RALE_CERTIFICATE_DAYS", Long.toString(Math.max(1, life(present).toDays()))),
+        Map.of("RALE_CERTIFICATE_DAYS", Long.toString(Math.max(1, validity(present).toDays()))),
         Stream.concat(Stream.of(command, file.resolveSibling("").toString(), name), Stream.of(more))
             .toArray(String[]::new));
   }
 
   /** Returns a certificate's validity, without the hours by which the script backdates it. */
-  static Duration life(X509Certificate certificate) {
+  static Duration validity(X509Certificate certificate) {
     Duration validity =
         Duration.between(
             certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant());

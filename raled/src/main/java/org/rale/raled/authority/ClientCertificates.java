@@ -16,10 +16,10 @@ import org.rale.tls.Certificates;
 
 /**
  * The certificates that members have issued, and what a rotation means for their holders. raled can
- * go on accepting a certificate by itself, without its authority; PostgreSQL can't.
+ * keep accepting an individual certificate, without its authority; PostgreSQL can't.
  *
- * @param replaced the common names of those that are used where they lie, and so can be replaced,
- *     and of those from an added authority, which stay valid
+ * @param replaced the common names of those that are used in place, and so can be replaced, and of
+ *     those from an added authority, which stay valid
  * @param others those that are used elsewhere
  */
 record ClientCertificates(Set<String> replaced, List<X509Certificate> others) {
@@ -31,7 +31,7 @@ record ClientCertificates(Set<String> replaced, List<X509Certificate> others) {
   /** Returns the reply to the phase CHECK. */
   String text() {
     return replaced.stream().map(name -> REPLACED + name + "\n").collect(Collectors.joining())
-        + Lineage.pem(others);
+        + AuthorityChain.pem(others);
   }
 
   /** Parses any number of {@link #text}s. */

@@ -59,7 +59,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
     OwnAuthorities own = OwnAuthorities.read(directory);
     Set<String> unaffected = new TreeSet<>();
     // They must go too, which locks out their clients.
-    List<X509Certificate> others = new ArrayList<>(own.superiors());
+    List<X509Certificate> others = new ArrayList<>(own.parentAuthorities());
     for (Map.Entry<Path, List<X509Certificate>> each : trustedChains(own.file()).entrySet()) {
       X509Certificate certificate = each.getValue().get(0);
       if (isUsedHere(each.getKey()) || !own.haveIssued(each.getValue())) {
@@ -115,14 +115,15 @@ record KeyFiles(Path directory, CertificateTool tool) {
         Certificates.ownFirst(certificates(file("ca.crt")), new PemFile(file("ca.key"), key).key())
             .orElseThrow(() -> new BadValueException(file("ca.key") + " does not match ca.crt."))
             .get(0);
-    List<X509Certificate> chain = new ArrayList<>(Lineage.of(present, directory).certificates());
-    if (chain.size() >= Lineage.MAX_CERTIFICATES && !force) {
+    List<X509Certificate> chain =
+        new ArrayList<>(AuthorityChain.of(present, directory).certificates());
+    if (chain.size() >= AuthorityChain.MAX_CERTIFICATES && !force) {
       throw new Refusal(
           ErrorCode.FORBIDDEN,
           "after another rotation, clients could verify the servers only with the present ca.crt or"
               + " a later one",
           "give them " + file("ca.crt") + ", and run ralectrl ROTATE --force");
-    } else if (chain.size() >= Lineage.MAX_CERTIFICATES) {
+    } else if (chain.size() >= AuthorityChain.MAX_CERTIFICATES) {
       chain = new ArrayList<>(List.of(present));
     }
     Path scratch = file(".rotation");
@@ -133,15 +134,15 @@ record KeyFiles(Path directory, CertificateTool tool) {
       Files.createDirectories(
           before,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      Files.writeString(before.resolve("ca.crt"), Lineage.pem(List.of(present)));
+      Files.writeString(before.resolve("ca.crt"), AuthorityChain.pem(List.of(present)));
       Files.writeString(before.resolve("ca.key"), key, StandardCharsets.ISO_8859_1);
       tool.run(Map.of(), "authority", after.toString());
       String link = tool.run(Map.of(), "vouch", before.toString(), after.toString());
       chain.add(0, new PemFile(after, link).certificates().get(0));
       return new Keys(
-          Authority.text(after.resolve("ca.crt")) + Lineage.pem(kept),
+          Authority.text(after.resolve("ca.crt")) + AuthorityChain.pem(kept),
           new Secret(Authority.text(after.resolve("ca.key"))),
-          new Lineage(chain, formerMembers).text(),
+          new AuthorityChain(chain, formerMembers).text(),
           new Secret(SharedSecret.rotated().text()));
     } finally {
       delete(scratch);
@@ -159,14 +160,14 @@ record KeyFiles(Path directory, CertificateTool tool) {
     secrets.add(keys.secret().text());
     OwnAuthorities own = OwnAuthorities.read(directory);
     List<X509Certificate> retiring = new ArrayList<>(own.certificates());
-    retiring.addAll(own.superiors());
+    retiring.addAll(own.parentAuthorities());
     writeMarked(own.file(), retiring, authorities(keys));
     writeSecrets(secrets);
   }
 
   void use(Keys keys) throws IOException, BadValueException, Refusal {
     OwnAuthorities own = OwnAuthorities.read(directory);
-    write(Lineage.FILE, keys.chain(), "rw-r--r--");
+    write(AuthorityChain.FILE, keys.chain(), "rw-r--r--");
     write("ca.key", keys.authorityKey().text(), "rw-------");
     writeMarked(own.file(), authorities(keys), own.certificates());
     for (Map.Entry<Path, List<X509Certificate>> each : trustedChains(own.file()).entrySet()) {
@@ -182,15 +183,15 @@ record KeyFiles(Path directory, CertificateTool tool) {
   void retire(Keys keys) throws IOException, BadValueException {
     OwnAuthorities own = OwnAuthorities.read(directory);
     writeAuthorities(
-        Lineage.pem(authorities(keys).stream().distinct().toList())
+        AuthorityChain.pem(authorities(keys).stream().distinct().toList())
             + own.file().without(own.certificates()));
     writeSecrets(List.of(keys.secret().text()));
   }
 
-  /** See {@link Lineage#formerMembers}. */
+  /** See {@link AuthorityChain#formerMembers}. */
   long formerMembers() {
     try {
-      return Lineage.formerMembersIn(Authority.text(file(Lineage.FILE)));
+      return AuthorityChain.formerMembersIn(Authority.text(file(AuthorityChain.FILE)));
     } catch (IOException e) {
       return 0;
     }
@@ -213,7 +214,7 @@ record KeyFiles(Path directory, CertificateTool tool) {
   private void writeMarked(TrustFile old, List<X509Certificate> first, List<X509Certificate> second)
       throws IOException, BadValueException {
     List<X509Certificate> own = Stream.concat(first.stream(), second.stream()).distinct().toList();
-    writeAuthorities(Lineage.pem(own) + TrustFile.marks(own) + old.without(own));
+    writeAuthorities(AuthorityChain.pem(own) + TrustFile.marks(own) + old.without(own));
   }
 
   /** Encodes the text as {@link Authority#text} decodes it, so that comments keep their bytes. */

@@ -25,7 +25,7 @@ record OwnAuthorities(TrustFile file, List<X509Certificate> certificates) {
     TrustFile file = new TrustFile(path, Authority.text(path));
     List<X509Certificate> known = new ArrayList<>();
     known.add(present(file, directory.resolve("ca.key")));
-    Path chain = directory.resolve(Lineage.FILE);
+    Path chain = directory.resolve(AuthorityChain.FILE);
     if (Files.isRegularFile(chain) && Files.size(chain) > 0) {
       known.addAll(new PemFile(chain, Authority.text(chain)).certificates());
     }
@@ -65,7 +65,7 @@ record OwnAuthorities(TrustFile file, List<X509Certificate> certificates) {
    * Returns the added authorities above one of the cluster's, as when INIT was given an
    * intermediate. Whoever trusts them goes on accepting what a former member issues.
    */
-  List<X509Certificate> superiors() throws BadValueException {
+  List<X509Certificate> parentAuthorities() throws BadValueException {
     List<X509Certificate> all = file.certificates();
     List<X509Certificate> found = new ArrayList<>();
     for (X509Certificate own : certificates) {

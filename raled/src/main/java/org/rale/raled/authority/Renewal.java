@@ -178,7 +178,7 @@ public final class Renewal implements AutoCloseable {
     }
     Instant begin = certificate.getNotBefore().toInstant();
     Instant end = certificate.getNotAfter().toInstant();
-    Duration life = CertificateTool.life(certificate);
+    Duration life = CertificateTool.validity(certificate);
     Optional<SharedNames> otherNames =
         ServerCertificate.of(file, certificate)
             .flatMap(

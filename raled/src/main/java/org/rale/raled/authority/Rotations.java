@@ -86,7 +86,7 @@ public final class Rotations implements KeyHandler, AutoCloseable {
   private final RotationParticipant participant = new RotationParticipant();
   private final DeferredRotation deferred =
       new DeferredRotation(
-          System::nanoTime, this::inAMinute, () -> state().equals("exposed"), this::catchUp);
+          System::nanoTime, this::retryInAMinute, () -> state().equals("exposed"), this::catchUp);
   private volatile Optional<KeyFiles> files = Optional.empty();
   private volatile long formerMembersAtRotation;
   private volatile @Nullable ClusterView view;
@@ -167,12 +167,12 @@ public final class Rotations implements KeyHandler, AutoCloseable {
     }
   }
 
-  private void inAMinute(Runnable task) {
+  private void retryInAMinute(Runnable task) {
     CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES)
         .execute(
             () -> {
               if (!offer(rotations, task) && !rotations.isShutdown()) {
-                inAMinute(task);
+                retryInAMinute(task);
               }
             });
   }

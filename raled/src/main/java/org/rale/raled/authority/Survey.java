@@ -64,7 +64,7 @@ record Survey(List<NodeInfo> members, Map<Integer, NodeReport> reports) {
     return reports.containsKey(member.id());
   }
 
-  /** Whether any member that answered still hears this one. */
+  /** Whether any member that answered is still in contact with this one. */
   boolean isHeard(NodeInfo member) {
     return reports.values().stream()
         .anyMatch(report -> report.member(member.id()).filter(NodeInfo::online).isPresent());

@@ -35,7 +35,7 @@ public final class CertificateRenewal {
   /**
    * Compares the files with the active configuration. Neither raled.conf nor the secret is read.
    */
-  public Result look(NodeConfig config, Instant now) {
+  public Result poll(NodeConfig config, Instant now) {
     List<Path> files = Reload.TLS_FILES.stream().map(config.settings()::get).toList();
     // A pipe can be read only once.
     if (config.security().tls().isEmpty() || files.stream().anyMatch(CertificateRenewal::isPipe)) {

@@ -33,7 +33,7 @@ public final class Answer {
   public static final String JSON = "application/json";
   public static final String TEXT = "text/plain; charset=utf-8";
 
-  /** Is told about the client while a response is under way. */
+  /** Is notified of the client's state while a response is in progress. */
   public interface Listener {
     /** The client reads again, after {@link #isWritable} was false. */
     void writable();

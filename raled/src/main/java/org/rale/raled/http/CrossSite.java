@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.rale.tls.Certificates;
 
 /**
- * Tells requests that a browser sends on behalf of another website. A browser asks nobody before it
- * sends a plain POST, so any page that is open on a DBA's machine could change keys.
+ * Detects requests that a browser sends on behalf of another website. A browser makes no preflight
+ * request before a plain POST, so any page that is open on a DBA's machine could change keys.
  */
 final class CrossSite {
   static final String REFUSAL =
@@ -61,7 +61,7 @@ final class CrossSite {
             && !agent.contains("PowerShell/"));
   }
 
-  /** Whether another website may have caused the request, and it may be more than a look. */
+  /** Whether another website may have caused the request, and it may change data. */
   static boolean changes(HttpRequest request) {
     HttpMethod method = request.method();
     if (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD)) {

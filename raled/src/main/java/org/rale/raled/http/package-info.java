@@ -1,5 +1,5 @@
 /**
- * What a connection of {@code http_port} speaks, and who answers it.
+ * Protocol detection and routing for {@code http_port}.
  *
  * <p>{@link org.rale.raled.http.HttpPort} takes each connection. Its first bytes decide between
  * HTTP/2, which gRPC clients speak, and HTTP/1.1 ({@link org.rale.raled.http.FirstRequest}). The

@@ -80,7 +80,7 @@ public final class EventLoops implements AutoCloseable {
   }
 
   /**
-   * @throws PortException if epoll's native library is there and can't be loaded
+   * @throws PortException if epoll's native library exists but can't be loaded
    */
   public static EventLoops best() throws PortException {
     Optional<String> problem = NativeCode.problem();
@@ -104,7 +104,7 @@ public final class EventLoops implements AutoCloseable {
     return group;
   }
 
-  /** The event loop that no heartbeat waits for. */
+  /** The event loop for clients, which carries no heartbeats. */
   public EventLoop clientLoop() {
     return clientLoop;
   }

@@ -53,7 +53,7 @@ public final class GuardedLoop implements Executor {
   }
 
   /**
-   * Runs the task after the loop has read its sockets again. Netty goes on with ordinary tasks for
+   * Runs the task after the loop has read its sockets again. Netty keeps running ordinary tasks for
    * up to a second, so work that never runs out must use this.
    */
   public void executeNextRound(Runnable work) {

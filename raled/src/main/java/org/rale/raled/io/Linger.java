@@ -23,7 +23,7 @@ public final class Linger {
       if (tls == null) {
         duplex.shutdownOutput();
       } else {
-        // A client of TLS takes an end without its notice for an attack.
+        // A TLS client treats a close without close_notify as a truncation attack.
         tls.closeOutbound().addListener(done -> duplex.shutdownOutput());
       }
       channel.config().setAutoRead(true);

@@ -59,7 +59,7 @@ final class Acceptor {
 
   private static final int LATE_TLS_MS = 5_000;
 
-  /** How long it may then take for a layer's handshake and the first byte behind it. */
+  /** How long it may then take for a layer's handshake and the first byte after it. */
   private static final int LATE_HANDSHAKE_MS = 7_000;
 
   private static final Failed TLS_ONLY =

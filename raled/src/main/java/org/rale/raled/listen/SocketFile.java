@@ -127,10 +127,10 @@ final class SocketFile {
       throw failed("could not inspect it", e);
     }
     if (found.isSymbolicLink()) {
-      throw inTheWay("is a symbolic link, which is never followed");
+      throw pathOccupied("is a symbolic link, which is never followed");
     }
     if (!isSocket()) {
-      throw inTheWay("is not a socket");
+      throw pathOccupied("is not a socket");
     }
     refuseIfAlive();
     try {
@@ -211,7 +211,7 @@ final class SocketFile {
     }
   }
 
-  private PortException inTheWay(String what) {
+  private PortException pathOccupied(String what) {
     return new PortException(
         "control socket "
             + path

@@ -45,7 +45,7 @@ public final class MemberClient implements AutoCloseable {
   private @Nullable EventLoopGroup ownThread;
 
   /**
-   * A client of a running node, on the event loop that no heartbeat waits for.
+   * A client of a running node, on the event loop that carries no heartbeats.
    *
    * @param login supplies the node's login, if the cluster has users
    */

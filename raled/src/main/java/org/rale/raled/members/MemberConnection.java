@@ -63,7 +63,9 @@ public final class MemberConnection implements AutoCloseable {
             new Replies());
   }
 
-  /** A refused login is no error: the server may need none, or be of a release without users. */
+  /**
+   * A refused login is not an error: the server may need none, or be of a release without users.
+   */
   void greet(
       Optional<AccessRequest.Login> login,
       int timeoutMs,

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
-import org.rale.raled.io.Recent;
+import org.rale.raled.io.CachedValue;
 import org.rale.raled.postgres.PostgresCluster;
 import org.rale.raled.postgres.PostgresCluster.Agent;
 import org.rale.raled.postgres.PostgresCluster.Server;
@@ -56,11 +56,11 @@ final class PostgresSnapshots {
   }
 
   private final MonitoredNode node;
-  private final Recent<Gauges> recent;
+  private final CachedValue<Gauges> recent;
 
   PostgresSnapshots(MonitoredNode node) {
     this.node = node;
-    this.recent = new Recent<>(() -> read(node), RECENT_NANOS, Runnable::run);
+    this.recent = new CachedValue<>(() -> read(node), RECENT_NANOS, Runnable::run);
   }
 
   /**

@@ -20,7 +20,7 @@ record Probes(MonitoredNode node) {
   /** How long a request to the node may take, in milliseconds. */
   private static final int TIMEOUT_MS = 2_000;
 
-  /** The node answers a request that timed out by itself, a little later. */
+  /** The node reports a timeout itself, but slightly after the deadline. */
   private static final int GRACE_MS = 500;
 
   /** Succeeds whether there are such keys or not. */

@@ -94,7 +94,7 @@ final class Members {
     boolean asked = id == view.self().nodeId();
     NodeReport report = reports.get(id);
 
-    // Followers hear little of each other, so the leader's report is preferred.
+    // Followers know little about each other, so the leader's report is preferred.
     Optional<NodeInfo> known = (leader == null || id == leaderId ? own : leader).member(id);
     boolean lost = known.map(NodeInfo::lost).orElse(false);
     return new RaleCluster.Member(

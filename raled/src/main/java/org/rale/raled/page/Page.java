@@ -18,8 +18,8 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import org.rale.raled.config.NodeConfig;
 import org.rale.raled.http.Route;
+import org.rale.raled.io.CachedValue;
 import org.rale.raled.io.FatalErrors;
-import org.rale.raled.io.Recent;
 import org.rale.raled.io.RequestHandler;
 import org.rale.raled.io.Workers;
 import org.rale.raled.members.MemberStatuses;
@@ -44,7 +44,7 @@ public final class Page implements AutoCloseable {
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
   private final ThreadPoolExecutor threads = Workers.pool("rale-page", 1, Workers.UNBOUNDED);
-  private final Recent<State> recent;
+  private final CachedValue<State> recent;
   private final Map<String, Route> routes;
 
   /** The rendered page, with its HTTP status. */
@@ -59,7 +59,8 @@ public final class Page implements AutoCloseable {
       NodeConfig config,
       MemberStatuses others) {
     Collector collector = new Collector(requests, view, config, others);
-    this.recent = new Recent<>(() -> state(collector, config.nodeName()), RECENT_NANOS, threads);
+    this.recent =
+        new CachedValue<>(() -> state(collector, config.nodeName()), RECENT_NANOS, threads);
     String style = resource("style.css");
     String script = resource("script.js");
     CRC32 version = new CRC32();

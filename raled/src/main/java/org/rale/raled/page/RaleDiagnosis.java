@@ -59,7 +59,7 @@ final class RaleDiagnosis {
               name + " has founded a second cluster",
               Finding.sentence(own.text("problem"))));
     } else {
-      diagnosis.rival();
+      diagnosis.checkForSecondCluster();
       diagnosis.leader();
       diagnosis.members();
       diagnosis.memory();
@@ -80,7 +80,7 @@ final class RaleDiagnosis {
                 add));
   }
 
-  private void rival() {
+  private void checkForSecondCluster() {
     String warning = own.text("cluster_warning");
     if (!warning.isEmpty()) {
       findings.add(
@@ -101,11 +101,11 @@ final class RaleDiagnosis {
           new Finding(
               BROKEN,
               "No leader: " + name + " reaches " + share + " other nodes",
-              // A node that is alone can't know whether the others go on.
+              // An isolated node can't know whether the others are still working.
               "If they are down, nothing can be written"
                   + (postgres ? " and PostgreSQL has no primary" : "")
                   + ": start raled on "
-                  + places(away(), " or ")
+                  + places(offlineMembers(), " or ")
                   + ". If they are running, "
                   + name
                   + " is cut off: repair its network.",
@@ -127,7 +127,7 @@ final class RaleDiagnosis {
   }
 
   private void members() {
-    List<Member> away = away();
+    List<Member> away = offlineMembers();
     if (!away.isEmpty() && cluster.leaderId() >= 0) {
       findings.add(
           new Finding(
@@ -216,7 +216,7 @@ final class RaleDiagnosis {
     }
   }
 
-  private List<Member> away() {
+  private List<Member> offlineMembers() {
     return cluster.members().stream().filter(member -> !member.present()).toList();
   }
 

@@ -51,7 +51,8 @@ final class Claims {
   void refuse(LinkHandler handler, Hello hello, Refused refused) {
     Identity self = peers.view().self();
     Channel channel = handler.channel();
-    if (!self.isForeign(hello.sender()) || peers.layers.missingOfNode(channel).isPresent()) {
+    if (!self.isForeign(hello.sender())
+        || peers.layers.missingLinkProtection(channel).isPresent()) {
       handler.refuse(refused);
       return;
     }

@@ -81,7 +81,7 @@ final class DatagramKeys {
 
   /**
    * Forgets the keys that rely on any other secret. Without any secret all keys stay, since the
-   * peer may go on to seal.
+   * peer may still seal its datagrams.
    */
   void keepOnly(Secrets secrets) {
     accepted.removeIf(keys -> !secrets.isEmpty() && !keys.session().isAcceptedBy(secrets));

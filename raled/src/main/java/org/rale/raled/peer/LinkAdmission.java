@@ -24,7 +24,7 @@ record LinkAdmission(PeerTable peers) {
   Optional<Refused> judge(Channel channel, Handshake.Hello hello) {
     return peers
         .layers
-        .missingOfNode(channel)
+        .missingLinkProtection(channel)
         .or(() -> misnamed(channel, hello.sender()))
         .map(this::incompatible)
         .or(() -> Admission.judge(peers.view(), hello))
@@ -60,7 +60,7 @@ record LinkAdmission(PeerTable peers) {
    * a link.
    */
   Optional<Refused> judge(Channel channel, Handshake.Welcome welcome, int expected) {
-    Optional<String> missing = peers.layers.missingOfNode(channel);
+    Optional<String> missing = peers.layers.missingLinkProtection(channel);
     if (missing.isPresent()) {
       return missing.map(this::incompatible);
     }

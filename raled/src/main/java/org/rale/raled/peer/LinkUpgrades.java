@@ -75,7 +75,7 @@ final class LinkUpgrades {
   }
 
   private boolean closeIfUnprotected(Link link) {
-    Optional<String> missing = layers.missingOfNode(link.channel);
+    Optional<String> missing = layers.missingLinkProtection(link.channel);
     if (missing.isEmpty() || peers.isClosed()) {
       return false;
     }
@@ -145,7 +145,7 @@ final class LinkUpgrades {
     for (Peer peer : peers.all()) {
       Link link = peer.dialled();
       Dialer dialer = peer.dialer();
-      if (link != null && dialer != null && canBeBetter(link, peer.accepted())) {
+      if (link != null && dialer != null && canBeUpgraded(link, peer.accepted())) {
         dialers.add(dialer);
       }
     }
@@ -156,7 +156,7 @@ final class LinkUpgrades {
    * Whether the peer may take a better link than the one that this node has dialled. It certainly
    * knows a newer secret once it has dialled with it.
    */
-  private boolean canBeBetter(Link dialled, @Nullable Link accepted) {
+  private boolean canBeUpgraded(Link dialled, @Nullable Link accepted) {
     return layers.lacking(dialled.channel).isPresent()
         || (layers.isOutdated(dialled.channel)
             && accepted != null

@@ -101,7 +101,7 @@ public final class PostgresKeys {
   /** Searches the table. Takes up to a second if the node is busy, and many turns of its loop. */
   public static Found find(RequestHandler requests) {
     PostgresKeys keys = new PostgresKeys(requests);
-    // The usual namespace comes first, in case there is much else.
+    // Search the usual namespace first, in case the store has many other keys.
     boolean usual = keys.findRalePg() && keys.findPatroni(PATRONI, PATRONI.length(), MAX_DEPTH - 1);
     int there = keys.clusters.size();
     if (usual && keys.findPatroni(Bytes.utf8("/"), 1, MAX_DEPTH)) {
@@ -120,7 +120,7 @@ public final class PostgresKeys {
   }
 
   /**
-   * Looks into each directory that is no cluster itself.
+   * Searches each directory that is not itself a cluster.
    *
    * @param above see {@link #add}
    */

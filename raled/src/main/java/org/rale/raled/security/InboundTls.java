@@ -70,7 +70,7 @@ final class InboundTls extends SslHandler {
     super.channelRead(ctx, message);
   }
 
-  /** Here Netty would read on. It also does so by itself after each step. */
+  /** Netty would continue reading here, as it also does after each step. */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
     if (!steps.waiting) {

@@ -94,7 +94,7 @@ public record Layers(SecurityContext security) {
   }
 
   /** Why the node behind a link is refused; see {@link #lacking}. */
-  public Optional<String> missingOfNode(Channel channel) {
+  public Optional<String> missingLinkProtection(Channel channel) {
     return allowsPlain() ? Optional.empty() : lacking(channel);
   }
 

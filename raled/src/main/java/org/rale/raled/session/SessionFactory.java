@@ -27,7 +27,7 @@ public class SessionFactory implements ClientMemory {
   final Authorizer authorizer;
   final FairShare requests;
 
-  /** Renewals of leases have a share of their own, so that they wait behind no flood. */
+  /** Lease renewals have their own share, so that a flood of other requests can't delay them. */
   final FairShare renewals;
 
   /** Requests and replies have half of the memory each, so a client that stalls blocks no write. */

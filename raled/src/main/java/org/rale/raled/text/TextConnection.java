@@ -314,7 +314,7 @@ public final class TextConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    // TLS has an end of input of its own, before that of TCP.
+    // TLS signals its own end of input, before TCP does.
     if (event instanceof ChannelInputShutdownEvent || event == SslCloseCompletionEvent.SUCCESS) {
       inputEnded = true;
       if (state == State.ENDED && linger) {

@@ -27,7 +27,7 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 
-/** What clients may do, over the protocol that they speak. */
+/** Logins and permissions, tested through the text protocol. */
 @ExtendWith(CheapHashes.class)
 @Tag("slow")
 final class AccessTest {
@@ -367,7 +367,7 @@ final class AccessTest {
     succeeds(node.client("alice", "a2"), "GET other");
   }
 
-  /** Over HTTP, anything may come. */
+  /** HTTP can carry arbitrary user names and passwords. */
   @Test
   void malformedCredentialsAreRefusedCleanly() throws Exception {
     for (String user : new String[] {"", "bob", "raled", "a\nb", "x".repeat(100_000), "\ud800"}) {

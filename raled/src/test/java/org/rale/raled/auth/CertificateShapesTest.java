@@ -38,7 +38,7 @@ import org.rale.request.Response;
 import org.rale.settings.Problem;
 import org.rale.wire.Identity;
 
-/** raled and its dialler take the certificates that {@code openssl verify} takes. */
+/** raled accepts the same certificates as {@code openssl verify}, as a server and as a client. */
 @Tag("slow")
 class CertificateShapesTest {
   private static final String AUTHORITY = "basicConstraints=critical,CA:TRUE";

@@ -18,7 +18,10 @@ import org.rale.raled.security.TestCertificates;
 import org.rale.request.AccessRequest.RotationStep.Keys;
 import org.rale.tls.TrustFile;
 
-/** What the administrator has added to ca.crt stays, and what the cluster has retired goes. */
+/**
+ * A rotation keeps the authorities that the administrator added to ca.crt, and removes retired
+ * ones.
+ */
 class AddedAuthoritiesTest {
   private static final Path SCRIPT = Path.of("../scripts/certificates");
   private static final String AUTHORITY = "basicConstraints=CA:TRUE";

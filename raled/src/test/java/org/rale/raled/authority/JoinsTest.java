@@ -36,7 +36,7 @@ import org.rale.request.Response.Field;
 import org.rale.request.Secret;
 import org.rale.tls.JoinToken;
 
-/** Against a node that is alone, and holds only the document of the users. */
+/** Uses a single node that stores only the users document. */
 class JoinsTest {
   private static final String SECRET = "the secret that all nodes share";
 

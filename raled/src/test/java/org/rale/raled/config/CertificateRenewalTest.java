@@ -28,18 +28,18 @@ class CertificateRenewalTest {
     String text = files.config("n1").replace(directory.resolve("old").toString(), link.toString());
     config = ConfigReader.parse("n.conf", text, Map.of()).config().orElseThrow();
     assertThat(settled(Instant.now()))
-        .isEqualTo(look(Instant.now()))
+        .isEqualTo(poll(Instant.now()))
         .matches(result -> result.config().isEmpty());
   }
 
-  private CertificateRenewal.Result look(Instant now) {
-    return renewal.look(config, now);
+  private CertificateRenewal.Result poll(Instant now) {
+    return renewal.poll(config, now);
   }
 
-  /** The first look after a change only notices it. */
+  /** Checks twice, because the first check after a change only detects it. */
   private CertificateRenewal.Result settled(Instant now) {
-    assertThat(look(now).config()).isEmpty();
-    return look(now);
+    assertThat(poll(now).config()).isEmpty();
+    return poll(now);
   }
 
   private static TlsCredentials credentials(CertificateRenewal.Result result) {
@@ -52,7 +52,7 @@ class CertificateRenewalTest {
     CertificateRenewal.Result half = settled(Instant.now());
     assertThat(half.config()).isEmpty();
     assertThat(half.problems()).singleElement().asString().contains("private key does not match");
-    assertThat(look(Instant.now()).problems()).isEmpty();
+    assertThat(poll(Instant.now()).problems()).isEmpty();
 
     Files.move(files.file("next.key"), files.file("n1.key"), REPLACE_EXISTING);
     assertThat(credentials(settled(Instant.now()))).asString().startsWith("CN=next");
@@ -82,6 +82,6 @@ class CertificateRenewalTest {
         .singleElement()
         .asString()
         .contains("is valid only from 2099");
-    assertThat(look(Instant.parse("2099-02-01T00:00:00Z")).config()).isPresent();
+    assertThat(poll(Instant.parse("2099-02-01T00:00:00Z")).config()).isPresent();
   }
 }

@@ -25,7 +25,7 @@ class ConfigKeysTest {
     return ConfigReader.parse("test.conf", text, Map.of());
   }
 
-  /** The text alone decides: problems between keys are another test's. */
+  /** Checks the value alone; other tests cover conflicts between keys. */
   private static boolean accepts(String key, String value) {
     ConfigKey<?> found = ConfigKeys.find(key).orElseThrow();
     try {

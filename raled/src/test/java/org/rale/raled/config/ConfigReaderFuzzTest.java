@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.rale.settings.Problem;
 
 /**
- * A configuration file. It gives a configuration or errors, never both; each problem is told in a
- * few lines. A configuration is the same when its settings are written down and read again, and a
+ * A configuration file. It gives a configuration or errors, never both; each problem is reported in
+ * a few lines. A configuration is the same when its settings are written down and read again, and a
  * reload of it changes nothing.
  */
 final class ConfigReaderFuzzTest {

@@ -13,13 +13,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What people read must be what the table of keys says. After a change of a key: {@code mvn -pl
- * librale,raled test -Dtest=DocumentsTest -Dsurefire.failIfNoSpecifiedTests=false
+ * The manual and the sample file must match the declared keys. After a change of a key: {@code mvn
+ * -pl librale,raled test -Dtest=DocumentsTest -Dsurefire.failIfNoSpecifiedTests=false
  * -Drale.write=true}
  */
 class DocumentsTest {
   private static final Path SAMPLE = Path.of("../conf/raled.conf.sample");
-  private static final Path BOOK = Path.of("../docs/CONFIGURATION.md");
+  private static final Path MANUAL = Path.of("../docs/CONFIGURATION.md");
 
   private static void assertContent(Path file, String expected) throws IOException {
     if (Boolean.getBoolean("rale.write")) {
@@ -37,11 +37,11 @@ class DocumentsTest {
 
   @Test
   void manualListsEveryKey() throws IOException {
-    String book = Files.readString(BOOK);
-    int mark = book.indexOf(KeyDocuments.MARK);
+    String manual = Files.readString(MANUAL);
+    int mark = manual.indexOf(KeyDocuments.MARK);
     assertThat(mark).isPositive();
     String tables = KeyDocuments.tables();
-    assertContent(BOOK, book.substring(0, mark) + KeyDocuments.MARK + tables);
+    assertContent(MANUAL, manual.substring(0, mark) + KeyDocuments.MARK + tables);
     for (ConfigKey<?> key : ConfigKeys.ALL) {
       if (!key.is(ConfigKey.Trait.IGNORED)) {
         assertThat(tables).contains("`" + key.name() + "`");

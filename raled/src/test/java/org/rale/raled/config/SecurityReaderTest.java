@@ -100,7 +100,7 @@ class SecurityReaderTest {
                 """);
   }
 
-  /** The key had no effect once, and a node with such a configuration must start. */
+  /** Earlier releases ignored this key, so a node with such a configuration must still start. */
   @Test
   void aShortSecretInTheConfigurationIsAWarning() {
     Loaded loaded = parse("shared_secret = hidden");

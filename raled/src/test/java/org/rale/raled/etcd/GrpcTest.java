@@ -68,7 +68,7 @@ class GrpcTest {
     return one;
   }
 
-  /** Collects answers, and at last the status. */
+  /** Collects the responses, followed by the final status. */
   private static final class Answers implements StreamObserver<LeaseKeepAliveResponse> {
     final BlockingQueue<Object> all = new LinkedBlockingQueue<>();
 
@@ -285,7 +285,7 @@ class GrpcTest {
   @Test
   void serializableReadIsLocalOnlyOnARecentlyConfirmedLeader() throws Exception {
     assertThat(serializableReadIsLocal()).isFalse();
-    // The first call of a process may take longer than a confirmation counts.
+    // The first call in a JVM may be so slow that its confirmation has already expired.
     assertThat(serializableReadIsLocal() || serializableReadIsLocal()).isTrue();
 
     server.leader(2);

@@ -22,13 +22,13 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
-/** A node that hears its leader, while some of its requests fail or come late. */
+/** A node that is in contact with its leader, but some of whose requests fail or are delayed. */
 @Timeout(60)
 @Tag("slow")
 class LaggingNodeTest extends LiveNodeFixture {
   private static final ByteString NAME = ByteString.copyFromUtf8("name");
 
-  /** As behind a disk that hangs: what is committed is not applied. */
+  /** Simulates a hung disk: committed entries are not applied. */
   private void fallBehind() {
     node.divert(
         request -> request instanceof Request.Read read && !read.local(),

@@ -19,7 +19,7 @@ import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RequestOp;
 import org.rale.raled.etcd.proto.TxnRequest;
 
-/** What etcd takes with its defaults. */
+/** Requests up to etcd's default limits are accepted. */
 @Tag("slow")
 class LargeRequestsTest {
   private static final int LONGEST_VALUE = 3 << 19;

@@ -28,7 +28,7 @@ import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response.Failed;
 
-/** What operators and their probes ask of etcd. */
+/** Snapshots, alarms and health probes through etcd's API. */
 @Timeout(60)
 class MaintenanceTest extends LiveNodeFixture {
   private Iterator<SnapshotResponse> snapshot() {

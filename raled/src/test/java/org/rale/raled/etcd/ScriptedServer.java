@@ -138,7 +138,7 @@ final class ScriptedServer implements AutoCloseable {
     return ((InetSocketAddress) port.localAddress()).getPort();
   }
 
-  /** Sends the text and returns all that comes until the server closes the connection. */
+  /** Sends the text and returns everything received until the server closes the connection. */
   String raw(String text) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port())) {
       socket.setSoTimeout(PATIENCE_MS);
@@ -164,12 +164,10 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   ManagedChannel grpc() {
-    // On threads that end with this server: those that grpc has of its own would write to the logs
-    // of
-    // other tests.
+    // Use threads that stop with this server. gRPC's own would write to the logs of other tests.
     return NettyChannelBuilder.forAddress("127.0.0.1", port())
         .usePlaintext()
-        // A window that adapts itself would take whole answers that the test does not read.
+        // An adaptive flow-control window would buffer whole responses that the test leaves unread.
         .flowControlWindow(1 << 20)
         .eventLoopGroup(loops)
         .channelType(NioSocketChannel.class)

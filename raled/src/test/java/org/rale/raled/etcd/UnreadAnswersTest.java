@@ -21,7 +21,7 @@ import org.rale.raled.etcd.proto.KVGrpc;
 import org.rale.raled.etcd.proto.RangeRequest;
 import org.rale.raled.etcd.proto.RangeResponse;
 
-/** Clients that ask for much and read nothing. */
+/** Clients that request large responses and never read them. */
 @Timeout(120)
 @Tag("slow")
 class UnreadAnswersTest extends LiveNodeFixture {

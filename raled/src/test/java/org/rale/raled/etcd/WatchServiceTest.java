@@ -34,7 +34,7 @@ import org.rale.request.Request;
 class WatchServiceTest {
   private static final int PATIENCE_S = 20;
 
-  /** What the stream has brought; its end is a message with this id. */
+  /** The watch ID of the message that marks the end of the stream. */
   private static final long END = 99;
 
   @TempDir Path directory;
@@ -88,7 +88,7 @@ class WatchServiceTest {
     return next();
   }
 
-  /** The keys and values of the next events, until there are as many. */
+  /** Returns the keys and values of the given number of events. */
   private List<String> events(int count) throws InterruptedException {
     List<String> events = new ArrayList<>();
     while (events.size() < count) {

@@ -11,7 +11,7 @@ import org.rale.raft.Membership;
 import org.rale.replica.ClusterView;
 import org.rale.wire.Identity;
 
-/** What a hook is told of what the node knows. */
+/** The environment variables that a hook gets for each state of the node. */
 class HookStateTest {
   private static final Membership MEMBERS =
       new Membership(

@@ -29,7 +29,7 @@ import org.rale.replica.ClusterView;
 import org.rale.wire.Identity;
 import org.slf4j.LoggerFactory;
 
-/** Hooks run one at a time, the latest state wins, and none of them stops anything. */
+/** Hooks run one at a time, the latest state wins, and a failing hook blocks nothing. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
 class HooksTest {
@@ -74,7 +74,7 @@ class HooksTest {
     hooks.start();
   }
 
-  /** Node 1 of so many members. */
+  /** The view of node 1 in a cluster of the given size. */
   private static ClusterView view(int leader, long term, int members) {
     List<Member> all = new ArrayList<>();
     for (int id = 1; id <= members; id++) {
@@ -167,7 +167,7 @@ class HooksTest {
 
   @Test
   void backgroundChildDoesNotDelayTheNextHook() {
-    // It ends with the directory, too, which may be gone before the loop has seen the file.
+    // The loop also ends if the directory is deleted before it has seen the file.
     String left = "(while [ -d \"$d\" ] && [ ! -e go ]; do sleep 0.05; done) & exit 0";
     begin("echo before; d=$PWD; " + left, "echo >members", LONG);
     try {
@@ -180,7 +180,7 @@ class HooksTest {
     }
   }
 
-  /** So what is left of a run in this process does not depend on what the hook leaves behind. */
+  /** Background processes of a hook must not tie up resources in the daemon. */
   @Test
   void outputOfBackgroundChildIsClosedWhenTheHookExits() throws IOException {
     begin(

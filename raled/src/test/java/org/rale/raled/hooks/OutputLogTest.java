@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A hook says what it likes, and the log takes what it can. */
+/** A hook's output is logged line by line, within limits. */
 class OutputLogTest {
   private final List<String> lines = new ArrayList<>();
   private final OutputLog output = new OutputLog(lines::add);

@@ -28,8 +28,8 @@ import org.rale.raled.session.TestSessions;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a stranger sends to {@code http_port}, in pieces of the length in the first byte. Nothing
- * gets past the gate, and nothing is logged as a failure.
+ * What an anonymous client sends to {@code http_port}, in pieces of the length in the first byte.
+ * Nothing gets past the gate, and nothing is logged as a failure.
  */
 final class HttpGateFuzzTest {
   @TempDir static Path directory;

@@ -86,7 +86,7 @@ class AnonymousConnectionsTest {
     assertThat(account.tryAdd(1)).isTrue();
   }
 
-  /** Whether a new stranger may send so much. To parse it takes 100 ms. */
+  /** Whether a new anonymous client may send this many bytes, which take 100 ms to parse. */
   private boolean maySend(int host, int bytes) {
     Channel connection = connect(gate, host, Verdict.SERVE);
     connection

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rale.raled.limits.ConnectionGate.Verdict;
 
 final class ConnectionGateTest {
-  /** What a daemon has open without any client, and a little for the rest of its work. */
+  /** The file descriptors that a daemon needs without clients, plus a small margin. */
   private static final int LEAST = 60;
 
   @Test

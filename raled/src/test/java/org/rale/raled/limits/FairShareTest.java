@@ -13,12 +13,12 @@ import org.rale.dstore.StoreCommand;
 import org.rale.dstore.TxnOp;
 import org.rale.request.Request;
 
-/** What a connection may have under way beside others. */
+/** How the requests in flight are shared among connections. */
 final class FairShareTest {
   private long nanos;
   private final FairShare share = new FairShare(32 << 20, () -> nanos);
 
-  /** A connection that asks as much as it may. */
+  /** A connection that sends as many requests as it is allowed. */
   private static final class Client {
     final FairShare.Part part;
     int inFlight;
@@ -51,7 +51,7 @@ final class FairShareTest {
     return all;
   }
 
-  /** Answers come in turn, and make room for more. */
+  /** Answers the requests in turn, which makes room for more. */
   private static void run(List<Client> all, int rounds) {
     for (int round = 0; round < rounds; round++) {
       for (Client each : all) {

@@ -49,7 +49,7 @@ import org.rale.request.Response;
 import org.rale.wire.Handshake;
 import org.rale.wire.Identity;
 
-/** The doors for clients, over real sockets. */
+/** The listeners for clients, tested over real sockets. */
 @Tag("slow")
 final class NetworkTest {
   private static final int MAX_CONNECTIONS = 4;
@@ -194,7 +194,7 @@ final class NetworkTest {
     client.say("KEYS\nPUT k v\nKEYS\n");
     client.socket.shutdownOutput();
     Consumer<Response> keys = held.take();
-    // Whichever event loop has the client: when it serves others it has seen the end of the input.
+    // Once the client's event loop has served other clients, it has seen the end of the input.
     for (int i = 0; i < 8; i++) {
       try (Client other = new Client(network)) {
         assertThat(other.say("PING\n").hear()).isEqualTo("OK: PONG");
@@ -390,7 +390,7 @@ final class NetworkTest {
                 // Cut off in the middle, which is fine.
               }
             });
-    // Some of them may still wait to be accepted, and take the places that there are.
+    // Some of them may still be in the accept queue, and use up the connection slots.
     TestNode.until("a client is served", () -> pongs(network));
   }
 

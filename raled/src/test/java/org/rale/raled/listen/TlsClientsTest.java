@@ -60,7 +60,7 @@ class TlsClientsTest {
     return socket;
   }
 
-  /** What is said until the other side ends. */
+  /** Returns everything received until the server closes the connection. */
   private static String exchange(Socket socket, String request) throws IOException {
     OutputStream out = socket.getOutputStream();
     out.write(request.getBytes(StandardCharsets.UTF_8));
@@ -68,7 +68,7 @@ class TlsClientsTest {
     return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 
-  /** As openssl and socat do it. The sockets of Java end both directions at once. */
+  /** Half-closes as openssl and socat do. Java's sockets close both directions at once. */
   @Test
   void halfClosedTlsClientGetsAllReplies() throws Exception {
     String requests = "PING\n".repeat(3);

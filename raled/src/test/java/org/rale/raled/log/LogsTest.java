@@ -289,7 +289,7 @@ class LogsTest {
     }
   }
 
-  /** The logs are closed, so what was sent is there. */
+  /** The logs are closed, so every datagram has already arrived. */
   private static String receive(Socket daemon) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocateDirect(1024);
     int length = daemon.read(buffer, 0, buffer.capacity());

@@ -38,7 +38,7 @@ final class FakeNode implements MonitoredNode {
   boolean replicaWarns;
   boolean transportWarns;
 
-  /** Null: the node stands still. */
+  /** Null simulates a hung node. */
   Function<Request, Response> answers = request -> new Response.Pong();
 
   @Override

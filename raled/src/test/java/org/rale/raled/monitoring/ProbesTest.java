@@ -21,7 +21,7 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Response.Field;
 
-/** What load balancers and scripts are told, without a socket. */
+/** The responses of the health probes and the REST API, tested without a socket. */
 class ProbesTest {
   private final FakeNode node = new FakeNode();
   private final Monitoring monitoring = new Monitoring(node, caller -> true);

@@ -21,7 +21,7 @@ class RaleDiagnosisTest {
   }
 
   /**
-   * @param states of the nodes from 1 on; empty: it is away
+   * @param states of the nodes from 1 on; empty for an offline node
    */
   private static List<Finding> findings(int leader, long leaderKnownMs, String... states) {
     List<Member> members =

@@ -129,7 +129,7 @@ final class DatagramsTest {
   void whereUdpWorksHeartbeatsComeOnceAndNotOverTheLink() throws Exception {
     udp(true);
     long copies = Long.MAX_VALUE;
-    // A slow machine may let the path's time run out between two steps: then once more.
+    // On a slow machine the path may time out between two steps, so retry.
     for (int i = 0; i < 50 && copies != 1; i++) {
       exchangeUntilUdpWorks();
       long alone = ++round;
@@ -325,7 +325,7 @@ final class DatagramsTest {
     TestNode.until("some are dropped", () -> two.transport.dropped(Drop.FOREIGN_DATAGRAM) > 0);
     assertThat(two.transport.paths()).hasSizeLessThanOrEqualTo(PeerTable.MAX_KNOWN);
 
-    // Those who belong here are heard as ever.
+    // Datagrams from members are still accepted.
     udp(true);
     exchangeUntilUdpWorks();
   }

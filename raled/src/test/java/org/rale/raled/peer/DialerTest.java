@@ -291,7 +291,7 @@ final class DialerTest {
     environment.channel.runPendingTasks();
   }
 
-  /** The world, as far as a dialler sees it. */
+  /** A fake of the dialer's network, name service and timers. */
   private static final class FakeEnvironment implements Dialer.Environment {
     private EmbeddedChannel channel = new EmbeddedChannel();
     private final List<Consumer<HostResolver.Answer>> answers = new ArrayList<>();

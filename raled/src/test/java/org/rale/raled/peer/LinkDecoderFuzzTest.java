@@ -27,8 +27,8 @@ import org.rale.wire.VersionException;
 /**
  * What comes in over a link, in pieces of the length in the first byte. The rest of the input is
  * frames without magic, length and checksum: u8 kind of the item (0 bare bytes, 1 a handshake, 2 a
- * frame), u16 length, content. Whatever the pieces, the same messages go up as the codecs take one
- * after the other, then at most one exception, and nothing behind it.
+ * frame), u16 length, content. However the input is split, the decoder emits the same messages as
+ * the codecs, followed by at most one exception.
  */
 final class LinkDecoderFuzzTest {
   private static final byte[] MAGIC = {(byte) 0x8e, 'R', 'A', 'L', 'E'};

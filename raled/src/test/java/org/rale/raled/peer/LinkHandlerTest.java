@@ -57,35 +57,35 @@ final class LinkHandlerTest {
 
   @Test
   void partialMessageCountsAsContact() {
-    acceptAndStand();
+    acceptAndOpen();
     assertThat(contact.silentMs()).isEqualTo(PathInfo.UNKNOWN);
-    // A piece of a message that is not whole yet.
+    // An incomplete message.
     channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {0, 0}));
     assertThat(contact.silentMs()).isZero();
     nowNanos += 7_000_000;
     assertThat(contact.silentMs()).isEqualTo(7);
   }
 
-  private void acceptAndStand() {
+  private void acceptAndOpen() {
     accept();
-    hear(new Handshake.Hello(OTHER, 9, 1, 1));
-    stand();
+    receive(new Handshake.Hello(OTHER, 9, 1, 1));
+    openLink();
     written();
   }
 
-  private void stand() {
+  private void openLink() {
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
     link.report(() -> {});
     owner.handler.open(link, new Handshake.Welcome(SELF, 9, 1));
   }
 
-  private void hear(Handshake handshake) {
+  private void receive(Handshake handshake) {
     ByteWriter writer = new ByteWriter();
     HandshakeCodec.encode(handshake, writer);
     channel.writeInbound(Unpooled.copiedBuffer(writer.toBytes().toByteArray()));
   }
 
-  private void hear(PeerMessage message) {
+  private void receive(PeerMessage message) {
     channel.writeInbound(Unpooled.copiedBuffer(frame(message)));
   }
 
@@ -106,7 +106,7 @@ final class LinkHandlerTest {
     return bytes;
   }
 
-  private void pass(long ms) {
+  private void advanceClock(long ms) {
     nowNanos += TimeUnit.MILLISECONDS.toNanos(ms);
     channel.advanceTimeBy(ms, TimeUnit.MILLISECONDS);
     channel.runScheduledPendingTasks();
@@ -135,9 +135,9 @@ final class LinkHandlerTest {
   @Test
   void aHandshakeThatTakesTooLongIsAFailure() {
     dial();
-    pass(TIMEOUT_MS - 1);
+    advanceClock(TIMEOUT_MS - 1);
     assertThat(channel.isOpen()).isTrue();
-    pass(1);
+    advanceClock(1);
     assertThat(channel.isOpen()).isFalse();
     assertThat(owner.failures).singleElement().asString().contains("no handshake within 10000 ms");
   }
@@ -158,14 +158,14 @@ final class LinkHandlerTest {
             },
             new LinkDecoder(),
             LinkHandler.dialling(owner, timing, HELLO));
-    pass(3_000);
+    advanceClock(3_000);
     heldBack.forEach(Runnable::run);
-    pass(3_000);
+    advanceClock(3_000);
     // Some bytes of the answer, so that the peer does not count as silent.
     channel.pipeline().fireChannelReadComplete();
-    pass(TIMEOUT_MS - 3_001);
+    advanceClock(TIMEOUT_MS - 3_001);
     assertThat(channel.isOpen()).isTrue();
-    pass(1);
+    advanceClock(1);
     assertThat(channel.isOpen()).isFalse();
   }
 
@@ -179,7 +179,7 @@ final class LinkHandlerTest {
   @Test
   void silentInboundConnectionIsClosedQuietly() {
     accept();
-    pass(2_000);
+    advanceClock(2_000);
     assertThat(channel.isOpen()).isFalse();
     assertThat(written()).isEmpty();
     assertThat(owner.failures).isEmpty();
@@ -188,8 +188,8 @@ final class LinkHandlerTest {
   @Test
   void aMessageBeforeTheWelcomeClosesTheLink() {
     accept();
-    hear(new Handshake.Hello(OTHER, 9, 1, 1));
-    hear(new StateDigest(1, 1));
+    receive(new Handshake.Hello(OTHER, 9, 1, 1));
+    receive(new StateDigest(1, 1));
     assertThat(channel.isOpen()).isFalse();
     assertThat(owner.messages).isEmpty();
   }
@@ -197,14 +197,14 @@ final class LinkHandlerTest {
   @Test
   void welcomeOnInboundConnectionClosesTheLink() {
     accept();
-    hear(new Handshake.Welcome(OTHER, 9, 1));
+    receive(new Handshake.Welcome(OTHER, 9, 1));
     assertThat(channel.isOpen()).isFalse();
     assertThat(owner.handshakes).isEmpty();
   }
 
   @Test
   void messagesMayComeInAnyPieces() {
-    acceptAndStand();
+    acceptAndOpen();
     ByteBuf all = Unpooled.buffer();
     Bytes data = Bytes.wrap(new byte[700_000]);
     PeerMessage large =
@@ -224,32 +224,32 @@ final class LinkHandlerTest {
 
   @Test
   void silentPeerIsProbedAndThenDisconnected() {
-    acceptAndStand();
-    pass(INTERVAL_MS);
+    acceptAndOpen();
+    advanceClock(INTERVAL_MS);
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
-    pass(TIMEOUT_MS - INTERVAL_MS - 1);
+    advanceClock(TIMEOUT_MS - INTERVAL_MS - 1);
     assertThat(channel.isOpen()).isTrue();
-    pass(1);
+    advanceClock(1);
     assertThat(channel.isOpen()).isFalse();
   }
 
   @Test
   void lateTimerProbesThePeerBeforeDisconnecting() {
-    acceptAndStand();
-    pass(3 * TIMEOUT_MS);
+    acceptAndOpen();
+    advanceClock(3 * TIMEOUT_MS);
     assertThat(channel.isOpen()).isTrue();
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
-    pass(INTERVAL_MS);
+    advanceClock(INTERVAL_MS);
     assertThat(channel.isOpen()).isFalse();
   }
 
   @Test
   void linkStaysOpenWhileKeepAlivesAreAnswered() {
-    acceptAndStand();
+    acceptAndOpen();
     for (int i = 0; i < 20; i++) {
-      pass(INTERVAL_MS);
+      advanceClock(INTERVAL_MS);
       assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
-      hear(new KeepAlive(true));
+      receive(new KeepAlive(true));
     }
     assertThat(channel.isOpen()).isTrue();
     assertThat(owner.messages).isEmpty();
@@ -257,63 +257,63 @@ final class LinkHandlerTest {
 
   @Test
   void activePeerIsNotProbed() {
-    acceptAndStand();
+    acceptAndOpen();
     for (int i = 0; i < 20; i++) {
-      pass(INTERVAL_MS / 2);
-      hear(new StateDigest(i, i));
+      advanceClock(INTERVAL_MS / 2);
+      receive(new StateDigest(i, i));
     }
     assertThat(written()).isEmpty();
   }
 
   @Test
   void keepAliveProbeIsAnswered() {
-    acceptAndStand();
-    hear(new KeepAlive(false));
+    acceptAndOpen();
+    receive(new KeepAlive(false));
     assertThat(written()).isEqualTo(frame(new KeepAlive(true)));
-    hear(new KeepAlive(true));
+    receive(new KeepAlive(true));
     assertThat(written()).isEmpty();
   }
 
   @Test
   void unansweredProbeClosesTheLink() {
-    acceptAndStand();
+    acceptAndOpen();
     owner.handler.probe();
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
-    pass(LinkTiming.PROBE_TIMEOUT_MS);
+    advanceClock(LinkTiming.PROBE_TIMEOUT_MS);
     assertThat(channel.isOpen()).isFalse();
   }
 
   @Test
   void aLinkIsStalledUnlessBothDirectionsWork() {
-    acceptAndStand();
+    acceptAndOpen();
     AtomicInteger stalls = new AtomicInteger();
     owner.handler.ifStalled(100, stalls::incrementAndGet);
     assertThat(written()).isEqualTo(frame(new KeepAlive(false)));
-    hear(new KeepAlive(true));
-    pass(100);
+    receive(new KeepAlive(true));
+    advanceClock(100);
     assertThat(stalls).hasValue(0);
 
     owner.handler.ifStalled(100, stalls::incrementAndGet);
-    hear(new KeepAlive(false));
-    pass(100);
+    receive(new KeepAlive(false));
+    advanceClock(100);
     assertThat(stalls).hasValue(1);
     assertThat(channel.isOpen()).isTrue();
   }
 
   @Test
   void answeredProbeKeepsTheLinkOpen() {
-    acceptAndStand();
+    acceptAndOpen();
     owner.handler.probe();
-    pass(LinkTiming.PROBE_TIMEOUT_MS / 2);
-    hear(new KeepAlive(true));
-    pass(LinkTiming.PROBE_TIMEOUT_MS);
+    advanceClock(LinkTiming.PROBE_TIMEOUT_MS / 2);
+    receive(new KeepAlive(true));
+    advanceClock(LinkTiming.PROBE_TIMEOUT_MS);
     assertThat(channel.isOpen()).isTrue();
   }
 
   @Test
   void refusalIsSentBeforeClosing() throws Exception {
     accept();
-    hear(new Handshake.Hello(OTHER, 9, 1, 1));
+    receive(new Handshake.Hello(OTHER, 9, 1, 1));
     Handshake.Refused refused =
         new Handshake.Refused(SELF, Handshake.Refusal.OVERLOADED, "not now");
     owner.handler.refuse(refused);
@@ -325,12 +325,12 @@ final class LinkHandlerTest {
   @Test
   void messagesQueuedDuringHandshakeFollowTheWelcome() throws Exception {
     accept();
-    hear(new Handshake.Hello(OTHER, 9, 1, 1));
+    receive(new Handshake.Hello(OTHER, 9, 1, 1));
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
     link.offer(new StateDigest(5, 5));
     link.flush();
     assertThat(written()).isEmpty();
-    stand();
+    openLink();
     byte[] bytes = written();
     int welcome = HandshakeCodec.wanted(bytes, 0, bytes.length);
     assertThat(HandshakeCodec.decode(bytes, 0, welcome))
@@ -343,7 +343,7 @@ final class LinkHandlerTest {
   @Test
   void messagesQueuedDuringHandshakeAreDiscardedOnClose() {
     accept();
-    hear(new Handshake.Hello(OTHER, 9, 1, 1));
+    receive(new Handshake.Hello(OTHER, 9, 1, 1));
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
     link.offer(new StateDigest(5, 5));
     link.flush();
@@ -353,7 +353,7 @@ final class LinkHandlerTest {
 
   @Test
   void aBatchIsWrittenWholeAndInOrder() {
-    acceptAndStand();
+    acceptAndOpen();
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
     ByteBuf expected = Unpooled.buffer();
     for (int i = 0; i < 30_000; i++) {

@@ -114,7 +114,7 @@ final class LinksTest {
     one.transport.publish(new ClusterView(joined, Membership.NONE, List.of(two.member()), -1, 0));
     assertThat(two.await(Up.class).peer()).isEqualTo(joined);
 
-    // Node 2 gets into another cluster: now they are strangers.
+    // Node 2 joins another cluster, so the two must refuse each other.
     two.transport.publish(TestNode.view(two.self.inCluster(0xbad), two.member()));
     RefusedLink refused = one.await(RefusedLink.class);
     assertThat(refused.refused().refusal()).isEqualTo(Refusal.OTHER_CLUSTER);

@@ -26,7 +26,7 @@ import org.rale.wire.Datagram;
 import org.rale.wire.Datagram.Stamps;
 import org.rale.wire.Identity;
 
-/** What is known of the way to a peer, and when it is known no more. */
+/** When the measurements of the path to a peer are reset. */
 final class PeerTest {
   private static final int HEARTBEAT_MS = 50;
   private static final long RTT = 400;
@@ -60,7 +60,7 @@ final class PeerTest {
     return peer.path();
   }
 
-  /** As many datagrams, each of which answers one that left just before. */
+  /** Receives this many datagrams, each of which answers one that was just sent. */
   private void hear(int count) {
     for (int i = 0; i < count; i++) {
       Stamps asks = peer.quality.stampsToSend();
@@ -143,7 +143,7 @@ final class PeerTest {
   void silenceResetsMeasurements() {
     micros += TimeUnit.MILLISECONDS.toMicros(UdpPath.SILENT_HEARTBEATS * HEARTBEAT_MS);
     assertThat(path()).isEqualTo(PathInfo.of(Use.NONE, UdpPath.SILENT_HEARTBEATS * HEARTBEAT_MS));
-    // What it echoes is from before the silence.
+    // This datagram echoes a timestamp from before the silence.
     hear(1);
     assertThat(path()).isEqualTo(PathInfo.of(Use.UDP, 0));
     hear(1);

@@ -13,7 +13,7 @@ import org.rale.wire.Identity;
 import org.rale.wire.LinkCodec;
 import org.rale.wire.PeerMessage;
 
-/** A node made by hand that dials, to do what a good one does not. */
+/** A peer on a raw socket, which can violate the protocol. */
 public final class RawPeer implements Closeable {
   /** Which process it claims to be, unless told otherwise. */
   private static final long PROCESS = 9;
@@ -29,7 +29,7 @@ public final class RawPeer implements Closeable {
     socket.setSoTimeout((int) TestNode.DEADLINE_S * 1_000);
   }
 
-  /** Dials and is welcome. */
+  /** Connects and completes the handshake. */
   static RawPeer linked(TestNode node, Identity self) throws Exception {
     return linked(node, self, PROCESS);
   }
@@ -92,7 +92,7 @@ public final class RawPeer implements Closeable {
     socket.getOutputStream().flush();
   }
 
-  /** The index of the next digest; throws away what comes before it. */
+  /** Skips to the next digest, and returns its index. */
   long awaitDigest() throws Exception {
     byte[] bytes = new byte[1 << 16];
     while (true) {
@@ -112,7 +112,7 @@ public final class RawPeer implements Closeable {
     }
   }
 
-  /** Reads until the other side closes; a reset is an end too. */
+  /** Reads until the other side closes or resets the connection. */
   void awaitEnd() throws IOException {
     InputStream in = socket.getInputStream();
     byte[] bytes = new byte[8_192];

@@ -42,7 +42,10 @@ import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** A node's network on loopback, and what it told. The test's thread is the node's turn. */
+/**
+ * A node's network on loopback, which records its events. The test's thread acts as the node's
+ * loop.
+ */
 public final class TestNode implements PeerEvents, AutoCloseable {
   public static final long DEADLINE_S = 30;
   private static final Response STATUS =
@@ -219,7 +222,7 @@ public final class TestNode implements PeerEvents, AutoCloseable {
     return await(Received.class, received -> wanted.test(received.message())).message();
   }
 
-  /** Everything that was told so far, in order. */
+  /** Returns all events so far, in order. */
   List<Event> all() {
     events.drainTo(seen);
     return List.copyOf(seen);
@@ -229,14 +232,14 @@ public final class TestNode implements PeerEvents, AutoCloseable {
     return all().stream().filter(kind::isInstance).count();
   }
 
-  /** For what is told by no event. */
+  /** Polls for a condition that no event reports. */
   public static void until(String what, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_S);
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         fail("not within " + DEADLINE_S + " s: " + what);
       }
-      // A pause between two looks, no more: what is waited for is the condition.
+      // This is only the polling interval.
       LockSupport.parkNanos(200_000);
     }
   }

@@ -5,7 +5,7 @@ import org.rale.wire.Handshake.Refused;
 import org.rale.wire.Identity;
 import org.rale.wire.PeerMessage;
 
-/** For tests that ask nothing of the links. */
+/** Ignores all events, for tests that don't examine the links. */
 public final class TestNodeEvents implements PeerEvents {
   @Override
   public boolean received(Identity sender, PeerMessage message) {

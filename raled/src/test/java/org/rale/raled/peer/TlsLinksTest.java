@@ -28,7 +28,7 @@ import org.rale.raled.security.TestCertificates;
 import org.rale.raled.security.seal.SealedHandler;
 import org.rale.wire.Identity;
 
-/** Links between two nodes, of which each has some protection or none. */
+/** Links between two nodes with different TLS settings. */
 @Tag("slow")
 class TlsLinksTest {
   private static final long CLUSTER = 7;

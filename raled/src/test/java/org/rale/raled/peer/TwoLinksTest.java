@@ -54,7 +54,7 @@ final class TwoLinksTest {
         2, "n2", "127.0.0.1", 1, server.getLocalPort(), identity(2).incarnation(), true);
   }
 
-  /** Both stand, and the dialled one is used. */
+  /** Opens both links, so that the outbound one is in use. */
   private void dialledFirst() throws Exception {
     one.start(one.member(), two());
     dialled = RawPeer.welcoming(server, identity(2));

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** A network on the way to a rale port, that may lose datagrams and say them again. */
+/** A relay in front of a rale_port, which can drop and replay datagrams. */
 final class UdpRelay implements Closeable {
   private final DatagramSocket socket;
   private final int target;

@@ -78,7 +78,7 @@ class PidFileTest {
     Process careless = new ProcessBuilder("sh", "-c", script).start();
     try {
       String zombie = careless.inputReader().readLine();
-      // Only when the shell has become a program that never looks after children may the child end.
+      // The child may exit only after the shell has become a program that never reaps it.
       waitFor(Path.of("/proc", Long.toString(careless.pid()), "cmdline"), "tail\0-f");
       careless.getOutputStream().write('\n');
       careless.getOutputStream().flush();
@@ -99,7 +99,7 @@ class PidFileTest {
 
   @Test
   void fileIsReplacedIfAnotherProgramReusedThePid() throws Exception {
-    // An editor of raled's configuration, or one who reads its log.
+    // Another program with "raled" in its arguments, such as an editor.
     Process other = new ProcessBuilder("sh", "-c", "read line", "/etc/rale/raled.conf").start();
     try {
       Files.writeString(path, other.pid() + "\n");

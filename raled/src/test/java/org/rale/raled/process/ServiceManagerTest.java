@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What arrives at a socket like that of systemd. */
+/** The notifications that arrive at a socket like systemd's. */
 class ServiceManagerTest {
   private static final long PID = 17;
 

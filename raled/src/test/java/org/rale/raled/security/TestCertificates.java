@@ -175,7 +175,7 @@ public final class TestCertificates {
         .formatted(file(name + ".crt"), file(name + ".key"), file("ca.crt"));
   }
 
-  /** What raled makes of these lines. */
+  /** Returns the security settings that raled parses from these lines. */
   public SecuritySettings security(String name, String... further) throws IOException {
     Path config = Files.createTempFile(directory, name, ".conf");
     Files.writeString(config, config(name) + String.join("\n", further));

@@ -19,7 +19,7 @@ import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
-/** SessionFactory of independent calls, as gRPC and HTTP have them. */
+/** Sessions with independent calls, as in gRPC and HTTP. */
 class ClientSessionTest {
   private static final Request GET = new Request.Get(Bytes.utf8("a"), false);
   private static final Response SHORT = new Response.Value(Bytes.utf8("v"), 1, 1, 1);

@@ -8,7 +8,7 @@ import org.rale.raled.auth.Caller;
 import org.rale.raled.io.RequestHandler;
 import org.rale.request.Response.Failed;
 
-/** SessionFactory for tests. */
+/** Creates sessions for tests. */
 public final class TestSessions {
   public static final long MEMORY_BYTES = 128 << 20;
 

@@ -48,7 +48,7 @@ import org.rale.raled.OwnAddress;
 import org.rale.raled.process.ExitCode;
 import org.rale.wire.Identity;
 
-/** --restore and --force-new-cluster, up to the node that they give its file. */
+/** --restore and --force-new-cluster, up to the start of the node. */
 class FreshStartTest {
   private static final long OLD = 0x0c1c2c3c4c5c6c7cL;
   private static final String OLD_ID = "0c1c2c3c4c5c6c7c";
@@ -89,7 +89,7 @@ class FreshStartTest {
   }
 
   /**
-   * @param typed what somebody types; null: nobody sits there
+   * @param typed the input at the terminal; null if there is no terminal
    */
   private int run(String typed, String... options) {
     err.reset();
@@ -170,7 +170,7 @@ class FreshStartTest {
     return Files.readAllBytes(data.resolve("cluster.db"));
   }
 
-  /** What the file holds, and that it is of a new cluster of this node. */
+  /** Asserts that the file belongs to a new cluster of this node, and returns its contents. */
   private Survey.Held newCluster() throws Exception {
     try (ClusterDbFile file = ClusterDbFile.open(data.resolve("cluster.db"))) {
       Identity identity = file.identity();

@@ -76,7 +76,7 @@ public final class TestClient {
     channel.runPendingTasks();
   }
 
-  /** Everything said back since the last call, one reply an element. */
+  /** Returns the replies received since the last call. */
   List<String> replies() {
     collect();
     String all = replies.toString();
@@ -128,7 +128,7 @@ public final class TestClient {
     return channel.config().isAutoRead();
   }
 
-  /** The kernel between: takes bytes while the client reads. */
+  /** Simulates the socket buffer, which accepts bytes only while the client reads. */
   private static final class Reader extends ChannelDuplexHandler {
     private boolean reads = true;
 

@@ -19,9 +19,9 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 
 /**
- * What a client sends before it half-closes, in pieces of the length in the first byte. Whatever
- * the pieces and the order in which the node answers, each line gets the one reply that it gets
- * alone, in its turn; what has no line end gets one reply, and is not carried out.
+ * A client's input before it half-closes, split into pieces of the length in the first byte.
+ * However it is split, and in whatever order the node answers, each line gets the same reply as it
+ * would alone, in order. An unterminated line gets one reply, and is not executed.
  */
 final class TextConnectionFuzzTest {
   private static final CommandParser PARSER = new CommandParser(Limits.MAX_VALUE_BYTES);
@@ -61,7 +61,7 @@ final class TextConnectionFuzzTest {
     for (int at = 1; at < input.length; at += piece) {
       client.say(Arrays.copyOfRange(input, at, Math.min(at + piece, input.length)));
     }
-    // A line may wait for the answer to one before it, so before the end is told.
+    // A line may be waiting for an earlier reply, so answer before signaling the end of input.
     List<String> replies = new ArrayList<>(answered(client));
     client.halfCloses();
     replies.addAll(answered(client));
@@ -74,7 +74,7 @@ final class TextConnectionFuzzTest {
     client.channel.finishAndReleaseAll();
   }
 
-  /** Answers all that was asked, the last first, until nothing more is asked. */
+  /** Answers the pending requests in reverse order, until there are no more. */
   private static List<String> answered(TestClient client) {
     while (!client.node.pending.isEmpty()) {
       PendingRequests.Pending last = client.node.pending.remove(client.node.pending.size() - 1);

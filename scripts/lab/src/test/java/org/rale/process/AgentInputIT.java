@@ -23,7 +23,7 @@ import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Position;
 
-/** Whatever is in the store remains text to rale-pg, and hides nothing from it. */
+/** rale-pg never executes text from the store, and unusual keys don't hide other keys from it. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AgentInputIT {

@@ -33,7 +33,7 @@ class BackupIT {
 
   @TempDir Path home;
 
-  /** What a line of JSON says, as text. */
+  /** Returns the fields of a line of JSON as text. */
   private static Map<String, String> fields(String line) throws IOException {
     Map<String, String> fields = new TreeMap<>();
     try (var parser = new JsonFactory().createParser(line)) {
@@ -96,7 +96,7 @@ class BackupIT {
     }
   }
 
-  /** First a, then b, with the same number, again and again. */
+  /** Keeps writing the same number first to a, then to b. */
   private static Void write(Daemon node, AtomicBoolean enough, AtomicInteger acknowledged)
       throws IOException {
     try (Client client = node.connect()) {
@@ -127,7 +127,7 @@ class BackupIT {
     assertThat(count).isEqualTo(42);
   }
 
-  /** Of the table of the file's snapshot, as STATUS shows it. */
+  /** Returns the state hash of the file's snapshot, as STATUS shows it. */
   private static String hash(Path path) throws Exception {
     try (ClusterDbFile file = ClusterDbFile.open(path)) {
       return "%016x".formatted(file.survey(/* applyLog= */ false).held().table().stateHash());
@@ -169,8 +169,8 @@ class BackupIT {
   }
 
   /**
-   * Sends a BACKUP that is under way a signal, and returns its exit code. A proxy holds back the
-   * second half of the data, so the BACKUP can't finish first.
+   * Sends a signal to a running BACKUP, and returns its exit code. A proxy holds back the second
+   * half of the data, so the BACKUP can't finish first.
    */
   private static int end(Daemon node, Path backup, String signal) throws Exception {
     InetAddress loopback = InetAddress.getLoopbackAddress();
@@ -179,7 +179,7 @@ class BackupIT {
       List<String> words =
           List.of(Cli.RALECTRL.toString(), server, "--timeout=600", "BACKUP", backup.toString());
       ProcessBuilder builder = new ProcessBuilder(Host.LOOPBACK.command(words));
-      Quick.environment(builder);
+      SmallJvm.environment(builder);
       Process ralectrl = builder.start();
       try (Socket front = proxy.accept();
           Socket back = new Socket(loopback, node.dstorePort)) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** BENCH beside real nodes. */
+/** BENCH against real nodes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Order(1)
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -45,7 +45,7 @@ class BenchIT {
     command.addAll(words);
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(home.resolve("stderr").toFile());
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     return builder.start();
   }
 
@@ -53,7 +53,7 @@ class BenchIT {
     return "127.0.0.1:" + node.dstorePort;
   }
 
-  /** Waits for the end of one that should end well, and returns what it printed. */
+  /** Waits for the process to exit successfully, and returns its output. */
   private static JsonNode ended(Process process) throws Exception {
     String out = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertThat(process.waitFor()).as(out + Files.readString(home.resolve("stderr"))).isZero();
@@ -146,7 +146,7 @@ class BenchIT {
                 "-o",
                 "json"));
     awaitKeys(cluster.leader(), "int/");
-    // With 64 requests under way, some of so many have been answered.
+    // Only 64 requests are in flight, so some of these have been answered.
     long applied = applied(cluster.leader());
     Until.holds("it has measured some", () -> applied(cluster.leader()) > applied + 200);
     interrupt(process);
@@ -156,13 +156,13 @@ class BenchIT {
     assertThat(json.get("seconds").doubleValue()).isLessThan(3600);
   }
 
-  /** The other commands are in shell loops: what BENCH needs costs them nothing. */
+  /** Other commands run in shell loops, so BENCH's classes must not slow down their start. */
   @Test
   void putDoesNotLoadBenchmarkClasses() throws Exception {
     Path classes = home.resolve("classes");
     ProcessBuilder builder =
         new ProcessBuilder(RALECTRL, "-s", address(cluster.leader()), "PUT", "k", "v");
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     builder
         .environment()
         .merge("RALE_JAVA_OPTS", " -Xlog:class+load:file=" + classes, String::concat);

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Chromium without a window, which does what its DevTools protocol tells it. */
+/** Headless Chromium, controlled through the DevTools protocol. */
 final class Browser implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -113,7 +113,7 @@ final class Browser implements AutoCloseable {
       return message.get("result");
     }
 
-    /** Goes to a page, and waits until it is there. */
+    /** Navigates to a page, and waits until it has loaded. */
     Tab go(String url) throws Exception {
       call("Page.navigate", Map.of("url", url));
       Until.holds(
@@ -122,7 +122,7 @@ final class Browser implements AutoCloseable {
       return this;
     }
 
-    /** From the next page on. */
+    /** Disables JavaScript for the following pages. */
     Tab withoutScripts() throws Exception {
       call("Emulation.setScriptExecutionDisabled", Map.of("value", true));
       return this;

@@ -52,7 +52,7 @@ final class ClassArchive {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xshare:dump",
                 "-XX:+UseG1GC",
-                "-Xmx" + Quick.HEAP_MB + "m",
+                "-Xmx" + SmallJvm.HEAP_MB + "m",
                 "-XX:SharedClassListFile=" + list,
                 "-XX:SharedArchiveFile=" + file,
                 "-cp",

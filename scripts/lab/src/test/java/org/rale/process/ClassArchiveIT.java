@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** scripts/archive in an installation: its archives are used where they fit, and never seen. */
+/**
+ * scripts/archive in an installation. Valid archives are used, and invalid ones are ignored
+ * silently.
+ */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Order(1)
 @Tag("release")
@@ -32,7 +35,7 @@ class ClassArchiveIT {
   private Path bin;
   private Path lib;
 
-  /** How a process ended, and all that it said. */
+  /** The exit code and output of a process. */
   private record Ended(int exitCode, String output) {}
 
   /** bin/ and lib/rale/ as packages lay them out. */
@@ -70,7 +73,7 @@ class ClassArchiveIT {
     Path output = Files.createTempFile(dir, "run", ".out");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     builder.environment().put("RALE_JAVA_OPTS", options);
     int exitCode = builder.start().waitFor();
     return new Ended(exitCode, Files.readString(output));
@@ -115,7 +118,7 @@ class ClassArchiveIT {
     assertThat(version("raled")).isEqualTo(raled);
     assertThat(version("ralectrl")).isEqualTo(ralectrl);
 
-    // Jars that were put there anew.
+    // The jars have been reinstalled.
     for (String program : PROGRAMS) {
       Files.setLastModifiedTime(
           lib.resolve(program + ".jar"), FileTime.from(Instant.EPOCH.plusSeconds(1)));
@@ -124,7 +127,7 @@ class ClassArchiveIT {
     assertThat(version("raled")).isEqualTo(raled);
     assertThat(version("ralectrl")).isEqualTo(ralectrl);
 
-    // What is no archive at all, as that of another Java is none for this one.
+    // An invalid archive, as one from another Java version would be.
     for (String program : PROGRAMS) {
       Files.writeString(Files.createFile(dir.resolve(program)), "no archive\n".repeat(1_000));
       Files.move(dir.resolve(program), archive(program), StandardCopyOption.REPLACE_EXISTING);
@@ -137,7 +140,7 @@ class ClassArchiveIT {
     assertThat(version("ralectrl")).isEqualTo(ralectrl);
   }
 
-  /** During an upgrade the old process goes on until the cluster can spare it. */
+  /** During an upgrade, the old process keeps running until it is safe to restart it. */
   @Test
   void nodeKeepsRunningWithoutItsInstalledFiles() throws Exception {
     Path socket = dir.resolve("s");

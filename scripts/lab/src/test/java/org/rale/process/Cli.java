@@ -6,20 +6,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** scripts/ralectrl as a process, to its end. */
+/** Runs scripts/ralectrl and waits for it to exit. */
 final class Cli {
   static final Path RALECTRL = Checkout.ROOT.resolve("scripts/ralectrl");
 
   private Cli() {}
 
-  /** How it ended, and all that it said. */
+  /** The exit code and output of a command. */
   record Ended(int exitCode, String out, String err) {}
 
   static Ended run(String... arguments) throws IOException, InterruptedException {
     return runWithInput(new byte[0], arguments);
   }
 
-  /** As a user who may do nothing that is not allowed to all: this one, where he is not root. */
+  /** Runs as an unprivileged user, which is the current one unless that is root. */
   static Ended runAsNobody(String... arguments) throws IOException, InterruptedException {
     boolean root = System.getProperty("user.name").equals("root");
     List<String> prefix =
@@ -47,7 +47,7 @@ final class Cli {
     try {
       ProcessBuilder builder =
           new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
-      Quick.environment(builder);
+      SmallJvm.environment(builder);
       Process process = builder.start();
       try (var stdin = process.getOutputStream()) {
         stdin.write(input);

@@ -21,7 +21,7 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import org.rale.tls.SecretProof;
 
-/** One connection to a node: lines out, lines in, no more than nc would do. */
+/** A minimal line-based connection to a node, like nc. */
 public final class Client implements AutoCloseable {
   private final AutoCloseable connection;
   private final InputStream in;
@@ -90,7 +90,7 @@ public final class Client implements AutoCloseable {
     out.flush();
   }
 
-  /** The next reply; {@link EOFException} where the node closed the connection. */
+  /** The next reply; {@link EOFException} if the node closed the connection. */
   public String reply() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     for (int b = in.read(); b != '\n'; b = in.read()) {
@@ -107,7 +107,7 @@ public final class Client implements AutoCloseable {
     return reply();
   }
 
-  /** Whether nothing more comes, since the node closed the connection. */
+  /** Whether the node has closed the connection. */
   boolean isAtEnd() throws IOException {
     return in.read() < 0;
   }

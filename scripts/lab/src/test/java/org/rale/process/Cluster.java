@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The nodes of one cluster; three where nothing else is said. */
+/** The nodes of one cluster; three by default. */
 public final class Cluster implements AutoCloseable {
   public final List<Daemon> nodes;
 
@@ -63,7 +63,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Asks until it is done: a busy machine has no leader now and then, or is slow to shake hands.
+   * Retries until it succeeds, because a busy machine may lose its leader or be slow to connect.
    */
   private void add(Daemon node) {
     Until.holds(
@@ -124,7 +124,7 @@ public final class Cluster implements AutoCloseable {
     return running().filter(node -> node != leader).findFirst().orElseThrow();
   }
 
-  /** All run, vote and are heard by their leader. */
+  /** Starts any stopped nodes, and waits until all are voters in contact with the leader. */
   public Cluster whole() throws IOException {
     startAll();
     String all = "" + nodes.size();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** scripts/bench/compare, without peers: those would have to be fetched. */
+/** scripts/bench/compare without the other systems, which would have to be downloaded. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Order(1)
 @Tag("release")

@@ -35,7 +35,7 @@ class CopiedDataDirectoryIT {
       assertThat(copy.ask("GET k LOCAL")).isEqualTo("ERROR: key not found: k");
       assertThat(copy.status()).containsEntry("state", "no_leader").containsEntry("term", term);
 
-      // Alone now, it is linked, and found to have forgotten what node 2 had acknowledged.
+      // With the original gone, the copy connects, and is found to lack what node 2 acknowledged.
       original.kill9();
       Until.holds(
           "the leader refuses an old copy",

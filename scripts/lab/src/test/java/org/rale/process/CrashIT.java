@@ -13,7 +13,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes that die, are stopped, and end as asked. */
+/** Nodes that are killed, suspended or shut down. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Order(1)
@@ -110,7 +110,7 @@ class CrashIT {
         Until.holds("PUT at the new one", () -> other.ask("PUT still new").equals("OK: new"));
         assertThat(Long.parseLong(other.status().get("term")))
             .isGreaterThan(Long.parseLong(before.get("term")));
-        // These wait in the sleeper's buffers: the first things it sees when it wakes.
+        // These wait in the socket buffers, so the node sees them first when it resumes.
         reader.send("GET still");
         writer.send("CAS mine 0 x");
       } finally {
@@ -120,7 +120,7 @@ class CrashIT {
       String written = writer.reply();
       Until.holds("the sleeper follows", () -> old.says("role", "follower"));
       if (written.startsWith("OK: ")) {
-        // It was passed on to the new leader, so it is in the one history.
+        // The write was forwarded to the new leader, so it must be visible there.
         assertThat(cluster.leader().ask("GET mine")).isEqualTo("OK: x");
       } else {
         assertThat(written).startsWith("ERROR: ");

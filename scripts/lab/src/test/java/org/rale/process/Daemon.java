@@ -23,7 +23,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
   private static final Queue<Process> STARTED = new ConcurrentLinkedQueue<>();
 
   static {
-    // A test that took too long is left where it is, with its nodes.
+    // A test that times out is abandoned without stopping its nodes.
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> STARTED.forEach(Process::destroyForcibly)));
   }
@@ -50,7 +50,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
   private boolean provesSecret;
   private SocketFactory sockets = SocketFactory.getDefault();
 
-  /** What the other nodes know it by. */
+  /** The address that the other nodes use for it. */
   private String address;
 
   /**
@@ -107,14 +107,14 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     return home.resolve("stderr");
   }
 
-  /** Changes a setting; it holds from the next start or reload on. */
+  /** Changes a setting; it applies from the next start or reload on. */
   public Daemon set(String key, String value) throws IOException {
     settings.put(key, value);
     writeConfig();
     return this;
   }
 
-  /** Gives it a file with these secrets; they hold from the next start or reload on. */
+  /** Gives it a file with these secrets; they apply from the next start or reload on. */
   public Daemon secrets(String... secrets) throws IOException {
     Path file = home.resolve("secrets");
     Files.writeString(file, String.join("\n", secrets) + "\n");
@@ -135,7 +135,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
         .set("tls_ca_file", files.resolve("ca.crt").toString());
   }
 
-  /** The same with a shared secret and logins. Its clients prove to be the node. */
+  /** Enables TLS, a shared secret and logins. Its clients authenticate as the node. */
   Daemon secure(Path files) throws IOException {
     tls(files).secrets(SECRET).set("require_auth", "true");
     overSocket = false;
@@ -161,7 +161,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     Files.writeString(config(), text);
   }
 
-  /** With the launcher's own options and the defaults of the timeouts: what is measured is real. */
+  /** Uses the launcher's own options and the default timeouts, for realistic measurements. */
   public Daemon asShipped() throws IOException {
     asShipped = true;
     settings.remove("election_timeout_min");
@@ -177,13 +177,13 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     return set("election_timeout_min", "300").set("election_timeout_max", "600");
   }
 
-  /** The other nodes are told this address of it, and it goes on listening where it did. */
+  /** Advertises this address to the other nodes, without changing where the node listens. */
   public Daemon reachedAt(String ip) throws IOException {
     address = ip;
     return set("bind_ip", host.ip()).set("node_ip", ip);
   }
 
-  /** From the next start on, the virtual machine has a heap of so many MiB. */
+  /** Sets the heap size in MiB for the next start. */
   public Daemon heap(int mb) {
     return option("-Xmx" + mb + "m");
   }
@@ -205,7 +205,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     return option("-Xshare:off -XX:DumpLoadedClassList=" + file);
   }
 
-  /** From the next start on, the process may have so many files open, sockets among them. */
+  /** Sets the limit on open files, including sockets, for the next start. */
   Daemon files(int most) {
     files = most;
     return this;
@@ -217,7 +217,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     return this;
   }
 
-  /** The words of ADD that describe this node. */
+  /** The arguments of ADD for this node. */
   public String words() {
     return id + " node" + id + " " + address + " " + ralePort + " " + dstorePort;
   }
@@ -225,7 +225,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
   /**
    * ADD of this node, as JSON.
    *
-   * @param patience what it may take; on a busy machine more than the server allows by itself
+   * @param patience the timeout; a busy machine needs more than the server's default
    */
   public String addRequest(Duration patience) {
     return "{\"command\":\"ADD\",\"node_id\":%d,\"name\":\"node%d\",\"ip\":\"%s\",\"rale_port\":%d,\"dstore_port\":%d,\"timeout_ms\":%d}"
@@ -248,7 +248,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     command.addAll(List.of(more));
     ProcessBuilder builder = new ProcessBuilder(host.command(command)).directory(home.toFile());
     if (!asShipped) {
-      Quick.environment(builder);
+      SmallJvm.environment(builder);
       String archive = archived ? " " + ClassArchive.option() : "";
       builder.environment().merge("RALE_JAVA_OPTS", archive + options, String::concat);
     }
@@ -304,7 +304,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     Signal.send(name, pid());
   }
 
-  /** As a power failure of the process: nothing of its own runs any more. */
+  /** Kills the process with SIGKILL, so that it can't clean up. */
   public void kill9() throws IOException, InterruptedException {
     signal("KILL");
     process.waitFor();
@@ -319,7 +319,7 @@ public final class Daemon implements AutoCloseable, Writer.Server {
     }
   }
 
-  /** What the process holds in memory, in MB. */
+  /** The resident memory of the process, in MB. */
   public long residentMb() throws IOException {
     try (var lines = Files.lines(Path.of("/proc/" + pid() + "/status"))) {
       String line = lines.filter(each -> each.startsWith("VmRSS:")).findFirst().orElseThrow();

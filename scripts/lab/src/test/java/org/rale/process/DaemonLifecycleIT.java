@@ -47,7 +47,7 @@ class DaemonLifecycleIT {
     node.set("comm_log_level", "debug").set("raled_log_level", "debug");
     node.signal("HUP");
     awaitLog("reloaded: ");
-    // What takes effect is seen at a connection that goes wrong.
+    // A failing connection shows that the new log level is in effect.
     try (Client client = node.connect()) {
       client.sendRaw(new byte[] {(byte) 0x8E, 0, 0, 0, 0, 0, 0, 0});
       assertThat(client.isAtEnd()).isTrue();
@@ -76,7 +76,7 @@ class DaemonLifecycleIT {
     Until.holds("the data is there", () -> node.ask("GET k").equals("OK: v"));
   }
 
-  /** 128 and the signal's number: the kernel ends the process, and nothing is tidied up. */
+  /** 128 plus the signal's number: the kernel ends the process, without any cleanup. */
   @Test
   void sigquitStopsImmediatelyAndLosesNoData() throws Exception {
     node.start();
@@ -181,7 +181,7 @@ class DaemonLifecycleIT {
     Cli.Ended again = Cli.run("STOP", "--config", config);
     assertThat(again.exitCode()).isEqualTo(3);
     assertThat(again.err()).contains("the node is not running");
-    // It is gone, with its lock and its ports: the next one starts at once.
+    // The lock and the ports have been released, so the next start succeeds at once.
     node.start();
     node.kill9();
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files of a node that are damaged, in use, or another's. */
+/** Data files that are damaged, in use, or belong to another node. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DataFileIT {
   @TempDir Path home;
@@ -34,12 +34,12 @@ class DataFileIT {
     node.close();
   }
 
-  /** A flipped byte in the middle: exit code 3 and a sentence; put right, all is there. */
+  /** The error explains the damage, and all data is back once the byte is restored. */
   @Test
   void S_05_flippedByteGivesExitCode3UntilItIsRepaired() throws Exception {
     node.kill9();
     byte[] bytes = Files.readAllBytes(node.clusterDb());
-    // Behind the end of the log there is free space: the first of the values is well inside.
+    // The file ends with free space, so pick the first value, which is well inside the log.
     int inside = new String(bytes, ISO_8859_1).indexOf("vvvv");
     bytes[inside] ^= 1;
     Files.write(node.clusterDb(), bytes);

@@ -128,7 +128,7 @@ class DbIT {
       }
     }
     Path file = large.resolve("cluster.db");
-    assertThat(Files.size(file)).isGreaterThan(Quick.HEAP_MB << 20);
+    assertThat(Files.size(file)).isGreaterThan(SmallJvm.HEAP_MB << 20);
     Cli.Ended dump = db("dump", file);
     assertThat(dump.exitCode()).as(dump.err()).isZero();
     assertThat(dump.out().lines().filter(line -> line.endsWith("PUT \"k\" 1048576 bytes")))

@@ -4,19 +4,19 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 
 /**
- * What tells of elections in a cluster.
+ * Statistics of a cluster's elections.
  *
- * @param terms the highest term that a node knows
- * @param leaders how often a node has said in its log that it leads
- * @param alarms how often one has said that it hears no leader, and has asked the others; they say
- *     no while they hear one
+ * @param terms the highest term that any node knows
+ * @param leaders how often a node has logged that it became the leader
+ * @param alarms how often a node has missed the leader and asked for pre-votes, which the others
+ *     refuse while they are in contact with one
  */
 public record Elections(long terms, long leaders, long alarms) {
   private static final Pattern ELECTED = Pattern.compile(" leads term (\\d+) from index ");
   private static final Pattern ALARM =
       Pattern.compile("(?:no leader|, not) heard for (\\d+) ms[^;]*; asking ");
 
-  /** So far, of a cluster whose nodes all run. */
+  /** Returns the statistics so far. All nodes must be running. */
   public static Elections of(Cluster cluster) throws IOException {
     long term = 0;
     long leaders = 0;

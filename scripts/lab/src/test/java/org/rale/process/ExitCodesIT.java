@@ -89,7 +89,7 @@ class ExitCodesIT {
     cluster.whole();
   }
 
-  /** A node that stands still takes the connection and the request, as its kernel does that. */
+  /** The kernel accepts the connection and the request even though the node is suspended. */
   @Test
   void unknownOutcomeExitsWith6() throws Exception {
     Daemon silent = cluster.follower();

@@ -28,7 +28,7 @@ class FloodIT {
   private static final int VALUE_BYTES = 600 << 10;
   private static final int SMALL_PUTS = 4;
 
-  /** Of each node. Without bounds it was full in seconds, and the node at its end. */
+  /** The heap of each node. Without limits, the flood would exhaust it within seconds. */
   private static final int HEAP_MB = 288;
 
   /** The heap, as much for network buffers, and the virtual machine itself. */
@@ -44,7 +44,7 @@ class FloodIT {
   private final Map<String, AtomicInteger> replies = new ConcurrentHashMap<>();
   private volatile boolean over;
 
-  /** Sends without waiting for each answer; goes on until told to end, also where it is refused. */
+  /** Pipelines requests until it is stopped, even if they are refused. */
   private void flood(Daemon node, int number) {
     byte[] line =
         ("PUT flood" + number % 4 + " " + "x".repeat(VALUE_BYTES) + "\n")
@@ -64,7 +64,7 @@ class FloodIT {
           }
         }
       } catch (IOException e) {
-        // It was told that there is no memory for its line, and closed: it comes again.
+        // The node had no memory for the line and closed the connection, so reconnect.
         Thread.onSpinWait();
       }
     }
@@ -116,7 +116,7 @@ class FloodIT {
   void S_16_floodOfLargeValuesKeepsWritesLeaderAndMemoryStable() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
-        // That a starved process misses heartbeats is not what is looked for.
+        // Heartbeats missed for lack of processor time must not fail this test.
         node.set("election_timeout_min", "2000").set("election_timeout_max", "4000");
         node.heap(HEAP_MB);
       }

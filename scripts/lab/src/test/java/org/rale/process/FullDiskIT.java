@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Node 1 has its directory on a file system of a few megabytes; root alone can make one. */
+/** Node 1 has its directory on a file system of a few megabytes; creating it needs root. */
 @Timeout(120)
 class FullDiskIT {
   private static final String VALUE = "x".repeat(5_000);
@@ -59,7 +59,7 @@ class FullDiskIT {
       assertThat(node.says("state", "disk_full")).isTrue();
 
       makeRoom();
-      assertGoesOn(node, acknowledged);
+      assertRecovers(node, acknowledged);
     }
   }
 
@@ -83,7 +83,7 @@ class FullDiskIT {
       assertThat(node.says("state", "disk_full")).isTrue();
 
       Files.delete(filler);
-      assertGoesOn(node, acknowledged);
+      assertRecovers(node, acknowledged);
     }
   }
 
@@ -105,7 +105,7 @@ class FullDiskIT {
           .contains(
               "FAILED  data directory " + node.data() + ": the disk is full: free some space");
       node.start();
-      // What was reserved before the disk was full is there.
+      // The space that was preallocated before the disk filled up is still usable.
       fill(node);
       assertThat(node.says("state", "disk_full")).isTrue();
     }
@@ -119,7 +119,7 @@ class FullDiskIT {
       Until.holds(
           "node 1 leads",
           () -> full.says("role", "leader") || full.ask("TRANSFER 1").startsWith("OK"));
-      // It passes requests on when another one leads: its clients notice nothing.
+      // It forwards requests once another node leads, so its clients notice nothing.
       int acknowledged = 0;
       try (Client client = full.connect()) {
         while (acknowledged % 50 != 0 || !full.says("state", "disk_full")) {
@@ -140,7 +140,7 @@ class FullDiskIT {
     }
   }
 
-  /** Until a write is not acknowledged; returns how many were. */
+  /** Writes until a write fails, and returns the number of acknowledged writes. */
   private static int fill(Daemon node) throws IOException {
     int acknowledged = 0;
     try (Client client = node.connect()) {
@@ -151,8 +151,8 @@ class FullDiskIT {
     return acknowledged;
   }
 
-  /** There is room again: the node takes writes, and has all of them after a crash, too. */
-  private static void assertGoesOn(Daemon node, int acknowledged) throws Exception {
+  /** Asserts that the node accepts writes again, and that all of them survive a crash. */
+  private static void assertRecovers(Daemon node, int acknowledged) throws Exception {
     Until.holds("PUT more", () -> node.ask("PUT more x").equals("OK: x"));
     assertAll(node, acknowledged);
     node.kill9();

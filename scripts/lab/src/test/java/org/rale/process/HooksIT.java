@@ -98,7 +98,7 @@ class HooksIT {
       node.set("on_role_change", "\"trap '' TERM; echo $$ $RALE_ROLE >up; sleep 1000\"");
       node.set("hook_timeout", "3600").signal("HUP");
       Until.holds("it runs", () -> lines(node, "up").contains(" leader"));
-      // For an hour it hangs, and whatever waited for it would, too.
+      // The hook's timeout is an hour, so anything that waited for it would hang the test.
       assertThat(node.ask("PUT k v")).isEqualTo("OK: v");
       assertThat(node.ask("GET k")).isEqualTo("OK: v");
       long shell = Long.parseLong(lines(node, "up").split(" ")[0]);

@@ -8,10 +8,10 @@ import java.util.List;
  * Where a node runs.
  *
  * @param ip its address there
- * @param entry the words in front of a command that let it run there
+ * @param entry the prefix that runs a command there
  */
 public record Host(String ip, List<String> entry) {
-  public static final Host LOOPBACK = new Host("127.0.0.1", hearingInt());
+  public static final Host LOOPBACK = new Host("127.0.0.1", withDefaultSigint());
 
   public Host {
     entry = List.copyOf(entry);
@@ -22,10 +22,10 @@ public record Host(String ip, List<String> entry) {
   }
 
   /**
-   * What nohup starts, or a shell in its background, ignores INT, and so does all that it starts
-   * itself, unless it is told otherwise. GNU coreutils have had that since 8.31.
+   * Restores the default handling of SIGINT, which background jobs and their children inherit as
+   * ignored. This needs GNU coreutils 8.31 or later.
    */
-  private static List<String> hearingInt() {
+  private static List<String> withDefaultSigint() {
     List<String> words = List.of("env", "--default-signal=INT,HUP");
     List<String> trial = new ArrayList<>(words);
     trial.add("true");

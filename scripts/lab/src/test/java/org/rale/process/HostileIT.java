@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever comes in at the ports, the cluster goes on. */
+/** The cluster keeps working whatever arrives at its ports. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HostileIT {
@@ -46,7 +46,7 @@ class HostileIT {
     }
   }
 
-  private static void goesOn(String value) throws IOException {
+  private static void assertStillServes(String value) throws IOException {
     assertThat(cluster.node(2).ask("PUT alive " + value)).isEqualTo("OK: " + value);
     assertThat(cluster.node(3).ask("GET alive")).isEqualTo("OK: " + value);
   }
@@ -62,7 +62,7 @@ class HostileIT {
       assertThat(client.reply()).startsWith("ERROR: ");
       assertThat(client.isAtEnd()).isTrue();
     }
-    goesOn("endless");
+    assertStillServes("endless");
   }
 
   @RepeatedTest(5)
@@ -72,7 +72,7 @@ class HostileIT {
       byte[] bytes = new byte[1 + random.nextInt(3000)];
       random.nextBytes(bytes);
       if (i % 2 == 0) {
-        // As a node begins, with a frame of an absurd length behind it.
+        // A peer's preamble, followed by a frame of an absurd length.
         byte[] preamble = {(byte) 0x8E, 'R', 'A', 'L', 'E', 1, 1, (byte) 0xFF, -1, -1, -1};
         System.arraycopy(preamble, 0, bytes, 0, Math.min(preamble.length, bytes.length));
       }
@@ -80,7 +80,7 @@ class HostileIT {
         socket.getOutputStream().write(bytes);
       }
     }
-    goesOn("garbage");
+    assertStillServes("garbage");
   }
 
   @Test
@@ -105,7 +105,7 @@ class HostileIT {
         slow.add(client);
         client.sendRaw("PUT slow".getBytes(StandardCharsets.UTF_8));
       }
-      goesOn("slow");
+      assertStillServes("slow");
       Client last = slow.get(slow.size() - 1);
       last.sendRaw(" done\n".getBytes(StandardCharsets.UTF_8));
       assertThat(last.reply()).isEqualTo("OK: done");
@@ -133,8 +133,8 @@ class HostileIT {
                 bytes, bytes.length, InetAddress.getLoopbackAddress(), node.ralePort));
       }
     }
-    goesOn("datagrams");
-    // A machine under load may elect anew; a term out of a random datagram would be huge.
+    assertStillServes("datagrams");
+    // A busy machine may cause a few elections, but a term from a random datagram would be huge.
     assertThat(Long.parseLong(leader.status().get("term")))
         .isBetween(Long.parseLong(term), Long.parseLong(term) + 10);
   }

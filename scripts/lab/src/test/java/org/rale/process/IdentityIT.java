@@ -22,7 +22,7 @@ class IdentityIT {
   /** Runs a command on the node's machine, where ralectrl finds the node's configuration. */
   private String onNode(String... words) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     builder.environment().put("HOME", home.toString());
     return new String(builder.start().getInputStream().readAllBytes(), UTF_8);
   }

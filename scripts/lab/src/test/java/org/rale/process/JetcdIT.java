@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A Java program that knows etcd and not RALE, over gRPC. */
+/** An ordinary etcd client for Java, over gRPC. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Order(1)
 class JetcdIT {
@@ -97,7 +97,7 @@ class JetcdIT {
           client.getWatchClient().watch(bytes("color/"), all, answer -> record(answer, seen))) {
         assertThat(watcher.isClosed()).isFalse();
         get(kv.put(bytes("color/sea"), bytes("blue")));
-        // What was put before the watch began need not be told.
+        // Writes from before the start of the watch need not be reported.
         Until.holds(
             "the watch has begun",
             () -> {
@@ -169,7 +169,7 @@ class JetcdIT {
     return get(kv.get(bytes(key))).getKvs().get(0).getValue().toString();
   }
 
-  /** Each who waits for a lock, or to be elected, has a key. */
+  /** Each contender for a lock or an election has a key. */
   private static void awaitKeys(Client client, String prefix, int count) {
     GetOption all = GetOption.builder().isPrefix(true).build();
     Until.holds(
@@ -191,7 +191,7 @@ class JetcdIT {
     }
   }
 
-  /** The next event that begins like this and tells of a change of an existing key. */
+  /** Returns the next event with this prefix that changes an existing key. */
   private static String next(BlockingQueue<String> seen, String beginning) throws Exception {
     String event;
     do {

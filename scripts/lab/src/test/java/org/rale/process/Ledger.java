@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What became of each write, as its client was told. Each key has one writer, whose values rise; a
+ * The outcome of each write, as its client saw it. Each key has one writer, whose values rise; a
  * key is given up after a write with an unknown outcome, since that write may take effect later.
  */
 public final class Ledger {

@@ -48,16 +48,16 @@ class LockIT {
     return Files.exists(file(name)) ? Files.readString(file(name)) : "";
   }
 
-  /** Begins LOCK, whose command is a script in {@link #home}; what it says goes to {@code err}. */
+  /** Starts LOCK with a script that runs in {@link #home}. Its messages go to {@code err}. */
   private Process lock(String server, String options, String script) throws IOException {
     List<String> words = new ArrayList<>();
-    // Whoever runs the tests in the background may ignore INT, and processes inherit that.
+    // Tests that run in the background inherit SIGINT as ignored.
     words.addAll(
         List.of("env", "--default-signal=INT,HUP", Cli.RALECTRL.toString(), "--server", server));
     words.addAll(List.of(("LOCK job " + options).strip().split(" ")));
     words.addAll(List.of("--", "sh", "-c", script));
     ProcessBuilder builder = new ProcessBuilder(words).directory(home.toFile());
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     Process process = builder.redirectError(file("err").toFile()).start();
     processes.add(process);
     return process;
@@ -132,7 +132,7 @@ class LockIT {
     assertThat(read("left")).isEmpty();
   }
 
-  /** A command that takes no notice of TERM, and notes when it ran last. */
+  /** The command ignores SIGTERM, and records when it last ran. */
   @Test
   void theCommandIsDeadBeforeTheLeaseCanEnd() throws Exception {
     Process holder =
@@ -178,7 +178,7 @@ class LockIT {
     assertThat(runs(read("pid"))).isFalse();
   }
 
-  /** The exit code would say that all of it ran under the lock. */
+  /** The command's own exit code would imply that it held the lock throughout. */
   @Test
   @Tag("release")
   void commandThatExitsAfterTheLeaseExpiredReportsLostLock() throws Exception {
@@ -226,7 +226,7 @@ class LockIT {
     awaitFile("up");
     Process waiting = lock("--wait 1000", "echo never >never");
     Path pid = Path.of("/proc/" + waiting.pid() + "/status");
-    // Bit 19 of SigCgt: TSTP is handled, which Java by itself never does, and LOCK last.
+    // Bit 19 of SigCgt is SIGTSTP. Java never handles it, and LOCK installs that handler last.
     Until.holds(
         "it handles signals by itself",
         () ->
@@ -255,7 +255,7 @@ class LockIT {
     assertThat(Files.exists(file("done"))).isTrue();
   }
 
-  /** The leader goes, and within the ttl there is another one: the command notices nothing. */
+  /** A new leader is elected within the TTL, so the command notices nothing. */
   @Test
   @Tag("release")
   void lockSurvivesLeaderFailover() throws Exception {
@@ -269,7 +269,7 @@ class LockIT {
           lock(
               String.join(",", servers),
               "--ttl 8",
-              // From when the leader stands still on it runs for longer than the ttl.
+              // The command runs for longer than the TTL after the leader is suspended.
               "echo >up; while [ ! -e go ]; do sleep 0.1; done; sleep 10; exit 4");
       awaitFile("up");
       leader.signal("STOP");

@@ -65,8 +65,8 @@ class LongStartIT {
   }
 
   /**
-   * The answer to a request between two answers to STATUS that both say that the node starts. Where
-   * the start was over too soon for it there is another one.
+   * Returns the reply to a request that was sent between two STATUS replies that both report the
+   * startup. Restarts the node if it became ready too soon.
    */
   private static String duringTheStart(Daemon node, String request) throws Exception {
     for (int i = 0; i < STARTS; i++) {
@@ -86,7 +86,7 @@ class LongStartIT {
       try {
         return node.status();
       } catch (IOException e) {
-        // Its port is not there yet: it comes before the file is read.
+        // The port is not open yet. It opens before the file is read.
         Thread.sleep(POLL_MS);
       }
     }

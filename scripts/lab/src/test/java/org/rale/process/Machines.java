@@ -111,7 +111,7 @@ final class Machines implements AutoCloseable {
             .directory(file(node, "").toFile())
             .redirectErrorStream(true)
             .redirectOutput(said.toFile());
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     int exitCode = builder.start().waitFor();
     assertThat(exitCode).as(Files.readString(said)).isZero();
   }

@@ -21,7 +21,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** What scripts/manual writes has each command and option that there is. */
+/** The manual pages and completion from scripts/manual cover every command and option. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ManualIT {
   private static final Path SCRIPTS = Checkout.ROOT.resolve("scripts");

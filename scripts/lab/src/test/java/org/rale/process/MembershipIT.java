@@ -14,7 +14,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that go, come back, lose their disk, and strangers that are refused. */
+/** Members that leave, return or lose their disk, and foreign nodes that are refused. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Order(1)
@@ -60,7 +60,7 @@ class MembershipIT {
     Daemon dead = cluster.leader();
     Daemon asked = cluster.follower();
     dead.kill9();
-    // What is passed on to a leader that has just died has an unknown outcome.
+    // A request that is forwarded to a leader that has just died has an unknown outcome.
     Until.holds("its death is noticed", () -> !asked.says("leader_id", "" + dead.id));
     assertThat(asked.ask("REMOVE " + asked.id))
         .startsWith("ERROR: without node " + asked.id + " only 1 of 2 members would be online");
@@ -128,7 +128,7 @@ class MembershipIT {
       assertThat(cluster.leader().ask("ADD " + twin.words()))
           .startsWith("ERROR: node 2 is a member with another address: ");
       assertThat(twin.says("state", "no_cluster")).isTrue();
-      // Under another id, with the twin behind it: the address answers with the wrong name.
+      // The duplicate's address is added under another ID, so the wrong node answers there.
       String wrong =
           cluster.leader().ask("ADD 5 node5 127.0.0.1 " + twin.ralePort + " " + twin.dstorePort);
       assertThat(wrong).startsWith("ERROR: node 5 can't ");

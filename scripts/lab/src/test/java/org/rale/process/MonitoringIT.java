@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What load balancers and Prometheus are told while leaders come and go. */
+/** Health probes and metrics during changes of the leader. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MonitoringIT {
   @TempDir Path home;
@@ -167,7 +167,7 @@ class MonitoringIT {
       Until.holds("the leader says so", () -> leads(first));
       first.signal("STOP");
       newLeader(others(cluster, first));
-      // It waits in the kernel, and is the first that the node sees.
+      // The request waits in the socket buffer, so the node sees it first when it resumes.
       CompletableFuture<HttpResponse<String>> answer =
           client.sendAsync(request(first, "/leader"), BodyHandlers.ofString());
       first.signal("CONT");

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every machine of a cluster is replaced in turn, while somebody writes. In the end nobody has a
- * disk that the beginning of the log names.
+ * Every machine of a cluster is replaced in turn, under writes. In the end, none of the
+ * incarnations from the start of the log is left.
  */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Order(1)
 @Tag("release")
 class NodeReplacementIT {
-  /** With so much log behind it, cluster.db is rewritten, and a newcomer gets a snapshot. */
+  /** After this much log, cluster.db is rewritten, so a new member gets a snapshot. */
   private static final int LOG_MB = 3;
 
   @TempDir Path home;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RejoinIT {
   @TempDir Path home;
 
-  /** It votes again, and its table is the leader's. */
+  /** Checks that the node is a voter again, and has the same data as the leader. */
   private static void isBack(Cluster cluster, Daemon node) {
     Until.holds(
         "node " + node.id + " is a voter with the same data",

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The shared secret of a cluster: how it comes, how it changes, and who lacks it. */
+/** Introducing and rotating a cluster's shared secret, and refusing nodes without it. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SecretIT {
   private static final String FIRST = "the first secret of this cluster";
@@ -30,7 +30,7 @@ class SecretIT {
     void make(Daemon node) throws Exception;
   }
 
-  /** Changes one node after the other, and waits until nobody is behind. */
+  /** Reconfigures the nodes in turn, and waits until all have caught up. */
   private static void round(Cluster cluster, Change change) throws Exception {
     for (Daemon node : cluster.nodes) {
       int reloads = reloads(node);
@@ -66,7 +66,7 @@ class SecretIT {
   void secretIsIntroducedAndRotatedWhileClientsWrite() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       for (Daemon node : cluster.nodes) {
-        // Long enough for any pause of a busy machine: an election here has another reason.
+        // Longer than any pause of a busy machine, so that an election indicates a bug.
         node.http().set("election_timeout_min", "3000").set("election_timeout_max", "6000");
       }
       cluster.form().whole();
@@ -114,7 +114,7 @@ class SecretIT {
     }
   }
 
-  /** Both logs say who and why, and name the key of the configuration. */
+  /** Both logs name the peer, the reason and the setting. */
   @Test
   void nodeWithWrongSecretIsRefusedUntilItIsCorrected() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The shell function of docs/EXAMPLES.md, as it stands there, with nc of OpenBSD. */
+/** The shell function of docs/EXAMPLES.md, verbatim, with OpenBSD's nc. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ShellIT {
   @TempDir static Path home;
 
-  /** How it ended, and all that it said. */
+  /** The exit code and output of a script. */
   private record Ended(int exitCode, String output) {}
 
   private static String function() throws Exception {
@@ -27,7 +27,7 @@ class ShellIT {
     return text.substring(from, text.indexOf("\n}\n", from) + 3);
   }
 
-  /** With what is appended for TLS. */
+  /** The function with its extension for TLS. */
   private static String functionWithTls() throws Exception {
     String text = Files.readString(Checkout.ROOT.resolve("docs/EXAMPLES.md"));
     int from = text.lastIndexOf("rale_tcp() ");
@@ -83,7 +83,7 @@ class ShellIT {
     }
   }
 
-  /** What a node says that is cut off from the leader. */
+  /** The redirect from a node that is cut off from the leader. */
   private static String ask(int port) {
     return "ERROR: node 3 hears no leader (node 2 does); ask node 2 at 127.0.0.1:"
         + port
@@ -108,7 +108,7 @@ class ShellIT {
     }
   }
 
-  /** Everybody who asks there gets this answer, until it is closed. */
+  /** Sends this reply to every client, until the socket is closed. */
   private static void answer(ServerSocket server, String reply) {
     Thread thread =
         new Thread(
@@ -126,7 +126,7 @@ class ShellIT {
     thread.start();
   }
 
-  /** A node that is stopped takes connections and answers none. */
+  /** A suspended node accepts connections but never replies. */
   @Test
   void theShellFunctionFailsWhenTheServerIsSilent() throws Exception {
     assumeTrue(sh("nc -h 2>&1 | grep -q OpenBSD").exitCode() == 0, "nc of OpenBSD is here");

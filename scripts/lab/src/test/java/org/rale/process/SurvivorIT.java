@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** One of three is left, and the others come back. */
 @Timeout(value = 400, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SurvivorIT {
-  /** A request that no leader takes comes back after so long: several election timeouts. */
+  /** Without a leader, this request fails after several election timeouts. */
   private static final String GET = "{\"command\":\"GET\",\"key\":\"k\",\"timeout_ms\":400}";
 
   private static final int ROUNDS = 8;
@@ -38,7 +38,7 @@ class SurvivorIT {
       assertThat(left.status()).containsEntry("state", "no_leader");
       neverLeads(left, problem.substring("no quorum: ".length()));
 
-      // One of them is a quorum again.
+      // One returning node restores the quorum.
       comesBack(left, other);
       comesBack(left, leader);
       cluster.whole();
@@ -62,7 +62,7 @@ class SurvivorIT {
     }
   }
 
-  /** How soon it does is measured by scripts/bench/failover. */
+  /** The time that this takes is measured by scripts/bench/failover. */
   private static void comesBack(Daemon left, Daemon node) throws Exception {
     node.start();
     Until.holds(

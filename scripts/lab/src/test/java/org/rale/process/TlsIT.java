@@ -34,7 +34,7 @@ class TlsIT {
     ca = Certificates.ofThreeNodes(home.resolve("ca"));
   }
 
-  /** Sends HUP and waits until it was obeyed. */
+  /** Sends SIGHUP and waits for the reload. */
   private static void reload(Daemon node) throws Exception {
     long before = reloads(node);
     node.signal("HUP");
@@ -80,7 +80,7 @@ class TlsIT {
       }
       awaitNone(cluster, "links_unprotected");
       cluster.whole();
-      // New certificates, and a new one of them on each node.
+      // Renew the certificates, which each node must load by itself.
       Certificates.run("renew", ca.toString());
       for (Daemon node : cluster.nodes) {
         Until.holds(
@@ -107,7 +107,7 @@ class TlsIT {
       for (int i = 0; i < 45; i++) {
         Socket socket = new Socket("127.0.0.1", node.dstorePort);
         socket.setSoTimeout((int) Until.PATIENCE.toMillis());
-        // A record of 16,384 bytes, of which only the beginning comes.
+        // Only the beginning of a record of 16,384 bytes.
         socket.getOutputStream().write(new byte[] {0x16, 3, 1, 0x40, 0, 1});
         slow.add(socket);
       }

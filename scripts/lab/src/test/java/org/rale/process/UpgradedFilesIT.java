@@ -104,7 +104,7 @@ class UpgradedFilesIT {
     List<String> command = new ArrayList<>(List.of(installed + "/bin/" + program));
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).directory(home.toFile());
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     builder
         .redirectErrorStream(true)
         .redirectOutput(Files.createTempFile(home, program, ".log").toFile());

@@ -61,7 +61,7 @@ class UsersIT {
         Until.holds(
             "it takes users alone",
             () -> node.ask("STATUS").startsWith("ERROR: this request needs a login"));
-        // Another node has made the user, a moment ago at most.
+        // Another node has only just created the user.
         try (Client bob = node.connect()) {
           assertThat(bob.ask("AUTH bob b1")).isEqualTo("OK: logged in as bob");
           assertThat(bob.ask("GET jobs/1")).isEqualTo("OK: x");

@@ -30,7 +30,7 @@ class WatchIT {
             .collect(Collectors.joining(",")));
     command.addAll(List.of(words));
     ProcessBuilder builder = new ProcessBuilder(command);
-    Quick.environment(builder);
+    SmallJvm.environment(builder);
     return builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }
 

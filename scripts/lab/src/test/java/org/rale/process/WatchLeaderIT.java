@@ -31,7 +31,7 @@ class WatchLeaderIT {
   void aLineFollowsWhenTheLeaderIsKilled() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon old = cluster.leader();
-      // Whoever runs the tests in the background may ignore INT, and processes inherit that.
+      // Tests that run in the background inherit SIGINT as ignored.
       ProcessBuilder builder =
           new ProcessBuilder(
               "env",
@@ -40,13 +40,13 @@ class WatchLeaderIT {
               "--server",
               servers(cluster),
               "WATCH-LEADER");
-      Quick.environment(builder);
+      SmallJvm.environment(builder);
       Process watch = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
       try (BufferedReader lines = watch.inputReader()) {
         assertThat(lines.readLine()).isEqualTo(line(old));
         old.kill9();
         String line = lines.readLine();
-        // First of all that nobody leads, and on a busy machine more leaders before the last one.
+        // Skip the line that reports no leader, and any interim leaders on a busy machine.
         while (!line.equals(line(cluster.leader()))) {
           assertThat(line).doesNotStartWith("leader " + old.id + " ");
           line = lines.readLine();

@@ -69,7 +69,7 @@ public final class LeaderWatcher implements Closeable {
   }
 
   /**
-   * Returns whether this differs from the last reported change. A new term alone is no change as
+   * Returns whether this differs from the last reported change. A new term alone is not a change as
    * long as there is no leader.
    */
   private boolean isChange(Response.Leader leader) {

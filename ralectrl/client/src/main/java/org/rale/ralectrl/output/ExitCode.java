@@ -36,7 +36,7 @@ public final class ExitCode {
   public static final int ANOTHER_LEADS = 10;
 
   /** LEADER: the server knows of no leader. */
-  public static final int NOBODY_LEADS = 11;
+  public static final int NO_LEADER_KNOWN = 11;
 
   /** LOCK: another client holds the lock, and the command was not started. */
   public static final int LOCK_IS_HELD = 121;

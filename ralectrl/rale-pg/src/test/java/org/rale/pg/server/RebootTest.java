@@ -12,7 +12,7 @@ import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
 import org.slf4j.helpers.NOPLogger;
 
-/** What an agent makes of the files that it finds after a reboot. */
+/** How an agent treats the files that it finds after a reboot. */
 class RebootTest {
   @TempDir Path home;
   private Host host;

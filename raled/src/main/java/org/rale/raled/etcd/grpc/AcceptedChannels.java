@@ -67,6 +67,6 @@ final class AcceptedChannels extends AbstractServerChannel {
 
   @Override
   protected void doBeginRead() {
-    // Connections come by themselves.
+    // Connections are accepted elsewhere and handed in.
   }
 }

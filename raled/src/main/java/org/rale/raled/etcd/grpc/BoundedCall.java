@@ -41,7 +41,9 @@ final class BoundedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   private boolean closed;
 
-  /** Whether the call was ended here, and the service is told as if its client had gone. */
+  /**
+   * Whether the call was ended here, and the service is notified as if the client had disconnected.
+   */
   private boolean aborted;
 
   private BoundedCall(ServerCall<Q, A> call) {

@@ -25,8 +25,7 @@ final class GrpcLog {
    */
   static void join() {
     GRPC.setLevel(Level.WARNING);
-    // It warns of each message that is refused, with the whole stack, and the client is told
-    // anyway.
+    // It logs a stack trace for each refused message, although the client gets the error anyway.
     MESSAGES.setLevel(Level.SEVERE);
     GRPC.setUseParentHandlers(false);
     if (GRPC.getHandlers().length == 0) {

@@ -10,8 +10,8 @@ import org.rale.raled.limits.AnonymousConnections;
 import org.rale.raled.session.ClientSession;
 
 /**
- * Counts the input of one call that the service has not received yet. A request without room ends
- * its call, and its connection goes on.
+ * Counts the input of one call that the service has not received yet. A request beyond the memory
+ * limit ends its call, but not its connection.
  */
 final class RequestMemory extends ServerStreamTracer {
   static final Factory OF_EACH_CALL =

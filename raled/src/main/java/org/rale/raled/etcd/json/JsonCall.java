@@ -95,7 +95,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Answer.Listener {
 
   @Override
   public void sendHeaders(Metadata headers) {
-    // An answer in JSON has none that a client reads.
+    // JSON clients read no gRPC metadata.
   }
 
   @Override

@@ -64,7 +64,7 @@ final class ElectionObserver {
               return;
             }
             position = read.revision();
-            tell(position);
+            sendLeaderIfChanged(position);
             await();
           } else {
             fail((Failed) response);
@@ -100,10 +100,10 @@ final class ElectionObserver {
     } else {
       contenders.put(change.key(), new KeyItem(change.key(), item));
     }
-    tell(change.revision());
+    sendLeaderIfChanged(change.revision());
   }
 
-  private void tell(long revision) {
+  private void sendLeaderIfChanged(long revision) {
     ElectionService.oldest(contenders.values())
         .filter(leader -> leader.item().revision() != told)
         .ifPresent(

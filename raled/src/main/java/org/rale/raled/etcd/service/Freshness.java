@@ -4,8 +4,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Knows whether this node had all committed changes a moment ago. To hear a leader does not show
- * that: the node's disk may hang or be full, or its link may be dead.
+ * Knows whether this node had all committed changes a moment ago. Contact with a leader does not
+ * show that: the node's disk may hang or be full, or its link may be dead.
  */
 final class Freshness {
   /** How far a node may be behind and still answer from its own table, in milliseconds. */

@@ -24,7 +24,7 @@ import org.rale.request.Response.Failed;
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** The most requests that one client has under way. Further ones are read later. */
-  private static final int MAX_UNDER_WAY = 64;
+  private static final int MAX_IN_FLIGHT = 64;
 
   /** How long to wait when the node has too many requests, in milliseconds. */
   private static final int TRY_AGAIN_MS = 50;
@@ -56,7 +56,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     call.setOnCancelHandler(() -> ended = true);
     call.disableAutoRequest();
     // A call that wants no further message is charged for its whole window, so never just one.
-    call.request(CurrentClient.get().session().isAnonymous() ? 2 : MAX_UNDER_WAY);
+    call.request(CurrentClient.get().session().isAnonymous() ? 2 : MAX_IN_FLIGHT);
   }
 
   @Override

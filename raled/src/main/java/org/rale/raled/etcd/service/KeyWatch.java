@@ -35,7 +35,7 @@ final class KeyWatch {
   private final KeyRange range;
   private final Bytes prefix;
 
-  /** The lowest revision that the client wants to hear of. */
+  /** The lowest revision whose events the client wants. */
   private final long start;
 
   /** The revision up to which all changes were sent to the client. */
@@ -75,7 +75,7 @@ final class KeyWatch {
     return node.header(Math.min(position, node.revision()));
   }
 
-  /** Whether a client that goes on after this revision gets nothing older than it wanted. */
+  /** Whether a client that resumes after this revision gets nothing older than it wanted. */
   boolean hasStarted(long revision) {
     return revision >= start - 1;
   }

@@ -197,7 +197,7 @@ final class LockContender {
             if (ended) {
               leave();
             } else {
-              look();
+              checkIfOldest();
             }
           } else if (!ended) {
             List<KeyItem> found = ((StepResult.Found) done.result().results().get(0)).items();
@@ -211,8 +211,8 @@ final class LockContender {
         RangeCompare.number(contenders, Target.CREATED_REVISION, Relation.GREATER, created - 1));
   }
 
-  /** Looks whether the key is the oldest. The conditions say it without returning any key. */
-  private void look() {
+  /** Checks whether the key is the oldest. The conditions decide that without returning any key. */
+  private void checkIfOldest() {
     Step oldest = new Step.Branch(isOldest(), List.of(), List.of());
     RangeCompare exist =
         RangeCompare.number(contenders, Target.CREATED_REVISION, Relation.GREATER, 0);
@@ -276,13 +276,13 @@ final class LockContender {
             seen = events.revision();
             events.changes().forEach(this::note);
             if (events.changes().stream().anyMatch(LockContender::isDeletion)) {
-              look();
+              checkIfOldest();
             } else {
               await(seen);
             }
           } else if (((Failed) response).code() == ErrorCode.REVISION_TOO_OLD) {
             seen = 0;
-            look();
+            checkIfOldest();
           } else {
             fail((Failed) response);
           }

@@ -127,7 +127,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     return Long.hashCode(HexFormat.fromHexDigitsToLong(report.text("state_hash")));
   }
 
-  /** A node rewrites its file by itself when that saves room. */
+  /** A node rewrites its file automatically when that saves space. */
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> call) {
     EtcdNode.answer(DefragmentResponse.newBuilder().setHeader(node.header()).build(), call);

@@ -84,7 +84,7 @@ public final class OpenCalls implements ServerInterceptor {
     if (needsLeader && leaderLoss.isLost()) {
       return EtcdError.NO_LEADER.refuse(call);
     }
-    if (!lasts(call.getMethodDescriptor())) {
+    if (!isLongLived(call.getMethodDescriptor())) {
       return next.startCall(call, headers);
     }
     LastingCall<Q, A> open =
@@ -92,7 +92,7 @@ public final class OpenCalls implements ServerInterceptor {
     lasting.add(open);
     ServerCall.Listener<Q> listener = open.listen(next.startCall(open, headers));
     if (stopping) {
-      // The stop may have come before this call was among those that it ends.
+      // The shutdown may have begun before this call was registered.
       open.end(EtcdError.STOPPED.status());
     }
     if (view.leaderId() < 0) {
@@ -126,8 +126,8 @@ public final class OpenCalls implements ServerInterceptor {
     }
   }
 
-  /** Whether a call may go on for any time. */
-  private static boolean lasts(MethodDescriptor<?, ?> method) {
+  /** Whether a call may stay open indefinitely. */
+  private static boolean isLongLived(MethodDescriptor<?, ?> method) {
     return method.getType() != MethodType.UNARY
         || method.equals(LockGrpc.getLockMethod())
         || method.equals(ElectionGrpc.getCampaignMethod());

@@ -23,7 +23,7 @@ final class WatchProgress {
   private boolean wanted;
   private int underWay;
 
-  /** Whether a watch has advanced since the last look began. */
+  /** Whether a watch has advanced since the last poll began. */
   private boolean moved;
 
   /** The newest event of the stream. Progress below it would make a client ask for it again. */
@@ -34,7 +34,7 @@ final class WatchProgress {
     this.stream = stream;
   }
 
-  void told(long revision) {
+  void eventsSent(long revision) {
     newest = Math.max(newest, revision);
   }
 
@@ -58,10 +58,10 @@ final class WatchProgress {
     moved = false;
     for (KeyWatch watch : stream.watches()) {
       underWay++;
-      node.watches.look(watch.request(), response -> found(watch, response));
+      node.watches.poll(watch.request(), response -> found(watch, response));
     }
     if (underWay == 0) {
-      tell();
+      sendProgress();
     }
   }
 
@@ -72,11 +72,11 @@ final class WatchProgress {
       seen.put(watch, events.revision());
     }
     if (underWay == 0) {
-      tell();
+      sendProgress();
     }
   }
 
-  private void tell() {
+  private void sendProgress() {
     long revision = node.revision();
     for (KeyWatch watch : stream.watches()) {
       Long upTo = seen.get(watch);

@@ -17,10 +17,12 @@ import org.rale.request.Response.Failed;
  * a slot polls, so none of them fails because there are many others.
  */
 final class WatchSlots {
-  /** With {@link #LOOKS} this leaves some of the node's 1,024 to clients of the text protocol. */
+  /**
+   * With {@link #MAX_POLLS} this leaves some of the node's 1,024 to clients of the text protocol.
+   */
   private static final int SLOTS = 832;
 
-  private static final int LOOKS = 64;
+  private static final int MAX_POLLS = 64;
 
   /** How long a request keeps its slot, even if its client has gone. */
   private static final int WAIT_MS = 10_000;
@@ -31,9 +33,9 @@ final class WatchSlots {
   private final Semaphore slots = new Semaphore(SLOTS);
 
   /** Each watch, lock and election has at most two entries here. Guarded by this object. */
-  private final Deque<Runnable> waitingLooks = new ArrayDeque<>();
+  private final Deque<Runnable> waitingPolls = new ArrayDeque<>();
 
-  private int looks;
+  private int polls;
 
   WatchSlots(EtcdNode node) {
     this.node = node;
@@ -46,7 +48,7 @@ final class WatchSlots {
    */
   void await(Request.Watch request, Consumer<Response> reply) {
     if (!slots.tryAcquire()) {
-      poll(request, reply);
+      pollLater(request, reply);
       return;
     }
     node.submit(
@@ -55,26 +57,26 @@ final class WatchSlots {
         response -> {
           slots.release();
           if (failsWith(response, ErrorCode.OVERLOADED)) {
-            poll(request, reply);
+            pollLater(request, reply);
           } else {
             reply.accept(response);
           }
         });
   }
 
-  private void poll(Request.Watch request, Consumer<Response> reply) {
-    EtcdNode.later(POLL_MS, () -> look(request, reply));
+  private void pollLater(Request.Watch request, Consumer<Response> reply) {
+    EtcdNode.later(POLL_MS, () -> poll(request, reply));
   }
 
-  /** Like {@link #await}, for the changes that are there already. */
-  void look(Request.Watch request, Consumer<Response> reply) {
+  /** Like {@link #await}, for changes that have already happened. */
+  void poll(Request.Watch request, Consumer<Response> reply) {
     Runnable start =
         () ->
             node.submit(
                 request,
                 1,
                 response -> {
-                  endLook();
+                  endPoll();
                   // So short a time may not do for a revision that this node has yet to apply.
                   boolean unseen =
                       failsWith(response, ErrorCode.OVERLOADED)
@@ -85,26 +87,26 @@ final class WatchSlots {
                 });
     ClientSession session = CurrentClient.get().session();
     Runnable inContext = Context.current().wrap(start);
-    if (beginLook(() -> session.execute(inContext))) {
+    if (beginPoll(() -> session.execute(inContext))) {
       start.run();
     }
   }
 
-  /** Returns whether a look may begin now. If not, {@code later} runs when it may. */
-  private synchronized boolean beginLook(Runnable later) {
-    if (looks == LOOKS) {
-      waitingLooks.add(later);
+  /** Returns whether a poll may begin now. If not, {@code later} runs when it may. */
+  private synchronized boolean beginPoll(Runnable later) {
+    if (polls == MAX_POLLS) {
+      waitingPolls.add(later);
       return false;
     }
-    looks++;
+    polls++;
     return true;
   }
 
-  private synchronized void endLook() {
-    if (waitingLooks.isEmpty()) {
-      looks--;
+  private synchronized void endPoll() {
+    if (waitingPolls.isEmpty()) {
+      polls--;
     } else {
-      waitingLooks.remove().run();
+      waitingPolls.remove().run();
     }
   }
 

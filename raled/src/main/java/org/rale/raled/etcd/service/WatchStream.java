@@ -149,7 +149,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   void send(WatchResponse message) {
     if (!ended) {
       if (message.getEventsCount() > 0) {
-        progress.told(message.getEvents(message.getEventsCount() - 1).getKv().getModRevision());
+        progress.eventsSent(
+            message.getEvents(message.getEventsCount() - 1).getKv().getModRevision());
       }
       client.replyMemory().add(message.getSerializedSize());
       unsent.add(message);
@@ -195,7 +196,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Ends the stream, so that the client goes on elsewhere. */
+  /** Ends the stream, so that the client resumes at another node. */
   void fail(Status status) {
     if (!ended) {
       end();

@@ -37,7 +37,7 @@ import org.rale.request.Response;
 import org.rale.request.Response.Failed;
 import org.rale.request.Secret;
 
-/** Whom a call is taken to come from. */
+/** How the caller of a gRPC call is identified. */
 @ExtendWith(CheapHashes.class)
 class AuthenticationTest {
   private static final Caller HOST = Caller.User.ofCertificate("host1");

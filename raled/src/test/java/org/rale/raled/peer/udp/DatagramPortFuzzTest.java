@@ -27,9 +27,9 @@ import org.rale.wire.DatagramCodec;
 import org.rale.wire.Identity;
 
 /**
- * Datagrams as they arrive, one after the other: u8 (0: as it is, else its checksum is put right),
- * u16 length, bytes. Each is either counted as malformed or handed on; nothing is ever sent back.
- * Of what is handed on, no number is taken twice, and each new one within the window is.
+ * A sequence of datagrams, each encoded as u8 (0: unchanged, otherwise its checksum is corrected),
+ * u16 length, bytes. Each is either counted as malformed or delivered, and none gets a reply. Each
+ * new sequence number within the window is accepted exactly once.
  */
 final class DatagramPortFuzzTest {
   private static final InetSocketAddress ADDRESS =

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.rale.wire.Datagram.Stamps;
 
-/** Two sides whose clocks have nothing to do with each other. */
+/** Two peers with unrelated clocks. */
 final class PathQualityTest {
   private static final long WAY = 300;
 

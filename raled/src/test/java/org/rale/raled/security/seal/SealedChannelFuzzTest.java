@@ -16,7 +16,7 @@ import org.rale.bytes.Bytes;
 /**
  * What anybody may send to a sealed channel: u8 (whom it is sent to: 0 the accepting side, 1 the
  * dialling one, else the accepting one after a good handshake), u8 length of the pieces, bytes.
- * Nothing of it gets through, and at most one failure is told, as a sentence.
+ * Nothing of it gets through, and at most one failure is reported, with a readable message.
  */
 final class SealedChannelFuzzTest {
   private static final Secrets SECRETS = Secrets.of(List.of("a secret of the cluster"));

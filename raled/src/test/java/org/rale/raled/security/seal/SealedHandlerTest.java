@@ -74,7 +74,7 @@ final class SealedHandlerTest {
     return true;
   }
 
-  /** Carries bytes until both sides are silent. */
+  /** Transfers bytes until neither side has more to send. */
   private void talk() {
     while (pass(dialling, accepting) || pass(accepting, dialling)) {
       // Each pass carries a buffer.
@@ -126,7 +126,7 @@ final class SealedHandlerTest {
     assertThat(heard(accepting)).isEqualTo("and more");
   }
 
-  /** Returns how the text travels. */
+  /** Sends the text, and returns it as it appears on the wire. */
   private static String carry(EmbeddedChannel from, EmbeddedChannel to, String text) {
     say(from, text);
     ByteBuf bytes = from.readOutbound();

@@ -9,14 +9,14 @@ final class FailingStorage implements Storage {
   private int left;
 
   /**
-   * @param left so many changes are made before the crash
+   * @param left the number of changes that succeed before the crash
    */
   FailingStorage(Storage storage, int left) {
     this.storage = storage;
     this.left = left;
   }
 
-  /** How many more would have been made. */
+  /** The number of changes that remain before the crash. */
   int left() {
     return left;
   }

@@ -54,7 +54,7 @@ final class FakeMember implements AutoCloseable {
     return new MemberAddress("127.0.0.1", socket.getLocalPort());
   }
 
-  /** A member with rale port {@code node} and the dstore port behind that. */
+  /** A member with rale port {@code node} and the next port as its dstore port. */
   void member(int node, long incarnation, String as, boolean online, boolean lost) {
     int port = node == id ? socket.getLocalPort() : node + 1;
     members.put(
@@ -62,7 +62,7 @@ final class FakeMember implements AutoCloseable {
         new NodeInfo(node, "n" + node, "127.0.0.1", node, port, as, online, incarnation, lost));
   }
 
-  /** Another one leads. */
+  /** Makes this member a follower of the given one. */
   void follows(FakeMember leader) {
     role = "follower";
     members.put(
@@ -145,7 +145,7 @@ final class FakeMember implements AutoCloseable {
   public void close() throws IOException {
     socket.close();
     try {
-      // Before it ends it may take one connection more.
+      // The thread may accept one more connection before it ends.
       thread.join();
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);

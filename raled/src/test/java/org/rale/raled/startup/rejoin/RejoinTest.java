@@ -49,7 +49,7 @@ class RejoinTest {
   @TempDir Path directory;
   private FakeMember leader;
 
-  /** Where the last batch but one begins in the file that was made. */
+  /** The offset of the second-to-last batch in the generated file. */
   private int middle;
 
   @BeforeEach
@@ -133,7 +133,7 @@ class RejoinTest {
     return incarnation;
   }
 
-  /** A bit of the last batch but one. */
+  /** Flips a bit in the second-to-last batch. */
   private void damage() throws IOException {
     byte[] bytes = Files.readAllBytes(file());
     bytes[middle + 24] ^= 1;
@@ -234,7 +234,7 @@ class RejoinTest {
     assertThat(leader.asked(Request.Remove.class)).isEmpty();
     assertThat(Files.readAllBytes(file())).isEqualTo(before);
 
-    // Also while it runs elsewhere: which of the two stays is decided by the handshake.
+    // The same holds while the node runs elsewhere: the handshake decides which process stays.
     leader.member(3, incarnation, "follower", true, false);
     assertThat(rejoin().prepare()).isFalse();
     assertThat(leader.asked(Request.Remove.class)).isEmpty();
@@ -453,13 +453,13 @@ class RejoinTest {
     makeMember();
     damage();
     rejoin().prepare();
-    // It started: a new file, of no cluster. Then it crashed.
+    // The node started with a new file that is in no cluster, and then crashed.
     make();
     Rejoin again = rejoin();
     assertThat(again.prepare()).isTrue();
     assertThat(file()).exists();
 
-    // It got on, to a learner: the new file is in the cluster. Then it crashed.
+    // The node became a learner, so its new file is in the cluster, and then crashed.
     Files.delete(file());
     long fresh = make(leaderAsMember());
     leader.member(3, fresh, "unknown", false, false);

@@ -19,7 +19,7 @@ import org.rale.settings.PemFile;
  *
  * @param formerMembers how many machines had left the cluster when the newest authority was made
  */
-record Lineage(List<X509Certificate> certificates, long formerMembers) {
+record AuthorityChain(List<X509Certificate> certificates, long formerMembers) {
   /** With a server's own certificate, this stays within the ten that Java's clients accept. */
   static final int MAX_CERTIFICATES = 9;
 
@@ -28,7 +28,7 @@ record Lineage(List<X509Certificate> certificates, long formerMembers) {
   private static final String HEADER = "# rale chain 1, former members ";
   private static final Pattern COUNT = Pattern.compile("(?m)^" + HEADER + "(\\d{1,9})");
 
-  Lineage {
+  AuthorityChain {
     certificates = List.copyOf(certificates);
   }
 
@@ -36,7 +36,7 @@ record Lineage(List<X509Certificate> certificates, long formerMembers) {
    * Returns the lineage of an authority, which is only its own certificate before any rotation. An
    * interrupted one may have put a successor into the file, which is skipped.
    */
-  static Lineage of(X509Certificate authority, Path directory)
+  static AuthorityChain of(X509Certificate authority, Path directory)
       throws IOException, BadValueException {
     Path file = directory.resolve(FILE);
     String text = Files.exists(file) ? Authority.text(file) : "";
@@ -48,8 +48,8 @@ record Lineage(List<X509Certificate> certificates, long formerMembers) {
                     .dropWhile(each -> !each.getPublicKey().equals(authority.getPublicKey()))
                     .toList();
     return certificates.isEmpty()
-        ? new Lineage(List.of(authority), 0)
-        : new Lineage(certificates, formerMembersIn(text));
+        ? new AuthorityChain(List.of(authority), 0)
+        : new AuthorityChain(certificates, formerMembersIn(text));
   }
 
   static long formerMembersIn(String text) {

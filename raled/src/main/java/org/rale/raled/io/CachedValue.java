@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A value that all readers share. It is computed on demand, once the previous one is too old. */
-public final class Recent<T> {
+public final class CachedValue<T> {
   private final Supplier<T> source;
   private final long maxAgeNanos;
   private final Executor thread;
@@ -16,7 +16,7 @@ public final class Recent<T> {
   /**
    * @param source called by one thread at a time, which it may block
    */
-  public Recent(Supplier<T> source, long maxAgeNanos, Executor thread) {
+  public CachedValue(Supplier<T> source, long maxAgeNanos, Executor thread) {
     this.source = source;
     this.maxAgeNanos = maxAgeNanos;
     this.thread = thread;

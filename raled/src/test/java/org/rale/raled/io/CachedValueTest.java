@@ -8,12 +8,12 @@ import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class RecentTest {
+class CachedValueTest {
   @Test
   void concurrentReadersShareOneValue() {
     Deque<Runnable> tasks = new ArrayDeque<>();
     int[] made = new int[1];
-    Recent<Integer> recent = new Recent<>(() -> ++made[0], Long.MAX_VALUE, tasks::add);
+    CachedValue<Integer> recent = new CachedValue<>(() -> ++made[0], Long.MAX_VALUE, tasks::add);
     List<Integer> got = new ArrayList<>();
     for (int reader = 0; reader < 100; reader++) {
       recent.get().thenAccept(got::add);
@@ -28,7 +28,7 @@ class RecentTest {
   @Test
   void anOldValueIsComputedAgain() {
     int[] made = new int[1];
-    Recent<Integer> recent = new Recent<>(() -> ++made[0], 0, Runnable::run);
+    CachedValue<Integer> recent = new CachedValue<>(() -> ++made[0], 0, Runnable::run);
     List<Integer> got = new ArrayList<>();
     recent.get().thenAccept(got::add);
     recent.get().thenAccept(got::add);

@@ -3,12 +3,12 @@ package org.rale.ralectrl.bench;
 import java.util.SplittableRandom;
 
 /** Sends requests for random keys, without end. */
-final class Measure implements Work {
+final class RandomWork implements Work {
   private final BenchSettings settings;
   private final SplittableRandom random;
   private final Tally tally;
 
-  Measure(BenchSettings settings, SplittableRandom random, Tally tally) {
+  RandomWork(BenchSettings settings, SplittableRandom random, Tally tally) {
     this.settings = settings;
     this.random = random;
     this.tally = tally;

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Goes once through a set of keys, and removes each from the set if the server replies as expected.
  */
-final class Pass implements Work {
+final class KeySweep implements Work {
 
   /** What to do with each key. */
   enum Step {
@@ -27,7 +27,7 @@ final class Pass implements Work {
   /**
    * @param left the numbers of the keys; those that are done are removed
    */
-  Pass(Step step, BenchSettings settings, BitSet left) {
+  KeySweep(Step step, BenchSettings settings, BitSet left) {
     this.step = step;
     this.valueBytes = settings.valueBytes();
     this.left = left;
