@@ -2,16 +2,12 @@ package org.rale.ralectrl.setup;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -32,6 +28,7 @@ import org.rale.ralectrl.output.Failure;
 import org.rale.ralectrl.tls.TlsContext;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.request.ErrorCode;
+import org.rale.settings.AtomicFile;
 import org.rale.settings.SecretLine;
 
 /**
@@ -220,33 +217,12 @@ public record Machine(Path config, Path home, boolean packaged, Path raled, Dura
   private static void replace(Path named, String text, @Nullable PosixFileAttributes kept)
       throws IOException {
     Path file = Files.exists(named) ? named.toRealPath() : named;
-    Path directory = Files.createDirectories(file.resolveSibling(""));
-    Path next = Files.createTempFile(directory, ".", ".new");
-    try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      PosixFileAttributeView view =
-          Files.getFileAttributeView(next, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-      if (kept != null) {
-        view.setOwner(kept.owner());
-        view.setGroup(kept.group());
-      }
-      view.setPermissions(
-          kept == null ? PosixFilePermissions.fromString("rw-r--r--") : kept.permissions());
-      channel.force(true);
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(next);
-    }
-    sync(directory);
-  }
-
-  static void sync(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
-    }
+    Files.createDirectories(file.resolveSibling(""));
+    AtomicFile.replace(
+        file,
+        text.getBytes(StandardCharsets.UTF_8),
+        kept == null ? PosixFilePermissions.fromString("rw-r--r--") : kept.permissions(),
+        kept);
   }
 
   /**

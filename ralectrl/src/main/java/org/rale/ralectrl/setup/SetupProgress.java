@@ -18,6 +18,7 @@ import org.rale.ralectrl.output.ExitCode;
 import org.rale.ralectrl.output.Failure;
 import org.rale.request.ErrorCode;
 import org.rale.request.Secret;
+import org.rale.settings.AtomicFile;
 
 /**
  * The file beside the configuration that records the progress of an unfinished INIT or JOIN. Its
@@ -103,7 +104,7 @@ public final class SetupProgress implements Closeable {
     channel.write(bytes, 0);
     channel.truncate(bytes.limit());
     channel.force(true);
-    Machine.sync(file.resolveSibling(""));
+    AtomicFile.syncDirectory(file.resolveSibling(""));
     step = next;
   }
 
@@ -117,7 +118,7 @@ public final class SetupProgress implements Closeable {
     try (channel) {
       if (step == Step.NONE) {
         Files.deleteIfExists(file);
-        Machine.sync(file.resolveSibling(""));
+        AtomicFile.syncDirectory(file.resolveSibling(""));
       }
     }
   }

@@ -1,13 +1,10 @@
 package org.rale.raled.authority;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PrivateKey;
@@ -29,6 +26,7 @@ import org.rale.raled.security.seal.Secrets;
 import org.rale.request.AccessRequest.RotationStep.Keys;
 import org.rale.request.ErrorCode;
 import org.rale.request.Secret;
+import org.rale.settings.AtomicFile;
 import org.rale.settings.BadValueException;
 import org.rale.settings.PemFile;
 import org.rale.tls.Authorities;
@@ -238,17 +236,8 @@ record KeyFiles(Path directory, CertificateTool tool) {
 
   /** The directory's sync also makes the certificates durable that the script has renamed. */
   private void write(String name, byte[] content, String permissions) throws IOException {
-    Path next = Files.createTempFile(directory, ".", ".new");
-    try {
-      Files.write(next, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-      Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(permissions));
-      Files.move(next, file(name), StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(next);
-    }
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
-    }
+    AtomicFile.replace(
+        file(name), content, PosixFilePermissions.fromString(permissions), /* ownership= */ null);
   }
 
   private static void delete(Path tree) throws IOException {
