@@ -20,6 +20,7 @@ import org.rale.pg.config.Settings;
 import org.rale.pg.config.SettingsFile;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.rules.Policy;
+import org.rale.pg.server.configuration.ConfigurationKeeper;
 import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Disk;
 import org.rale.pg.server.host.Host;
@@ -55,8 +56,8 @@ public final class Release {
           ".copied",
           ".probe",
           ".reinit",
-          ".conf-tested",
-          ".conf-started",
+          ConfigurationKeeper.TESTED_SUFFIX,
+          ConfigurationKeeper.STARTED_SUFFIX,
           ".lock");
 
   /** The settings that name where PostgreSQL writes, with their defaults. */

@@ -33,6 +33,9 @@ import org.rale.settings.FileStamp;
  * write, or has never been seen to work.
  */
 public final class ConfigurationKeeper {
+  public static final String TESTED_SUFFIX = ".conf-tested";
+  public static final String STARTED_SUFFIX = ".conf-started";
+
   private static final int PARSE_SECONDS = 5;
 
   private final Host host;
@@ -84,8 +87,8 @@ public final class ConfigurationKeeper {
   public ConfigurationKeeper(Host host) {
     this.host = host;
     this.data = host.data();
-    this.tested = new Kept(data.beside(".conf-tested"));
-    this.started = new Kept(data.beside(".conf-started"));
+    this.tested = new Kept(data.beside(TESTED_SUFFIX));
+    this.started = new Kept(data.beside(STARTED_SUFFIX));
   }
 
   /** Returns the findings of the last {@link #review}. */

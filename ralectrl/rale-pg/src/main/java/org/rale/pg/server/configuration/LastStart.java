@@ -13,7 +13,7 @@ public final class LastStart {
 
   /** Returns whether the server may have other settings than when it last started successfully. */
   public static boolean hadOtherSettings(DataDirectory data) {
-    Snapshot started = Snapshot.load(data.beside(".conf-started"));
+    Snapshot started = Snapshot.load(data.beside(ConfigurationKeeper.STARTED_SUFFIX));
     try {
       Snapshot now = Snapshot.of(data, ServerConfiguration.ofData(data.path()));
       return started != null
