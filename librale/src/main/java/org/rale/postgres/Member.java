@@ -24,6 +24,8 @@ import org.rale.protocol.MessageWord;
  * @param revoked the revision of {@link Key#SUSPECT} or {@link Key#RESTORED} for which the standby
  *     has stopped receiving WAL, otherwise 0. The position is then final, and for the former on the
  *     last primary's timeline
+ * @param maintenance the revision of the {@link Key#PAUSE} that the agent obeys; 0 if there is
+ *     none. It is missing before release 0.5
  * @param delayed whether the standby has recovery_min_apply_delay
  * @param crowding PostgreSQL's processes per processor, rounded down to a multiple of 50
  * @param accessRules a hash of the rules in pg_hba.conf; empty if it is not known
@@ -48,6 +50,7 @@ public record Member(
     boolean yields,
     boolean fast,
     long revoked,
+    long maintenance,
     DiskState disk,
     boolean delayed,
     long crowding,
@@ -142,6 +145,7 @@ public record Member(
         "1".equals(fields.get("yields")),
         "1".equals(fields.get("fast")),
         Math.max(0, Text.number(fields.getOrDefault("revoked", ""))),
+        Text.number(fields.getOrDefault("maintenance", "")),
         Text.constant(fields.getOrDefault("disk", ""), DiskState.UNKNOWN),
         "1".equals(fields.get("delayed")),
         Math.max(0, Text.number(fields.getOrDefault("crowding", ""))),
@@ -197,6 +201,9 @@ public record Member(
     if (revoked != 0) {
       text.append(" revoked=").append(revoked);
     }
+    if (maintenance != Text.UNKNOWN) {
+      text.append(" maintenance=").append(maintenance);
+    }
     if (disk != DiskState.UNKNOWN) {
       text.append(" disk=").append(disk.word());
     }
@@ -244,6 +251,7 @@ public record Member(
         yields,
         fast,
         revoked,
+        maintenance,
         disk,
         delayed,
         crowding,

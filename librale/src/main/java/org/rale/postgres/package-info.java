@@ -48,7 +48,8 @@
  * {@code format}, and the key {@code setup} can have {@code mode=strict}.
  *
  * <p>The key {@code lease-extension} (version 1) is written only while all agents report the field
- * {@code tolerance}.
+ * {@code tolerance}. The field {@code maintenance} is always written, so that {@code rale-pg pause}
+ * knows for which agents to wait.
  *
  * <p>The keys {@code incidents} and {@code incident/N} (version 1) hold what is not a promotion, so
  * {@code history/N} keeps its meaning. That has new codes, which earlier releases read as unknown,

@@ -1,12 +1,14 @@
 package org.rale.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -20,11 +22,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.Maintenance;
 import org.rale.pg.config.ClientSettings;
 import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.StoreChannel;
 import org.rale.postgres.Answer;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Key;
 import org.rale.postgres.Position;
 
 /** The commands of rale-pg against a real raled. The test plays the part of the agents. */
@@ -72,10 +77,10 @@ class AgentCommandsIT {
   void statusCheckAndPauseWorkOnAWitness() throws Exception {
     assertThat(run("status").out()).startsWith("cluster " + cluster + ": primary pg1, token ");
     assertThat(run("check").exitCode()).isZero();
-    assertThat(run("pause")).isEqualTo(new Cli.Ended(0, "", ""));
+    assertThat(run("pause")).extracting("exitCode", "out").containsExactly(0, "");
     assertThat(run("check").exitCode()).isEqualTo(1);
     assertThat(run("check", "--output", "json").out()).contains("\"code\":\"maintenance\"");
-    assertThat(run("resume")).isEqualTo(new Cli.Ended(0, "", ""));
+    assertThat(run("resume")).extracting("exitCode", "out").containsExactly(0, "");
     assertThat(run("restart").err()).contains("names no node");
     assertThat(run("reinit").exitCode()).isEqualTo(2);
 
@@ -94,6 +99,60 @@ class AgentCommandsIT {
 
     assertThat(run("pause").err()).contains("main has no servers; for the cluster c");
     assertThat(run("switchover").err()).contains("change the setting cluster", "no primary");
+  }
+
+  @Test
+  void pauseWaitsForEveryAgent() throws Exception {
+    put("node/pg1", "state=primary maintenance=0");
+    put("node/pg2", "state=replica maintenance=1");
+    RalePg command = start("", "pause");
+    await("pause", "-");
+    try (ClusterAdmin admin = admin()) {
+      String confirmation = "maintenance=" + admin.state().get(Key.PAUSE).revision();
+      put("node/pg1", confirmation);
+      Until.holds("progress", () -> Files.readString(command.err()).contains("waiting for pg2"));
+      put("node/pg2", confirmation);
+    }
+
+    assertThat(command.end()).extracting("exitCode", "out").containsExactly(0, "");
+    assertThat(command.end().err()).doesNotContain("warning");
+  }
+
+  @Test
+  void resumeFailsWithoutConfirmationButStaysRecorded() throws Exception {
+    put("pause", "-");
+    put("node/pg1", "state=primary maintenance=0");
+    put("node/pg2", "state=replica maintenance=1");
+    try (ClusterAdmin admin = admin()) {
+      assertThatThrownBy(() -> Maintenance.RESUME.run(admin, Duration.ZERO))
+          .hasMessageContaining("not confirmed by pg2");
+    }
+    assertThat(get("pause")).isEmpty();
+  }
+
+  @Test
+  void pauseFailsIfItIsUndoneMeanwhile() throws Exception {
+    put("node/pg2", "state=replica maintenance=0");
+    RalePg command = start("", "pause");
+    await("pause", "-");
+    delete("pause");
+
+    assertThat(command.end().exitCode()).isEqualTo(1);
+    assertThat(command.end().err()).contains("has undone rale-pg pause");
+  }
+
+  @Test
+  void pauseNamesAgentsThatCannotConfirm() throws Exception {
+    put("server/pg2", "conn=db2:5432");
+    put("node/pg2", "state=replica maintenance=0");
+    RalePg command = start("", "pause");
+    await("pause", "-");
+    delete("node/pg2");
+
+    assertThat(command.end().exitCode()).isZero();
+    assertThat(command.end().err())
+        .containsPattern("pg1 cannot confirm .* older than release 0.5")
+        .containsPattern("pg2 cannot confirm .* not running");
   }
 
   @Test
@@ -270,6 +329,18 @@ class AgentCommandsIT {
     settings += "node = pg2\n";
     assertThat(run("reinit").err()).contains("pg2 will be cloned");
     assertThat(marker).exists();
+  }
+
+  private ClusterAdmin admin() throws Exception {
+    return new ClusterAdmin(
+        ClientSettings.read(Files.writeString(home.resolve(cluster + ".conf"), settings)),
+        new ClusterAdmin.Listener() {
+          @Override
+          public void note(String text) {}
+
+          @Override
+          public void interrupted() {}
+        });
   }
 
   private RalePg start(String input, String... words) throws IOException {

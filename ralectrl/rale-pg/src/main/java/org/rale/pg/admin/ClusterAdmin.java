@@ -25,7 +25,6 @@ import org.rale.pg.store.VoterZones;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Diagnosis;
-import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
@@ -145,14 +144,6 @@ public final class ClusterAdmin implements AutoCloseable {
       Problem problem = Problem.of(ProblemCode.STORE_UNREACHABLE, e.sentence());
       return new Diagnosis(List.of(problem.withSeverity(Severity.CRITICAL)));
     }
-  }
-
-  /** Begins or ends maintenance. */
-  public void setMaintenance(boolean begin) throws Failure {
-    // A change is sent only once, so a read first finds an endpoint that works.
-    store.read();
-    String by = settings.node().isEmpty() ? "-" : settings.node();
-    write(begin ? Update.NONE.put(Key.PAUSE, by) : Update.NONE.delete(Key.PAUSE));
   }
 
   /**

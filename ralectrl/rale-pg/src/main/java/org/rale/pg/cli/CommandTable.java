@@ -201,8 +201,12 @@ public final class CommandTable {
           command(
               "pause",
               "begin maintenance",
-              "No server is promoted, restarted, rewound or cloned until rale-pg resume."),
-          command("resume", "end maintenance", "The agents manage their servers again."),
+              "No server is promoted, restarted, rewound or cloned until rale-pg resume. The"
+                  + " command waits for every running agent."),
+          command(
+              "resume",
+              "end maintenance",
+              "The agents manage their servers again. The command waits for every running agent."),
           command(
               "reinit",
               "replace this standby's data with a new clone",

@@ -8,6 +8,7 @@ import org.rale.pg.admin.AgentRequests;
 import org.rale.pg.admin.ClusterAdmin;
 import org.rale.pg.admin.ForcedFailover;
 import org.rale.pg.admin.History;
+import org.rale.pg.admin.Maintenance;
 import org.rale.pg.admin.SystemAdoption;
 import org.rale.pg.config.ClientSettings;
 import org.rale.postgres.ClusterState;
@@ -82,8 +83,8 @@ public final class Commands implements ClusterAdmin.Listener {
       case "config" -> new ConfigCommand(arguments, terminal, settings, this).run(admin);
       case "client-config" -> new ClientConfigCommand(arguments, terminal, settings).run(admin);
       case "shared-names" -> new SharedNamesCommand(arguments, terminal, settings, this).run(admin);
-      case "pause" -> admin.setMaintenance(true);
-      case "resume" -> admin.setMaintenance(false);
+      case "pause" -> Maintenance.PAUSE.run(admin, Maintenance.PATIENCE);
+      case "resume" -> Maintenance.RESUME.run(admin, Maintenance.PATIENCE);
       case "reinit" -> reinit(admin);
       case "adopt" -> adopt(admin);
       case "forget" -> {

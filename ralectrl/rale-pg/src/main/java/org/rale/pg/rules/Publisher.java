@@ -243,6 +243,7 @@ final class Publisher {
         election.yields(seen),
         seen.policy().fast(),
         revoked,
+        seen.cluster().get(Key.PAUSE).revision(),
         disk.state(seen),
         standby != null && standby.delayed(),
         seen.report().notes().crowding(),

@@ -80,6 +80,13 @@ final class ScenarioConditions {
       case "has-source" -> () -> machine.postgres.recovery.source != null;
       case "receives" -> () -> machine.postgres.recovery.isStreaming();
       case "holds-lock" -> () -> state().holder().equals(machine.name);
+      case "confirms" ->
+          () -> {
+            Member member = state().member(machine.name);
+            return member != null
+                && state().has(Key.PAUSE) == words.get(0).equals("pause")
+                && member.maintenance() == state().get(Key.PAUSE).revision();
+          };
       case "timeline" -> () -> machine.disk.log.timeline() == Long.parseLong(words.get(0));
       case "progress" ->
           () -> {

@@ -50,8 +50,6 @@ class FailingPrimaryIT {
   void crashDuringMaintenanceIsNotRepairedUntilResume(PgCluster cluster) {
     Server primary = cluster.primary();
     primary.ralePg("pause").require();
-    // Agents read the store at least once a second.
-    cluster.awaitWritesAfter(Duration.ofSeconds(2));
     StandardFault.KILL_POSTGRES.inject(cluster);
 
     Until.remains(
