@@ -23,6 +23,7 @@ import org.rale.ralectrl.tls.TlsContext;
 import org.rale.ralectrl.tls.TlsException;
 import org.rale.ralectrl.tls.TlsException.Fault;
 import org.rale.request.AccessRequest;
+import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
 import org.rale.settings.BadValueException;
@@ -38,6 +39,12 @@ final class Endpoint implements ConnectionSecurity, Closeable {
   /** If a near endpoint takes longer to accept, a packet was lost, and TCP would wait a second. */
   private static final Duration NEAR_CONNECT = Duration.ofMillis(250);
 
+  /** The time for TLS and the login if nothing waits for them. */
+  private static final Duration PATIENT_HANDSHAKE = Duration.ofSeconds(10);
+
+  /** For this long after a reply, the server is unlikely to have vanished without a word. */
+  private static final Duration RECENT = Duration.ofSeconds(5);
+
   /** Shared with the copies, so that it is known before the endpoint is needed. */
   private final AtomicBoolean near;
 
@@ -47,6 +54,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
   private final ServerAddress address;
   private final SingleServerClient client;
   private boolean connected;
+  private Deadline recent = Deadline.in(Duration.ZERO);
   private String loginRefusal = "";
 
   /** Thrown if this endpoint can't serve a request, but another one might. */
@@ -106,14 +114,29 @@ final class Endpoint implements ConnectionSecurity, Closeable {
 
   /** Sends the request once. The reply is an error only if every raled would give that error. */
   Response ask(Request request, Duration timeout) throws Unusable {
-    connect(TIMEOUT);
+    connect(TIMEOUT, TIMEOUT);
     return send(request, timeout);
   }
 
   /** Like {@link #ask}, but gives up sooner on an unreachable host, in favor of other endpoints. */
   Response askIfReachable(Request request) throws Unusable {
-    connect(near.get() ? NEAR_CONNECT : TIMEOUT);
+    connect(near.get() ? NEAR_CONNECT : TIMEOUT, TIMEOUT);
     return send(request, TIMEOUT);
+  }
+
+  /**
+   * Connects for a caller that would only try again. An overloaded raled computes abandoned
+   * handshakes too, so they would pile up there until none is in time.
+   */
+  void connectPatiently() throws Unusable {
+    connect(TIMEOUT, PATIENT_HANDSHAKE);
+  }
+
+  /** A new connection finds a lost host sooner than an old one does. */
+  void closeIfStale() {
+    if (recent.isOver()) {
+      close();
+    }
   }
 
   @Nullable ServerConnection connection() {
@@ -124,6 +147,7 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     try {
       Deadline soon = Deadline.in(NEAR);
       Response response = client.send(request, Deadline.in(timeout)).response();
+      recent = Deadline.in(RECENT);
       // Other requests can be slow for reasons other than distance.
       if (!soon.isOver() || request instanceof Request.Ping) {
         near.set(!soon.isOver());
@@ -137,14 +161,14 @@ final class Endpoint implements ConnectionSecurity, Closeable {
     }
   }
 
-  private void connect(Duration reach) throws Unusable {
+  private void connect(Duration reach, Duration handshake) throws Unusable {
     try {
       if (!connected && address instanceof ServerAddress.Tcp tcp) {
         resolve(tcp.host());
         // Loading TLS takes long on a busy machine, and must not count against the server.
         var unused = tls();
       }
-      client.connect(Deadline.in(reach), Deadline.in(TIMEOUT));
+      client.connect(Deadline.in(reach), Deadline.in(handshake));
       connected = true;
     } catch (IOException e) {
       throw unusable(e, /* uncertain= */ false);
@@ -160,9 +184,18 @@ final class Endpoint implements ConnectionSecurity, Closeable {
 
   private void requireFinal(Response.Failed failed) throws Unusable {
     switch (failed.code()) {
-      case NO_LEADER, TIMEOUT, SHUTTING_DOWN, NOT_MEMBER, OVERLOADED, NODE_UNREACHABLE ->
-          throw new Unusable(name + ": " + failed.message(), false, false);
-      case UNKNOWN_OUTCOME -> throw new Unusable(name + ": " + failed.message(), true, false);
+      case NO_LEADER, TIMEOUT, NODE_UNREACHABLE, UNKNOWN_OUTCOME -> {
+        // The connection works, and a new handshake would add to the load of a slow raled.
+        if (!loginRefusal.isEmpty()) {
+          close();
+        }
+        throw new Unusable(
+            name + ": " + failed.message(), failed.code() == ErrorCode.UNKNOWN_OUTCOME, false);
+      }
+      case SHUTTING_DOWN, NOT_MEMBER, OVERLOADED -> {
+        close();
+        throw new Unusable(name + ": " + failed.message(), false, false);
+      }
       case FORBIDDEN -> throw misconfigured(forbidden(failed));
       default -> {}
     }

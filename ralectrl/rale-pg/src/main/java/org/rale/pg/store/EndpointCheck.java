@@ -7,6 +7,7 @@ import org.rale.bytes.Bytes;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.ralectrl.client.Deadline;
 import org.rale.request.ErrorCode;
 import org.rale.request.Request;
 import org.rale.request.Response;
@@ -23,7 +24,7 @@ public final class EndpointCheck {
   public static Map<String, Problem> unusable(StoreChannel channel, String cluster) {
     Map<String, Problem> warnings = new LinkedHashMap<>();
     for (Endpoint each : channel.endpoints()) {
-      String problem = problem(each, cluster);
+      String problem = problem(each.copy(), cluster);
       if (!problem.isEmpty()) {
         warnings.put(
             each.name(),
@@ -34,15 +35,26 @@ public final class EndpointCheck {
     return warnings;
   }
 
-  /** Returns why a read through the endpoint fails; empty if it succeeds. */
-  static String problem(Endpoint each, String cluster) {
+  /** Returns whether a new connection to the endpoint would serve an exchange in time. */
+  static boolean isPrompt(Endpoint each, String cluster) {
+    try (Endpoint endpoint = each.copy()) {
+      Deadline inTime = Deadline.in(Endpoint.TIMEOUT);
+      endpoint.connectPatiently();
+      return !inTime.isOver() && problem(endpoint, cluster).isEmpty();
+    } catch (Endpoint.Unusable e) {
+      return false;
+    }
+  }
+
+  /** Returns why a read through the endpoint fails; empty if it succeeds. Closes it. */
+  private static String problem(Endpoint endpoint, String cluster) {
     Request read =
         new Request.Get(Bytes.utf8(ClusterStore.prefix(cluster) + Key.PRIMARY.path()), false);
     String problem = "";
-    try (Endpoint endpoint = each.copy()) {
+    try (endpoint) {
       if (endpoint.ask(read, Endpoint.TIMEOUT) instanceof Response.Failed failed
           && failed.code() != ErrorCode.KEY_NOT_FOUND) {
-        problem = each.name() + ": raled refuses: " + failed.text();
+        problem = endpoint.name() + ": raled refuses: " + failed.text();
       }
     } catch (Endpoint.Unusable e) {
       problem =

@@ -22,6 +22,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
   private final ServerRing<Endpoint> endpoints;
   private final Consumer<String> warnings;
   private volatile boolean firstWorks;
+  private boolean served;
 
   /**
    * @param warnings is told of each misconfigured endpoint that was passed over for a working one
@@ -39,6 +40,11 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
 
   @Override
   public Response ask(Request request) throws Failure {
+    for (Endpoint endpoint : endpoints()) {
+      if (!endpoint.equals(inUse())) {
+        endpoint.closeIfStale();
+      }
+    }
     if (firstWorks) {
       firstWorks = false;
       if (!endpoints.isAtFirst()) {
@@ -48,6 +54,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
     }
     List<String> silent = new ArrayList<>();
     List<String> misconfigured = new ArrayList<>();
+    served = false;
     Response response =
         endpoints.tryEach(
             (endpoint, remaining) -> attempt(endpoint, request, silent, misconfigured));
@@ -63,6 +70,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
                   + ")"
               : misconfigured.get(0));
     }
+    served = true;
     for (String problem : misconfigured) {
       warnings.accept(problem + "; using " + inUse().name() + " instead");
     }
@@ -81,7 +89,6 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
     try {
       return endpoint.askIfReachable(request);
     } catch (Endpoint.Unusable e) {
-      endpoint.close();
       if (e.uncertain && !request.isRead()) {
         endpoints.advance();
         throw failure(
@@ -97,7 +104,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
    * be on the primary's machine, and would delay a failover. Any thread may call this.
    */
   public void tryFirst(String cluster) {
-    if (!endpoints.isAtFirst() && EndpointCheck.problem(endpoints().get(0), cluster).isEmpty()) {
+    if (!endpoints.isAtFirst() && EndpointCheck.isPrompt(endpoints().get(0), cluster)) {
       firstWorks = true;
     }
   }
@@ -108,7 +115,7 @@ public final class StoreChannel implements ClusterStore.Channel, Closeable {
 
   @Override
   public @Nullable Object connection() {
-    return inUse().connection();
+    return served ? inUse().connection() : null;
   }
 
   Endpoint inUse() {

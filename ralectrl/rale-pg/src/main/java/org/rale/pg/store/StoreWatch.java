@@ -58,7 +58,6 @@ public final class StoreWatch implements Closeable {
       }
     } catch (Endpoint.Unusable e) {
       // The channel finds and reports the same problem.
-      own.close();
     }
     revision = UNKNOWN;
     pauseMs = Math.min(time.toMillis(), Math.max(FIRST_ERROR_PAUSE_MS, 2 * pauseMs));

@@ -137,6 +137,7 @@ public final class Witnesses implements Closeable {
         if (!ready && endpoint.isLocal()) {
           return NO_OPINION;
         }
+        endpoint.connectPatiently();
         Response response = endpoint.ask(request, Endpoint.TIMEOUT);
         ready = true;
         return response instanceof Probed probed ? probed : NO_OPINION;

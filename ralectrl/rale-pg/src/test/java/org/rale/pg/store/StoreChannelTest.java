@@ -54,6 +54,24 @@ class StoreChannelTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"NO_LEADER", "TIMEOUT", "UNKNOWN_OUTCOME"})
+  void anElectionCostsNoNewConnection(String code) throws Exception {
+    FakeServer.Conduct electing =
+        peer -> {
+          peer.read();
+          peer.write("{\"status\":\"error\",\"code\":\"%s\",\"message\":\"no\"}\n".formatted(code));
+          replying(LEASE).serve(peer);
+        };
+    try (FakeServer raled = FakeServer.tcp(electing);
+        StoreChannel channel = channel(raled.address())) {
+      assertThatThrownBy(() -> channel.ask(READ)).hasMessageContaining("no raled answers");
+      assertThat(channel.connection()).isNull();
+
+      assertThat(channel.ask(READ)).isEqualTo(new Response.LeaseKept(7, 5000));
+    }
+  }
+
   @Test
   void aReadIsRepeatedAfterSilence() throws Exception {
     try (FakeServer first = FakeServer.tcp(silent());
