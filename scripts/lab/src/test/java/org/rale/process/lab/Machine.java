@@ -297,8 +297,16 @@ public sealed class Machine permits Server {
   }
 
   Job daemon(String log, Disk disk, String... command) {
-    return launch(
-        "postgres", disk.environment(), " >>" + logs() + "/" + log + ".log 2>&1", command);
+    Job job =
+        launch("postgres", disk.environment(), " >>" + logs() + "/" + log + ".log 2>&1", command);
+    if (Boolean.getBoolean("rale.lab.cpuWeight")) {
+      // About the CPUWeight=1000 of the package's units, where Linux schedules by session.
+      Result raised = namespace().evaluate("echo -10 >/proc/" + job.pid() + "/autogroup");
+      if (!raised.succeeded()) {
+        site.note(log + " keeps the normal weight: " + raised.output());
+      }
+    }
+    return job;
   }
 
   private Job launch(String user, List<String> variables, String redirection, String... command) {
