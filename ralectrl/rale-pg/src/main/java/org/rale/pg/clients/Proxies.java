@@ -174,8 +174,13 @@ public final class Proxies {
             client_tls_sslmode = require
             client_tls_cert_file = %s
             client_tls_key_file = %s
+            ; Clients need no certificate, but PgBouncer does not start without authorities, and the system may have none.
+            client_tls_ca_file = %s
             """
-                .formatted(own.certificate(), own.key());
+                .formatted(
+                    own.certificate(),
+                    own.key(),
+                    authority != null ? authority : own.certificate());
   }
 
   private static String shellWord(String text) {

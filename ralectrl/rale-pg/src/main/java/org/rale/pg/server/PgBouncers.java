@@ -183,7 +183,8 @@ final class PgBouncers {
                   commands,
                   DRAIN_MS,
                   notAfter,
-                  "a client has kept its connection, which in session pooling it always does")) {
+                  "a client has kept its connection, which in session pooling it always does, or"
+                      + " the machine is overloaded")) {
         // A refusal of the first PAUSE is no sign that the transactions have ended.
         requireAccepted(whole && found > 0 ? List.of() : replies);
         boolean ran = whole ? replies.get(0).accepted() : shows(replies.get(0), plan, "0");
