@@ -46,6 +46,7 @@ public sealed class Machine permits Server {
   private final Disk storeDisk;
   private final Map<String, String> archives = new java.util.concurrent.ConcurrentHashMap<>();
   private Release release;
+  private boolean fastHashes;
   private Duration earlierBoots = Duration.ZERO;
   private volatile @Nullable Namespace namespace;
   @Nullable Job raled;
@@ -88,6 +89,14 @@ public sealed class Machine permits Server {
   public void install(Release other) {
     release = other;
     archives.clear();
+  }
+
+  /**
+   * Gives raled the optimizing compiler from its next start on, as in an installation. Without it,
+   * the check of a password takes several seconds of processor time.
+   */
+  public void useFastHashes() {
+    fastHashes = true;
   }
 
   public boolean isOn() {
@@ -332,7 +341,8 @@ public sealed class Machine permits Server {
                     release.script(""),
                     release.script("postgresql")),
             "RALE_JAVA_OPTS=-Xmx256m -Drale.skipWarmup=true "
-                + javaOptions(startsRaled ? "raled" : "ralectrl"),
+                + javaOptions(startsRaled ? "raled" : "ralectrl")
+                + (startsRaled && fastHashes ? " -XX:TieredStopAtLevel=4" : ""),
             "RALE_PG_JAVA_OPTS=" + javaOptions("ralectrl")));
     words.addAll(variables);
     String line =

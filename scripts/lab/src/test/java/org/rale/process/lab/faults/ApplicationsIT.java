@@ -199,13 +199,14 @@ class ApplicationsIT {
     Server primary = cluster.primary();
     Machine client = cluster.client();
     ClientFile file = ClientFile.print(primary, "prometheus");
-    file.runCommands(
-        primary, command -> command.contains("rale-password") || command.contains("ROLE"));
     cluster.expectDisruption("restarts of raled");
     for (Machine machine : cluster.machines()) {
       file.runCommands(machine, command -> command.contains("http_ip"));
+      machine.useFastHashes();
       machine.restartRaled();
     }
+    file.runCommands(
+        primary, command -> command.contains("rale-password") || command.contains("ROLE"));
     ClientFile.copy(Machine.HOME + "/rale-password", primary, client);
     client.write(Machine.HOME + "/rale-ca.crt", primary.read(ClientFile.CA));
     client.run("cp", Checkout.ROOT + "/conf/monitoring/alerts.yml", "rale-alerts.yml").require();
@@ -219,6 +220,7 @@ class ApplicationsIT {
     String expected = "=> " + cluster.machines().size() + " @";
     Until.holds(
         "Prometheus has PostgreSQL's metrics from every machine",
+        Duration.ofMinutes(2),
         () ->
             client
                 .run(
