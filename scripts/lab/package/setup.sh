@@ -68,9 +68,16 @@ no_clone_failed() {
   done
 }
 
+# capture MACHINE COMMAND...: prints the command and its output for the manual, whatever its exit code.
+capture() {
+  echo "$1# ${*:2}"
+  at "$@" </dev/null 2>&1 || echo "(exit code $?)"
+}
+
 failover() {
   [[ $(primary) == pg1 ]] || fail 'pg1 is not the primary'
   keep_keys pg1
+  capture pg2 rale-pg status
   say 'pg1, the primary, loses power during inserts'
   discard pg1
   inserts_go_on
@@ -78,6 +85,9 @@ failover() {
   said pg2 'pg2'
   [[ $(primary) == pg2 ]] || fail 'pg2 is not the primary'
   no_row_lost
+  capture pg2 rale-pg status
+  capture pg2 rale-pg history
+  capture pg2 ralectrl DOCTOR
 
   boot pg1
   follow $page 'Replace the machine' 1
