@@ -80,8 +80,8 @@ behind_pgbouncer() {
   for machine in $(standby) $(primary); do
     say "a switchover to $machine, under sessions through both PgBouncers"
     healthy
-    logged witness rale-pg switchover --to $machine
-    is_primary $machine || fail 'the switchover did not move the primary'
+    logged witness rale-pg switchover --to "$machine"
+    is_primary "$machine" || fail 'the switchover did not move the primary'
     sessions_go_on
   done
   close_sessions
