@@ -197,7 +197,7 @@ back_up_the_database() {
   install -d -m 1777 "$work/machines/repository"
   assign_roles
   value[repository]=/mnt/repository
-  runbook 'Back up PostgreSQL with pgBackRest'
+  runbook 'Backups by hand'
   healthy
 
   # The client pauses, because the restore discards later rows.
@@ -208,7 +208,7 @@ back_up_the_database() {
   sql "${value[server]}" "select pg_terminate_backend(pid, 10000) from pg_stat_activity where usename = 'app'" >/dev/null
   value[time]=$(sql "${value[server]}" 'select now()')
   sql "${value[server]}" 'drop table dropped'
-  runbook 'Restore to a point in time'
+  runbook 'Restore by hand'
   within 90 sql "${value[server]}" 'table dropped; alter role app login'
   synchronous
   at "${value[server]}" rm -r /var/lib/postgresql/rale/data.before-restore
@@ -226,10 +226,10 @@ upgrade_the_database() {
   before=$(sql "${place['the primary']}" 'select system_identifier from pg_control_system()')
   value[old]=$(at pg1 ls /usr/lib/postgresql)
   value[new]=${value[old]}
-  runbook 'Upgrade PostgreSQL' 1
+  runbook 'Upgrade by hand' 1
   synchronous
-  runbook 'Upgrade PostgreSQL' 2
-  runbook 'Upgrade PostgreSQL' 3
+  runbook 'Upgrade by hand' 2
+  runbook 'Upgrade by hand' 3
   at "${place['the primary']}" sh -c 'cd /var/lib/postgresql/rale && test -f data/PG_VERSION && test ! -e data.old' ||
     fail 'delete_old_cluster.sh has not deleted just the old database'
   ! answers "$(standby)" 'select system_identifier from pg_control_system()' "$before" || fail 'the standby was not cloned'

@@ -16,6 +16,12 @@ public record ChangeCause(Code code, String message) {
     PRIMARY_SILENT,
     LOCK_EXPIRED,
     STORE_RESTORED,
+    /** The database was restored from a backup. */
+    DATABASE_RESTORED,
+    /** The database was upgraded to another major version. */
+    DATABASE_UPGRADED,
+    /** The primary was stopped for a restore or an upgrade, which was then canceled. */
+    CUTOVER_CANCELED,
     /** The primary had to stop because raled did not answer, or had no majority. */
     STORE_UNREACHABLE,
     /** An administrator had the primary restarted. */
@@ -33,6 +39,11 @@ public record ChangeCause(Code code, String message) {
 
   public static final ChangeCause SWITCHOVER = new ChangeCause(Code.SWITCHOVER, "switchover");
 
+  public static final ChangeCause DATABASE_RESTORED =
+      new ChangeCause(Code.DATABASE_RESTORED, "restore of the database from a backup");
+  public static final ChangeCause DATABASE_UPGRADED =
+      new ChangeCause(Code.DATABASE_UPGRADED, "upgrade to a new major version");
+
   static ChangeCause parse(String code, String message) {
     ChangeCause legacy = LegacyMessages.cause(message);
     return new ChangeCause(Text.constant(code, legacy.code), legacy.message);
@@ -40,7 +51,11 @@ public record ChangeCause(Code code, String message) {
 
   /** Returns whether it is known that no failure was involved. */
   public boolean isPlanned() {
-    return code == Code.FIRST_START || code == Code.SWITCHOVER;
+    return code == Code.FIRST_START || code == Code.SWITCHOVER || replacesDatabase();
+  }
+
+  public boolean replacesDatabase() {
+    return code == Code.DATABASE_RESTORED || code == Code.DATABASE_UPGRADED;
   }
 
   /** Returns a copy whose message goes on with this text. */

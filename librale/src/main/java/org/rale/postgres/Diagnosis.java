@@ -1,9 +1,11 @@
 package org.rale.postgres;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -14,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param problems the critical ones first
  * @param accepted the warnings that the administrator has declared as intended. They are not among
  *     the problems
+ * @param lastBackup when it ended, in epoch seconds; 0 unless rale-pg takes the backups
  */
-public record Diagnosis(List<Problem> problems, List<Problem> accepted) {
+public record Diagnosis(List<Problem> problems, List<Problem> accepted, long lastBackup) {
   /** Reports are about a second old, so a lag in bytes proves nothing under load. */
   private static final long LAGGING_SECONDS = 10;
 
@@ -30,7 +33,7 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted) {
   }
 
   public Diagnosis(List<Problem> problems) {
-    this(problems, List.of());
+    this(problems, List.of(), 0);
   }
 
   /** Combines what the agents report with what follows from the keys. */
@@ -61,6 +64,7 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted) {
                       + server)
               .about(server));
     }
+    Optional.ofNullable(Cutover.of(state)).flatMap(Cutover::problem).ifPresent(problems::add);
     if (state.has(Key.POOLERS)) {
       problems.add(
           Problem.of(
@@ -94,7 +98,7 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted) {
                             && isAccepted(problem, risks.get(problem), state)))
             .toList();
     problems.removeAll(accepted);
-    return new Diagnosis(problems, accepted);
+    return new Diagnosis(problems, accepted, state.get(Key.LAST_BACKUP).number());
   }
 
   /** The primary can accept a warning about any server, and a standby those about itself. */
@@ -209,7 +213,18 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted) {
         all.add(local);
       }
     }
-    return new Diagnosis(all, accepted);
+    return new Diagnosis(all, accepted, lastBackup);
+  }
+
+  /** Returns a phrase such as "the last backup ended 5 h 12 min ago"; empty if there is none. */
+  public String backupAge(Instant now) {
+    long minutes = Math.max(0, now.getEpochSecond() - lastBackup) / 60;
+    return lastBackup == 0
+        ? ""
+        : "the last backup ended "
+            + (minutes < 60 ? "" : minutes / 60 + " h ")
+            + minutes % 60
+            + " min ago";
   }
 
   /** Returns whether applications cannot write. */

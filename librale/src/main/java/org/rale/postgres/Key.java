@@ -55,7 +55,14 @@ public enum Key {
    */
   LEASE_EXTENSION("lease-extension"),
   /** The {@link IncidentLog}. No decision depends on it. */
-  INCIDENTS("incidents");
+  INCIDENTS("incidents"),
+  /** The latest {@link Cutover}. */
+  CUTOVER("cutover"),
+  /**
+   * While backups are enabled, when the last one ended, in epoch seconds. No decision depends on
+   * it.
+   */
+  LAST_BACKUP("last-backup");
 
   private final String path;
 

@@ -111,6 +111,14 @@ public enum ProblemCode {
   /** {@code restore_command} does not return. */
   RESTORE_COMMAND_HANGS,
 
+  // Backups, restores and upgrades.
+  /** This server could not run archive_command or restore_command. */
+  ARCHIVE_UNUSABLE,
+  BACKUP_FAILED,
+  BACKUP_OVERDUE,
+  CUTOVER_IN_PROGRESS,
+  CUTOVER_UNFINISHED,
+
   // The data directory.
   /** The data directory is damaged, holds no database, or is used by another PostgreSQL. */
   INVALID_DATA_DIRECTORY,
@@ -235,6 +243,7 @@ public enum ProblemCode {
           STANDBY_LAGGING,
           REPLAY_PAUSED,
           STORE_SINGLE_ENDPOINT,
+          ARCHIVE_UNUSABLE,
           FAST_FAILOVER_INACTIVE,
           ARCHIVE_CLEANUP_UNSAFE,
           ACCESS_RULES_DIFFER,

@@ -54,6 +54,10 @@
  * <p>The keys {@code incidents} and {@code incident/N} (version 1) hold what is not a promotion, so
  * {@code history/N} keeps its meaning. That has new codes, which earlier releases read as unknown,
  * and {@code reason} has a time as its fourth word.
+ *
+ * <p>The keys {@code cutover} and {@code detail/order/NAME}, and {@code order} and {@code backup}
+ * under {@code pg-config/CLUSTER/}, have version 1. A cutover begins only after every server has
+ * answered an order, which earlier agents don't.
  */
 @NullMarked
 package org.rale.postgres;

@@ -34,7 +34,7 @@ final class ArchitectureTest {
           List.of("pg.server.session", "pg.others"),
           List.of("pg.server.configuration"),
           List.of("pg.server.jobs"),
-          List.of("pg.server.archive"),
+          List.of("pg.server.archive", "pg.server.operations"),
           List.of("pg.server"),
           List.of("pg.admin", "pg.clients"),
           List.of("pg.setup", "ralectrl.setup"),

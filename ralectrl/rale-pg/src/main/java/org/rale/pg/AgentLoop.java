@@ -100,7 +100,9 @@ final class AgentLoop {
     ClusterState reported = relieves ? store.connect() : null;
     server = LocalServer.open(settings, scripts(), log, inbox.queue::add, this::cluster);
     roster = new RosterFile(settings.dataDirectory(), log);
-    shared = new ConfigurationFollower(settings, server.sharedFiles(), log);
+    shared =
+        new ConfigurationFollower(
+            settings, server.sharedFiles(), new OrderFollower(server.host()), log);
     health = new HealthPort(Uptime::now, server::frozen, log);
     Agent.Inheritance inheritance = relieves ? server.inheritance() : null;
     inheritedStatus =

@@ -3,6 +3,7 @@ package org.rale.pg;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.bytes.Bytes;
 import org.rale.pg.config.Settings;
@@ -18,6 +19,7 @@ import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
 import org.rale.ralectrl.output.Failure;
 import org.slf4j.Logger;
 
@@ -37,7 +39,10 @@ final class ConfigurationFollower {
    */
   private static final int ROUNDS_PER_RETRY = 6;
 
+  private static final Duration ORDER_INTERVAL = Duration.ofMillis(250);
+
   private final SharedFiles files;
+  private final OrderFollower orders;
   private final Logger log;
   private final Semaphore reconfigured = new Semaphore(0);
   private volatile Settings settings;
@@ -53,7 +58,8 @@ final class ConfigurationFollower {
 
   private record Connection(StoreSettings settings, StoreChannel channel, StoreWatch watch) {}
 
-  ConfigurationFollower(Settings settings, SharedFiles files, Logger log) {
+  ConfigurationFollower(Settings settings, SharedFiles files, OrderFollower orders, Logger log) {
+    this.orders = orders;
     this.settings = settings;
     this.files = files;
     this.log = log;
@@ -76,13 +82,14 @@ final class ConfigurationFollower {
   }
 
   List<Problem> warnings() {
-    return warnings;
+    return Stream.concat(warnings.stream(), orders.warnings().stream()).toList();
   }
 
   private void round() throws InterruptedException {
     Settings now = settings;
     if (!now.sharedConfiguration() && reported.isEmpty()) {
       warnings = List.of();
+      orders.stop();
       reconfigured.acquire();
       return;
     }
@@ -100,6 +107,13 @@ final class ConfigurationFollower {
             report.isEmpty() ? Update.NONE.delete(path) : Update.NONE.put(path, report, held));
         reported = report;
         reportedOn = held;
+      }
+      Deadline nextRound = Deadline.in(INTERVAL);
+      while (now.sharedConfiguration()
+          && orders.step(new ConfigurationStore(open.channel(), now.cluster()), cluster, lease)) {
+        if (open.watch().await(ORDER_INTERVAL) || nextRound.isOver()) {
+          return;
+        }
       }
     } catch (Failure e) {
       // The agent reports an unreachable store by itself.
@@ -146,7 +160,7 @@ final class ConfigurationFollower {
     } catch (Failure e) {
       current = new Result(0, e.sentence());
     }
-    failures = current.error().isEmpty() ? 0 : failures + 1;
+    failures = current.error().isEmpty() || files.areBeingReplaced() ? 0 : failures + 1;
     warn();
     return files.report(version, current, proposal);
   }

@@ -43,7 +43,9 @@ final class PostgresSnapshots {
     WRITES_WAITING("1 while commits wait because there is no synchronous standby."),
     TIMELINE("The timeline of the primary, or of the last one."),
     LAST_PROMOTION_TIMESTAMP_SECONDS("When the current timeline began, in seconds since 1970."),
-    LAST_PROMOTION_PLANNED("1 if it began with a switchover or the first start."),
+    LAST_PROMOTION_PLANNED(
+        "1 if it began with a switchover, a restore, an upgrade or the first start."),
+    LAST_BACKUP_TIMESTAMP_SECONDS("When the last backup ended, in seconds since 1970."),
     STANDBY_STREAMING("1 if a server other than the primary streams WAL."),
     STANDBY_LAG_BYTES("The WAL that a standby has not replayed."),
     STANDBY_LAG_SECONDS("How long a standby has been behind the primary.");
@@ -148,6 +150,9 @@ final class PostgresSnapshots {
                   flag(Gauge.LAST_PROMOTION_PLANNED, labels, last.planned());
                 }
               });
+      if (cluster.diagnosis().lastBackup() != 0) {
+        number(Gauge.LAST_BACKUP_TIMESTAMP_SECONDS, labels, cluster.diagnosis().lastBackup());
+      }
       if (cluster.agent() == Agent.RALE_PG) {
         number(Gauge.SERVERS_MISSING, labels, cluster.missing().size());
         if (cluster.primary().isPresent()) {

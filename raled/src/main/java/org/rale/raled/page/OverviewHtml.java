@@ -276,6 +276,11 @@ final class OverviewHtml {
       summary(cluster);
       html.add("</summary>");
       servers(cluster);
+      if (cluster.diagnosis().lastBackup() != 0) {
+        html.add(
+            "<p class=\"note\">Backups are enabled, and {}.</p>",
+            cluster.diagnosis().backupAge(overview.at().toInstant()));
+      }
       if (html.length() <= MAX_CHARS) {
         new HistoryHtml(html, cluster, overview.at()).render();
       }

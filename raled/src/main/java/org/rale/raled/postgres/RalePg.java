@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Diagnosis;
 import org.rale.postgres.Entry;
 import org.rale.postgres.Incident;
@@ -57,8 +58,9 @@ final class RalePg {
       return null;
     }
     List<String> candidates = Successors.ready(state);
+    Diagnosis diagnosis = Diagnosis.of(state);
     List<Problem> problems =
-        Diagnosis.of(state).problems().stream()
+        diagnosis.problems().stream()
             .filter(problem -> leftOut == 0 || !NEED_ALL_SERVERS.contains(problem.code()))
             .toList();
     Member leader = state.leader();
@@ -73,18 +75,20 @@ final class RalePg {
         leftOut,
         leftOut == 0 ? state.missing() : List.of(),
         timeline > 0 ? timeline : PostgresCluster.UNKNOWN,
-        history(entries),
+        history(entries, Cutover.of(state) == null ? 0 : state.get(Key.SYSTEM).revision()),
         Incident.ordered(
             entries.entrySet().stream()
                 .filter(each -> each.getKey().startsWith(ClusterState.INCIDENT))
                 .map(Map.Entry::getValue)
                 .toList(),
             IncidentLog.unfinished(state)),
-        new Diagnosis(problems));
+        new Diagnosis(problems, List.of(), diagnosis.lastBackup()));
   }
 
-  private static List<Promotion> history(Map<String, Entry> entries) {
+  /** An upgrade begins at timeline 1 again, so earlier promotions would look like the latest. */
+  private static List<Promotion> history(Map<String, Entry> entries, long since) {
     return entries.entrySet().stream()
+        .filter(each -> each.getValue().revision() >= since)
         .filter(each -> each.getKey().startsWith(ClusterState.HISTORY))
         .map(each -> PrimaryChange.parse(each.getValue().value()))
         .filter(change -> change.timeline() > 0)

@@ -135,7 +135,8 @@ class ExpositionTest {
   void exportsPostgresClusterMetrics() throws Exception {
     table
         .put("pg/main/server/pg3", "")
-        .put("pg/main/node/pg1", "state=primary tl=3 lsn=5000 warn0=x warn1=archive_command~fails");
+        .put("pg/main/node/pg1", "state=primary tl=3 lsn=5000 warn0=x warn1=archive_command~fails")
+        .put("pg/main/last-backup", "1600000000");
     assertThat(postgres(true))
         .containsExactlyInAnyOrder(
             "view{state=\"current\"} 1.0",
@@ -150,6 +151,7 @@ class ExpositionTest {
             "writes_waiting{} 0.0",
             "timeline{} 3.0",
             "last_promotion_timestamp_seconds{} 1.7E9",
+            "last_backup_timestamp_seconds{} 1.6E9",
             "last_promotion_planned{} 0.0",
             "standby_streaming{server=\"pg2\"} 1.0",
             "standby_lag_bytes{server=\"pg2\"} 1000.0",

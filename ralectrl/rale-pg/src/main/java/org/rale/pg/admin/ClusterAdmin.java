@@ -25,6 +25,7 @@ import org.rale.pg.store.VoterZones;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.ConfigurationReport;
 import org.rale.postgres.Diagnosis;
+import org.rale.postgres.Key;
 import org.rale.postgres.KnownServer;
 import org.rale.postgres.Member;
 import org.rale.postgres.PrimaryChange;
@@ -201,6 +202,17 @@ public final class ClusterAdmin implements AutoCloseable {
             .ifUnchanged(state, ClusterState.SERVER + node)
             .ifUnchanged(state, ClusterState.NODE + node)
             .delete(ClusterState.SERVER + node));
+  }
+
+  /** Records when the last backup ended, in epoch seconds. */
+  public void recordBackup(long ended) throws Failure {
+    write(Update.NONE.put(Key.LAST_BACKUP, ended));
+  }
+
+  /** Stops the scheduled backups, and the reports on them. */
+  public void disableBackups() throws Failure {
+    configuration().setBackupPolicy(null);
+    write(Update.NONE.delete(Key.LAST_BACKUP).delete(Key.ARCHIVE_BACKLOG));
   }
 
   /** Applies an update, or explains why it was not applied. */

@@ -5,15 +5,11 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.List;
 import org.rale.owner.Root;
 import org.rale.pg.config.Settings;
 import org.rale.pg.rules.Protocol;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
-import org.rale.postgres.KnownServer;
-import org.rale.postgres.Position;
-import org.rale.postgres.Update;
 import org.rale.ralectrl.output.Failure;
 
 /**
@@ -23,16 +19,6 @@ import org.rale.ralectrl.output.Failure;
  * @param system the system identifier of the data directory
  */
 public record SystemAdoption(ClusterState state, Path dataDirectory, String system) {
-  /** These keys describe the WAL of the previous database. */
-  private static final List<Key> OBSOLETE =
-      List.of(
-          Key.POSITION,
-          Key.TIMELINE,
-          Key.ARCHIVED,
-          Key.ARCHIVE_BACKLOG,
-          Key.RESUMED,
-          Key.ABANDONED,
-          Key.REASON);
 
   /** Checks that the local data could be adopted. Nothing is changed yet. */
   public static SystemAdoption plan(ClusterAdmin admin) throws Failure {
@@ -53,23 +39,7 @@ public record SystemAdoption(ClusterState state, Path dataDirectory, String syst
   }
 
   public void run(ClusterAdmin admin) throws Failure {
-    admin.write(update(state, system));
-  }
-
-  /** Returns the change that gives the cluster the database with this system identifier. */
-  public static Update update(ClusterState state, String system) {
-    Update update = Protocol.replaceDatabase(state, system);
-    for (Key key : OBSOLETE) {
-      update = update.delete(key);
-    }
-    for (KnownServer server : state.servers()) {
-      if (server.acknowledged().isAfter(Position.ZERO)) {
-        KnownServer reset =
-            new KnownServer(server.name(), server.address(), server.zone(), Position.ZERO);
-        update = update.put(reset);
-      }
-    }
-    return update;
+    admin.write(Protocol.replaceDatabase(state, system));
   }
 
   /** In every release of PostgreSQL, the control file begins with this number. */

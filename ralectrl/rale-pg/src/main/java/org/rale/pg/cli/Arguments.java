@@ -130,6 +130,10 @@ public record Arguments(
     if (verb.equals("failover") && !given.contains(TO.name())) {
       throw usage(verb, "failover needs --to NODE");
     }
+    if (verb.matches("restore|upgrade")
+        && given.contains(TO.name()) == given.contains(OperationSyntax.CANCEL.name())) {
+      throw usage(verb, verb + " needs either --to or --cancel");
+    }
     if (verb.equals("forget") && !given.contains(NODE.name())) {
       throw usage(verb, "forget needs --node NODE");
     }

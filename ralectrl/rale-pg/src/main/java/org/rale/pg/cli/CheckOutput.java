@@ -1,5 +1,6 @@
 package org.rale.pg.cli;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.rale.postgres.Diagnosis;
@@ -54,6 +55,9 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
     for (String line : lines()) {
       text.append(Output.printable(line)).append('\n');
     }
+    if (diagnosis.lastBackup() != 0) {
+      text.append(diagnosis.backupAge(Instant.now())).append('\n');
+    }
     return text.toString();
   }
 
@@ -66,6 +70,11 @@ record CheckOutput(String cluster, Diagnosis diagnosis) {
   }
 
   JsonLine addDiagnosis(JsonLine json) {
+    if (diagnosis.lastBackup() != 0) {
+      json.field(
+          "last_backup_age_seconds",
+          Math.max(0, Instant.now().getEpochSecond() - diagnosis.lastBackup()));
+    }
     json.name("diagnosis").open('[');
     for (Problem problem : diagnosis.problems()) {
       json.open('{')

@@ -170,6 +170,9 @@ public final class CommandTable {
                   "show [VERSION], set NAME=VALUE..., reset NAME..., edit, apply FILE|-, import,"
                       + " history, or rollback [VERSION]."),
               List.of(YES, DRY_RUN, RESTART, SWITCHOVER, FORCE, OUTPUT, RALED_CONFIG)),
+          OperationSyntax.backup(),
+          OperationSyntax.restore(),
+          OperationSyntax.upgrade(),
           new Syntax(
               "client-config",
               "print the configuration of a driver or proxy",

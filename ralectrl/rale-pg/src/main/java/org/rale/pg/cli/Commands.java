@@ -25,7 +25,8 @@ public final class Commands implements ClusterAdmin.Listener {
   private static final int NO_PRIMARY = 3;
 
   /** These examine the agent's own way to raled, or its rights there. */
-  private static final Set<String> AS_CONFIGURED = Set.of("check", "config", "shared-names");
+  private static final Set<String> AS_CONFIGURED =
+      Set.of("check", "config", "shared-names", "backup", "restore", "upgrade");
 
   private final Arguments arguments;
   private final Terminal terminal;
@@ -85,6 +86,7 @@ public final class Commands implements ClusterAdmin.Listener {
       case "shared-names" -> new SharedNamesCommand(arguments, terminal, settings, this).run(admin);
       case "pause" -> Maintenance.PAUSE.run(admin, Maintenance.PATIENCE);
       case "resume" -> Maintenance.RESUME.run(admin, Maintenance.PATIENCE);
+      case "backup", "restore", "upgrade" -> operate(admin);
       case "reinit" -> reinit(admin);
       case "adopt" -> adopt(admin);
       case "forget" -> {
@@ -94,6 +96,25 @@ public final class Commands implements ClusterAdmin.Listener {
       default -> throw new IllegalArgumentException(arguments.verb());
     }
     return ExitCode.DONE;
+  }
+
+  private void operate(ClusterAdmin agents) throws Failure, InterruptedException {
+    Dialog dialog = new Dialog(arguments, terminal);
+    dialog.conduct(
+        settings.cluster(),
+        () -> {
+          String action =
+              arguments.verb().equals("backup") ? BackupCommand.action(dialog) : arguments.verb();
+          ClientSettings privileged =
+              Administrator.settings(arguments, settings, agents, !action.equals("list"));
+          try (ClusterAdmin admin = new ClusterAdmin(privileged, this)) {
+            if (arguments.verb().equals("backup")) {
+              new BackupCommand(dialog, admin, privileged, this).run(action);
+            } else {
+              new CutoverCommand(dialog, admin, settings.cluster()).run();
+            }
+          }
+        });
   }
 
   private int status(ClusterAdmin admin) throws Failure {

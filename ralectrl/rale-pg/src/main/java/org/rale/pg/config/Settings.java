@@ -79,10 +79,10 @@ public record Settings(
 
   static Settings read(SettingsFile file) throws Failure {
     Settings settings = of(file);
-    if (!Files.isExecutable(settings.binDirectory.resolve("postgres"))) {
+    if (!Files.isExecutable(settings.programs().resolve("postgres"))) {
       throw file.invalid(
           Setting.BIN_DIRECTORY,
-          "there is no PostgreSQL in bin_directory, " + settings.binDirectory,
+          "there is no PostgreSQL in bin_directory, " + settings.programs(),
           "Specify the directory that contains the program postgres.");
     }
     for (Setting.Tls files : List.of(Setting.SSL_FILES, Setting.REPLICATION_FILES)) {
@@ -219,6 +219,11 @@ public record Settings(
     return poolers.isEmpty() ? "" : Integer.toHexString(text.hashCode());
   }
 
+  /** Returns bin_directory, unless the {@link ProgramsFile} overrides it. This reads the disk. */
+  public Path programs() {
+    return new ProgramsFile(this).choose();
+  }
+
   public String node() {
     return policy.node();
   }
@@ -302,7 +307,7 @@ public record Settings(
             cluster,
             node(),
             dataDirectory.toString(),
-            binDirectory.toString(),
+            programs().toString(),
             address().host(),
             Integer.toString(address().port()),
             listenText,

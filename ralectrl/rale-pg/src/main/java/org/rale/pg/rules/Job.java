@@ -6,6 +6,14 @@ import org.rale.postgres.Position;
 
 /** An operation that may take long. At most one runs at a time. */
 public sealed interface Job {
+  /** Returns whether it works on the data directory, whose server must be stopped. */
+  default boolean changesData() {
+    return this instanceof Initdb
+        || this instanceof Rewind
+        || this instanceof Clone
+        || this instanceof OfCutover;
+  }
+
   /** Creates the first database. */
   record Initdb() implements Job {}
 
@@ -39,6 +47,21 @@ public sealed interface Job {
    */
   record Clone(Address source, @Nullable Position fork, boolean keep) implements Job {}
 
+  /** A step of {@link CuttingOver}. */
+  sealed interface OfCutover extends Job {}
+
+  /**
+   * Completes the database that was prepared for this cutover, and yields {@link Result.Converted}.
+   * Unless there is none, it leaves the server {@link Server.Undecided}.
+   */
+  record Convert(String id) implements OfCutover {}
+
+  /** Makes the converted database the server's. It can be repeated after a crash. */
+  record Install() implements OfCutover {}
+
+  /** Makes the former database usable again. It can be repeated after a crash. */
+  record Revert() implements OfCutover {}
+
   /** How a job ended. */
   sealed interface Result {
     /** Returns why the job did not succeed; empty if it did. */
@@ -47,6 +70,11 @@ public sealed interface Job {
     }
 
     record Done() implements Result {}
+
+    /**
+     * @param end the shutdown checkpoint of the new database
+     */
+    record Converted(String system, Position end) implements Result {}
 
     /**
      * A precondition did not hold, or the job was cancelled. That says nothing about the data.

@@ -36,7 +36,7 @@ final class JobSlot {
 
   /** Returns whether a job works on the data directory. No reports are made meanwhile. */
   boolean isReplacingData() {
-    return job instanceof Job.Initdb || job instanceof Job.Rewind || job instanceof Job.Clone;
+    return job != null && job.changesData();
   }
 
   /**

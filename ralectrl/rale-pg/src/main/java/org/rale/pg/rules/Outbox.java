@@ -115,13 +115,14 @@ final class Outbox {
 
   /**
    * Writes to the store. An update that is not confirmed may still be applied at any later time, so
-   * its conditions must make that harmless. None is applied across a restore of the store.
+   * its conditions must make that harmless. None is applied across a restore of the store, or a
+   * step of a cutover.
    */
   void write(Observation seen, Update update, Consumer<Observation> confirmed) {
     if (write != null) {
       throw new IllegalStateException("two updates in one decision");
     }
-    write = new Write(update.ifUnchanged(seen.cluster(), Key.RESTORED), confirmed);
+    write = new Write(update.ifUnchanged(seen.cluster(), Key.RESTORED, Key.CUTOVER), confirmed);
   }
 
   void exit(int code, long revoke) {

@@ -82,14 +82,16 @@ final class PromotionHistory {
     String from =
         reporter != null
             ? reporter.name()
-            : seen.cluster().has(Key.TIMELINE) ? predecessor.name() : "";
+            : cause(seen).code() == ChangeCause.Code.FIRST_START ? "" : predecessor.name();
     planned = new PrimaryChange(0, timeline, from, seen.node(), Text.UNKNOWN, cause(seen));
   }
 
   private ChangeCause cause(Observation seen) {
     ClusterState cluster = seen.cluster();
     ChangeCause released = cluster.releaseCause(predecessor.token());
-    if (!cluster.has(Key.TIMELINE)) {
+    if (released != null && released.replacesDatabase()) {
+      return released;
+    } else if (!cluster.has(Key.TIMELINE)) {
       return new ChangeCause(ChangeCause.Code.FIRST_START, "first start of the database");
     } else if (Eligibility.isForced(cluster)) {
       return new ChangeCause(

@@ -1,8 +1,12 @@
 package org.rale.pg.rules;
 
+import java.util.List;
 import org.rale.postgres.ChangeCause;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
+import org.rale.postgres.KnownServer;
+import org.rale.postgres.Position;
 import org.rale.postgres.Quorum;
 import org.rale.postgres.Update;
 
@@ -12,6 +16,21 @@ import org.rale.postgres.Update;
  * src/test/promela/failover.pml} must agree with this class.
  */
 public final class Protocol {
+  static final ChangeCause CUTOVER_CANCELED =
+      new ChangeCause(
+          ChangeCause.Code.CUTOVER_CANCELED,
+          "a restore or an upgrade was begun, and then canceled");
+
+  /** These keys describe the WAL of one database. */
+  private static final List<Key> OF_DATABASE =
+      List.of(
+          Key.POSITION,
+          Key.TIMELINE,
+          Key.ARCHIVED,
+          Key.ARCHIVE_BACKLOG,
+          Key.RESUMED,
+          Key.ABANDONED);
+
   private Protocol() {}
 
   /** Takes the lock, unless anything has changed that the choice of this server rested on. */
@@ -73,7 +92,10 @@ public final class Protocol {
 
   /** Ends a restore of the store in favour of this server (P-11). */
   static Update endRestore(Observation seen, long reservedMs) {
-    return Update.NONE
+    Cutover stale = Cutover.underWay(seen.cluster());
+    return (stale == null
+            ? Update.NONE
+            : stale.canceled("raled was restored").replacing(seen.cluster()))
         .ifUnchanged(seen.cluster(), Key.TIMELINE, Key.POSITION, Key.PAUSE, Key.SYSTEM)
         .delete(Key.RESTORED)
         .delete(Key.PRIMARY)
@@ -86,16 +108,96 @@ public final class Protocol {
   public static Update force(ClusterState state, String server, long reservedMs) {
     Update update =
         Update.NONE
-            .ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYNC, Key.POSITION, Key.PAUSE)
+            .ifUnchanged(
+                state, Key.PRIMARY, Key.LAST, Key.SYNC, Key.POSITION, Key.PAUSE, Key.CUTOVER)
             .putFor(Key.HANDOVER, server, reservedMs);
     return state.has(Key.SYNC) ? update.put(Key.SYNC, Quorum.NONE.encode(server, 0)) : update;
   }
 
   /** Gives a cluster without a primary another database, which no promise covers. */
   public static Update replaceDatabase(ClusterState state, String system) {
-    return Update.NONE
-        .ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYSTEM)
-        .put(Key.SYSTEM, system)
-        .delete(Key.SYNC);
+    return withDatabase(
+        Update.NONE.ifUnchanged(state, Key.CUTOVER).delete(Key.REASON), state, system);
+  }
+
+  private static Update withDatabase(Update base, ClusterState state, String system) {
+    Update update =
+        base.ifUnchanged(state, Key.PRIMARY, Key.LAST, Key.SYSTEM)
+            .put(Key.SYSTEM, system)
+            .delete(Key.SYNC);
+    for (Key key : OF_DATABASE) {
+      update = update.delete(key);
+    }
+    for (KnownServer server : state.servers()) {
+      if (server.acknowledged().isAfter(Position.ZERO)) {
+        update =
+            update.put(
+                new KnownServer(server.name(), server.address(), server.zone(), Position.ZERO));
+      }
+    }
+    return update;
+  }
+
+  /** Begins a cutover, unless another server has become the primary since the state was read. */
+  public static Update beginCutover(ClusterState state, Cutover cutover) {
+    return cutover
+        .replacing(state)
+        .ifUnchanged(
+            state, Key.LAST, Key.SYSTEM, Key.PAUSE, Key.RESTORED, Key.SWITCHOVER, Key.HANDOVER);
+  }
+
+  /** Releases any lock for a cutover. No process of PostgreSQL may be left. */
+  static Update beginConversion(Observation seen, Cutover cutover) {
+    Update update =
+        cutover
+            .in(Cutover.Phase.CONVERTING)
+            .replacing(seen.cluster())
+            .ifUnchanged(seen.cluster(), Key.PRIMARY, Key.LAST)
+            .delete(Key.PRIMARY);
+    return seen.report()
+        .notes()
+        .archived()
+        .addTo(because(update, seen, CUTOVER_CANCELED, seen.epochMs()), seen.cluster());
+  }
+
+  /**
+   * Makes the converted database the cluster's. No server can be promoted with the former one
+   * (P-14).
+   */
+  static Update commitCutover(
+      Observation seen, Cutover cutover, Job.Result.Converted converted, long reservedMs) {
+    ClusterState state = seen.cluster();
+    long stoppedAt = state.releaseTime(state.get(Key.LAST).revision());
+    Update update =
+        cutover
+            .in(Cutover.Phase.COMMITTED)
+            .replacing(state)
+            .delete(Key.SUSPECT)
+            .delete(Key.SWITCHOVER)
+            .putFor(Key.HANDOVER, seen.node(), reservedMs);
+    if (cutover.kind() == Cutover.Kind.UPGRADE) {
+      return withDatabase(
+          because(update, seen, ChangeCause.DATABASE_UPGRADED, stoppedAt),
+          state,
+          converted.system());
+    }
+    if (!converted.system().equals(state.system())) {
+      update = update.put(Key.SYSTEM, converted.system()).delete(Key.ARCHIVED);
+    }
+    Position end = converted.end();
+    return because(update, seen, ChangeCause.DATABASE_RESTORED, stoppedAt)
+        .ifUnchanged(state, Key.PRIMARY, Key.LAST)
+        .put(Key.SYNC, Quorum.NONE.encode(seen.node(), 0))
+        .put(Key.POSITION, end.encode())
+        .put(
+            new KnownServer(
+                seen.node(), seen.policy().address(), seen.policy().traits().zone(), end))
+        .put(Key.ABANDONED, end.timeline() - 1)
+        .delete(Key.ARCHIVE_BACKLOG);
+  }
+
+  private static Update because(Update update, Observation seen, ChangeCause cause, long epochMs) {
+    return update.put(
+        Key.REASON, cause.encode(seen.cluster().get(Key.LAST).revision()) + " " + epochMs);
   }
 }

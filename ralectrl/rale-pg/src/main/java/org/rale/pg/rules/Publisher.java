@@ -262,7 +262,9 @@ final class Publisher {
 
   private Member.State state(Observation seen) {
     Server server = seen.server();
-    if (jobs.isReplacingData()) {
+    if (CuttingOver.occupiesData(seen, jobs)) {
+      return Member.State.DEAD;
+    } else if (jobs.isReplacingData()) {
       return jobs.current() instanceof Job.Initdb
           ? Member.State.INITDB
           : jobs.current() instanceof Job.Clone ? Member.State.CLONE : Member.State.REWIND;

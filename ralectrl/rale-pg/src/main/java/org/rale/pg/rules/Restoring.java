@@ -37,6 +37,9 @@ final class Restoring implements Role {
   /** The numbers left to a missing server, which may have been promoted since the backup. */
   private static final long SKIPPED_TIMELINES = 100;
 
+  /** What an administrator writes into the key after restoring the database without rale-pg. */
+  private static final String BY_HAND = "database";
+
   private static final long HANDOVER_MS = 30_000;
   private static final String OUTDATED = "raled was restored or emptied, ";
 
@@ -282,7 +285,9 @@ final class Restoring implements Role {
   private Update replacement(Observation seen, long timeline) {
     ClusterState cluster = seen.cluster();
     ChangeCause cause =
-        new ChangeCause(ChangeCause.Code.STORE_RESTORED, "raled was restored or emptied");
+        restore.equals(BY_HAND)
+            ? ChangeCause.DATABASE_RESTORED
+            : new ChangeCause(ChangeCause.Code.STORE_RESTORED, "raled was restored or emptied");
     return Protocol.endRestore(seen, HANDOVER_MS)
         .delete(Key.SWITCHOVER)
         .delete(Key.ARCHIVE_BACKLOG)

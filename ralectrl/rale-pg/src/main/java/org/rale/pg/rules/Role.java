@@ -4,7 +4,8 @@ package org.rale.pg.rules;
  * What an agent is to its cluster. {@link Roles} creates a new object whenever the role changes, so
  * nothing that a role has noted outlasts it.
  */
-sealed interface Role permits Joining, Follower, Candidate, Leader, Restoring, Leaving {
+sealed interface Role
+    permits Joining, Follower, Candidate, Leader, Restoring, CuttingOver, Leaving {
   /** Runs before each decision, even while the store is unreachable or PostgreSQL is stopping. */
   default void observe(Observation seen) {}
 

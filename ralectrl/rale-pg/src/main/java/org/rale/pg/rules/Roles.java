@@ -1,6 +1,7 @@
 package org.rale.pg.rules;
 
 import java.util.function.Supplier;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
@@ -139,11 +140,20 @@ final class Roles {
       become(Joining.class, () -> new Joining(parts));
       return;
     }
+    if (CuttingOver.occupiesData(seen, jobs)) {
+      become(CuttingOver.class, () -> new CuttingOver(parts));
+      return;
+    }
     if (seen.cluster().has(Key.RESTORED) || roster.isForgottenByStore(seen)) {
       become(Restoring.class, () -> new Restoring(parts));
       return;
     }
     boolean ownsLock = lock.isOwned(seen);
+    if (Cutover.underWay(seen.cluster()) != null
+        || (ownsLock && role.get() instanceof CuttingOver)) {
+      become(CuttingOver.class, () -> new CuttingOver(parts));
+      return;
+    }
     if (role.get() instanceof Restoring
         || (ownsLock && role.get() instanceof Leader leader && leader.token() != seen.token())) {
       role.enter(new Joining(parts), "the keys were replaced");

@@ -19,6 +19,12 @@ public sealed interface Server {
   record Foreign(String problem) implements Server {}
 
   /**
+   * A {@link Job.Convert} has begun for this cutover. Nothing may start before {@link Job.Install}
+   * or {@link Job.Revert}.
+   */
+  record Undecided(String id) implements Server {}
+
+  /**
    * There is a database, but no guard and no process of PostgreSQL.
    *
    * @param recoveryFailed whether the last start ended because the startup process failed. That

@@ -21,12 +21,12 @@ final class Transitions {
       List.of(
           new Rule(
               "role",
-              from(Joining.class, Candidate.class, Leader.class),
+              from(Joining.class, Candidate.class, Leader.class, CuttingOver.class),
               Follower.class,
               "another server holds the lock"),
           new Rule(
               "role",
-              from(Joining.class, Follower.class, Leader.class),
+              from(Joining.class, Follower.class, Leader.class, CuttingOver.class),
               Candidate.class,
               "the lock is free"),
           new Rule(
@@ -37,10 +37,34 @@ final class Transitions {
           new Rule("role", ANY, Restoring.class, "raled was restored or emptied"),
           new Rule(
               "role",
-              from(Follower.class, Candidate.class, Leader.class, Restoring.class),
+              from(
+                  Follower.class,
+                  Candidate.class,
+                  Leader.class,
+                  Restoring.class,
+                  CuttingOver.class),
               Joining.class,
               "the keys were replaced, or the name is in use"),
+          new Rule(
+              "role", ANY, CuttingOver.class, "a restore or an upgrade is replacing the database"),
           new Rule("role", ANY, Leaving.class, "rale-pg is stopping"),
+          new Rule(
+              "cutover",
+              from(CuttingOver.Waiting.class),
+              CuttingOver.Pausing.class,
+              "the poolers must be paused"),
+          new Rule("cutover", ANY, CuttingOver.Stopping.class, "the old database must stop"),
+          new Rule("cutover", ANY, CuttingOver.Converting.class, "the old database has stopped"),
+          new Rule(
+              "cutover",
+              from(CuttingOver.Converting.class),
+              CuttingOver.Deciding.class,
+              "the conversion has ended"),
+          new Rule(
+              "cutover",
+              ANY,
+              CuttingOver.Concluding.class,
+              "the store has decided which database stays"),
           new Rule(
               "leader",
               from(Leader.Starting.class),
@@ -272,6 +296,7 @@ final class Transitions {
           new Event(Candidate.class, Level.WARN, "there is no primary: "),
           new Event(Leader.class, Level.INFO, ""),
           new Event(Restoring.class, Level.WARN, ""),
+          new Event(CuttingOver.class, Level.INFO, ""),
           new Event(Joining.class, Level.WARN, "joining the cluster again: "),
           new Event(Leaving.class, Level.INFO, ""),
           new Event(Leader.Promoting.class, Level.INFO, ""),

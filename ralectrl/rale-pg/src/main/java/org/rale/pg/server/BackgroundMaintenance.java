@@ -1,6 +1,8 @@
 package org.rale.pg.server;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -10,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Server;
 import org.rale.pg.server.configuration.ConfigurationKeeper;
+import org.rale.pg.server.host.DataDirectory;
 import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
@@ -22,6 +25,7 @@ import org.rale.postgres.ClusterState;
 import org.rale.postgres.Key;
 import org.rale.postgres.Problem;
 import org.rale.postgres.ProblemCode;
+import org.rale.postgres.Text;
 import org.rale.ralectrl.tls.TlsFiles;
 import org.rale.settings.FileStamp;
 
@@ -187,19 +191,29 @@ final class BackgroundMaintenance {
 
   private void listKept() {
     try {
-      warnings =
-          host.data().kept().stream()
-              .limit(MAX_KEPT_WARNINGS)
-              .map(
-                  kept ->
-                      Problem.of(
-                          ProblemCode.DIVERGED_DATA_KEPT,
-                          kept + " contains commits that the primary lacks",
-                          "remove it when you have recovered them or no longer need them"))
-              .toList();
+      List<Problem> found = new ArrayList<>();
+      for (Path kept : host.data().kept().stream().limit(MAX_KEPT_WARNINGS).toList()) {
+        found.add(describeKept(kept));
+      }
+      warnings = found;
     } catch (IOException e) {
       // The earlier warnings stay.
     }
+  }
+
+  private Problem describeKept(Path kept) throws IOException {
+    DataDirectory directory = host.directory(kept);
+    boolean links = Files.isReadable(kept) && !directory.layout().links().isEmpty();
+    return Problem.of(
+        ProblemCode.DIVERGED_DATA_KEPT,
+        kept
+            + (Text.number(directory.version()) > 0 && directory.hasOtherVersion()
+                ? " contains the data from before the upgrade"
+                : " contains commits that the primary lacks"),
+        "remove it when you have recovered them or no longer need them"
+            + (links
+                ? ", together with the files that only its pg_tblspc and pg_wal link to"
+                : ""));
   }
 
   /** A standby gets no WAL if the primary lacks its slot, or another standby uses it. */

@@ -25,6 +25,7 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.jobs.JobRun;
 import org.rale.pg.server.jobs.Replacement;
+import org.rale.pg.server.jobs.Staging;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Member;
 import org.rale.postgres.Problem;
@@ -135,8 +136,10 @@ public final class LocalServer implements AutoCloseable {
                 + " (User=postgres in a unit, runuser -u postgres -- by hand)");
       }
       Host host = new Host(settings, log);
+      // A server that pg_upgrade has left behind is killed once the locks are held.
+      boolean converting = !new Staging(host).undecided().isEmpty();
       // The previous agent has checked, and a running primary's deadline leaves little time.
-      if (!Guard.isGuard(settings, Disk.readNumber(host.state("guard")))) {
+      if (!converting && !Guard.isGuard(settings, Disk.readNumber(host.state("guard")))) {
         new OtherStarters(host).requireNone(cluster);
       }
       Path parent = Disk.parent(settings.dataDirectory());
@@ -314,6 +317,10 @@ public final class LocalServer implements AutoCloseable {
     return sharedFiles;
   }
 
+  public Host host() {
+    return host;
+  }
+
   /** See {@link Action.Run}. */
   public void run(Job wanted) {
     JobRun run =
@@ -323,7 +330,7 @@ public final class LocalServer implements AutoCloseable {
             configuration,
             progress -> inputs.accept(new Input.JobAdvanced(progress)));
     job = run;
-    boolean changesData = JobRun.changesData(wanted);
+    boolean changesData = wanted.changesData();
     replacingData = changesData;
     ClusterState state = cluster;
     long fencesSeen = guard.fences();

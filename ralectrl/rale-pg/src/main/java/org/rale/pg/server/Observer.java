@@ -19,6 +19,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.jobs.Staging;
 import org.rale.postgres.Position;
 
 /** Determines the state of the server and its data directory. Only the poll thread uses it. */
@@ -188,6 +189,10 @@ final class Observer {
   }
 
   private Observation stopped(boolean paused) throws IOException, OperationException {
+    String undecided = new Staging(host).undecided();
+    if (!undecided.isEmpty()) {
+      return new Observation(new Server.Undecided(undecided), Data.NONE);
+    }
     directory.requireDatabaseOrEmpty();
     if (!directory.hasDatabase()) {
       return new Observation(new Server.Empty(), Data.NONE);

@@ -17,6 +17,7 @@ import org.rale.pg.server.host.Host;
 import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.jobs.Source;
+import org.rale.pg.server.operations.ArchiveRehearsal;
 import org.rale.pg.server.session.DiscardingReceiver;
 import org.rale.pg.server.session.LocalLogin;
 import org.rale.pg.server.session.SqlSession;
@@ -104,6 +105,7 @@ final class Rehearsal {
             postmaster,
             areProgramsReplaced(postmaster),
             Disk.list(host.data().file("base")),
+            host.data().file("postgresql.conf").toFile().lastModified(),
             unreadable(host.data().path(), 1));
     if ((now.equals(circumstances) && Uptime.now() < dueAt) || locked.test(SqlSession.DATABASE)) {
       return;
@@ -112,6 +114,7 @@ final class Rehearsal {
     List<Problem> found = new ArrayList<>();
     boolean complete = tryDatabases(locked, found) && tryPeers(peers, found);
     checkFiles(postmaster, found);
+    new ArchiveRehearsal(host).run().ifPresent(found::add);
     if (complete && !peers.isEmpty() && host.settings().policy().mode() == Policy.Mode.ON) {
       tryStandIn(found);
     }

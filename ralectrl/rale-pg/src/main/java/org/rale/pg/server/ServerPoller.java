@@ -19,6 +19,7 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.ReinitRequest;
 import org.rale.pg.server.host.WalDirectory;
 import org.rale.pg.server.jobs.Replacement;
+import org.rale.pg.server.jobs.Staging;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
 import org.rale.postgres.Inventory;
@@ -141,8 +142,12 @@ final class ServerPoller {
 
     Sessions sessions =
         sessionProbe == null ? Sessions.UNTROUBLED : sessionProbe.poll(last.server());
+    boolean superseded =
+        !last.data().system().equals(cluster.system())
+            && new Staging(host).awaitingClone(cluster) != null;
     Report report =
-        new Report(last.server(), last.data(), sessions, reinit, scanning, failure, notes);
+        new Report(
+            last.server(), last.data(), sessions, reinit || superseded, scanning, failure, notes);
     inputs.accept(new Input.Polled(report));
     if (sqlMaintenance != null) {
       sqlMaintenance.run(report, cluster);

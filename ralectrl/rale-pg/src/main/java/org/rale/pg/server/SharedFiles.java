@@ -187,6 +187,11 @@ public final class SharedFiles {
     return List.copyOf(names);
   }
 
+  /** Returns whether a job such as a clone or pg_upgrade has the data directory. */
+  public boolean areBeingReplaced() {
+    return replacingData.getAsBoolean();
+  }
+
   private Texts read() throws IOException, OperationException {
     if (replacingData.getAsBoolean() || !host.data().hasDatabase()) {
       throw new OperationException("the server has no database at the moment");
@@ -205,7 +210,9 @@ public final class SharedFiles {
           new Runner(host)
               .run(30, host.program("pg_controldata"), "-D", host.data().path().toString());
       SharedConfiguration plain =
-          SecretCipher.of(String.join("\n", control.lines()))
+          SecretCipher.of(
+                  Disk.read(host.data().file(SecretCipher.KEPT_KEY))
+                      + String.join("\n", control.lines()))
               .orElseThrow(
                   () ->
                       new OperationException(

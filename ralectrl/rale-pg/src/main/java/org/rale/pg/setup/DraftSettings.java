@@ -93,7 +93,7 @@ final class DraftSettings {
       values.put("host", parsed.address().host());
       values.put("port", Integer.toString(parsed.address().port()));
       values.put("data_directory", parsed.dataDirectory().toString());
-      values.put("bin_directory", parsed.binDirectory().toString());
+      values.put("bin_directory", parsed.programs().toString());
     }
     moved =
         !fresh

@@ -24,10 +24,15 @@ public final class LocalCipher {
       }
       String control =
           owner.require(
-              settings.binDirectory().resolve("pg_controldata").toString(),
+              settings.programs().resolve("pg_controldata").toString(),
               "-D",
               settings.dataDirectory().toString());
-      return control.contains(" " + system + "\n") ? SecretCipher.of(control).orElse(null) : null;
+      return control.contains(" " + system + "\n")
+          ? SecretCipher.of(
+                  owner.readIfPresent(settings.dataDirectory().resolve(SecretCipher.KEPT_KEY))
+                      + control)
+              .orElse(null)
+          : null;
     } catch (Failure e) {
       // A witness has neither PostgreSQL nor its settings.
       return null;

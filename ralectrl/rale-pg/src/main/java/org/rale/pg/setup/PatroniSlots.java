@@ -16,7 +16,7 @@ record PatroniSlots(
     PatroniSettings settings, List<String> members, Account postgres, SetupListener listener) {
   /** Drops this standby's slot on the primary, and those that it has itself. */
   void dropOfStandby(Summary summary, Superuser superuser) throws Failure {
-    Installation programs = Installation.in(summary.settings().binDirectory(), postgres);
+    Installation programs = Installation.in(summary.settings().programs(), postgres);
     if (programs != null && !summary.state().holder().equals(summary.settings().node())) {
       Database standby =
           new Database(postgres, programs, settings.data(), settings.data(), null, superuser);

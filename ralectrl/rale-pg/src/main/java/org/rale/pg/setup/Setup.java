@@ -172,6 +172,9 @@ public final class Setup {
       ClusterState state = store.read();
       Founder founder = Founder.read(raled, cluster);
       boolean founds = founder.admits(draft.get("node"), state);
+      if (!founds) {
+        BackupCheck.run(new ConfigurationStore(raled, cluster), postgres, listener);
+      }
       InheritedSettings inherited =
           draft.fresh && !founds && patroni == null && !options.containsKey(LocalDatabases.REPLACE)
               ? InheritedSettings.applyTo(draft, state, options)

@@ -24,6 +24,7 @@ import org.rale.postgres.Entry;
 import org.rale.postgres.Incident;
 import org.rale.postgres.IncidentLog;
 import org.rale.postgres.Member;
+import org.rale.postgres.Order;
 import org.rale.postgres.PrimaryChange;
 import org.rale.postgres.Text;
 import org.rale.postgres.Update;
@@ -165,6 +166,12 @@ public final class ClusterStore {
       }
     }
     return reports;
+  }
+
+  /** Returns a server's answer to the latest order that it has read, if any. */
+  public Order.@Nullable Reply reply(String server) throws Failure {
+    String path = Order.Reply.path(server);
+    return Order.Reply.parse(get(List.of(path)).entries().getOrDefault(path, Entry.ABSENT).value());
   }
 
   /** Returns the keys that exist, with values that are neither checked nor cleaned. */

@@ -5,8 +5,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.rale.bytes.MalformedException;
+import org.rale.postgres.BackupPolicy;
 import org.rale.postgres.Entry;
+import org.rale.postgres.Order;
 import org.rale.postgres.SharedConfiguration;
 import org.rale.postgres.SharedNames;
 import org.rale.postgres.Update;
@@ -106,6 +109,39 @@ public final class ConfigurationStore {
 
   public void setSharedNames(SharedNames names) throws Failure {
     keys.write(Update.NONE.put(SharedNames.PATH, names.encode(), 0));
+  }
+
+  /**
+   * What the agents are to do about backups, restores and upgrades.
+   *
+   * @param revision that of the order's key; 0 if there is none
+   */
+  public record Instructions(long revision, @Nullable Order order, @Nullable BackupPolicy policy) {}
+
+  public Instructions instructions() throws Failure {
+    Map<String, Entry> entries = keys.getExact(List.of(Order.PATH, BackupPolicy.PATH));
+    Entry order = entries.getOrDefault(Order.PATH, Entry.ABSENT);
+    return new Instructions(
+        order.revision(),
+        order.exists() ? Order.parse(order.value()) : null,
+        BackupPolicy.parse(entries.getOrDefault(BackupPolicy.PATH, Entry.ABSENT).value()));
+  }
+
+  /** Stores an order, and returns false if the key is no longer at this revision. */
+  public boolean order(Order order, long revision, long lease) throws Failure {
+    return keys.write(
+        new Update(List.of(new Update.Condition(Order.PATH, revision)), List.of())
+            .put(Order.PATH, order.encode(), lease));
+  }
+
+  /**
+   * @param policy null disables backups
+   */
+  public void setBackupPolicy(@Nullable BackupPolicy policy) throws Failure {
+    keys.write(
+        policy == null
+            ? Update.NONE.delete(BackupPolicy.PATH)
+            : Update.NONE.put(BackupPolicy.PATH, policy.encode(), 0));
   }
 
   /** Fails unless this connection may change the configuration. It changes nothing. */

@@ -27,9 +27,9 @@ class RestoreScriptTest {
 
   @Test
   void replacesThePlaceholdersAndPassesOnTheExitCode() throws Exception {
-    write("restore_command", "echo '%f %r %%f %x &' >%p; exit 126");
+    write("restore_command", "echo '%f %r %%f %x &' >%p; exit 130");
 
-    assertThat(restore(SEGMENT)).isEqualTo(126);
+    assertThat(restore(SEGMENT)).isEqualTo(130);
     assertThat(root.resolve("target")).hasContent(SEGMENT + " point %f %x &");
   }
 
@@ -70,6 +70,13 @@ class RestoreScriptTest {
     assertThat(restore(SEGMENT)).isEqualTo(1);
     assertThat(restore(SEGMENT)).isEqualTo(1);
     assertThat(root.resolve("calls")).hasSize(1);
+  }
+
+  @Test
+  void missingProgramDoesNotStopPostgres() throws Exception {
+    write("restore_command", "no-such-program %f %p");
+    assertThat(restore(SEGMENT)).isEqualTo(1);
+    assertThat(root.resolve("restore-fatal")).doesNotExist();
   }
 
   private int restore(String file, String... options) throws Exception {

@@ -184,6 +184,7 @@ final class Commits {
 
   void opened(Machine primary, Stint opened) {
     Log base = opened.base;
+    world.cutovers.opened(primary, base);
     for (Stint stint : world.stints) {
       requirePromised(stint, base);
     }

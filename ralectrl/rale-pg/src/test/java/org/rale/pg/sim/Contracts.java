@@ -67,6 +67,7 @@ final class Contracts {
 
   void starts(boolean resume) {
     Disk disk = machine.disk;
+    require(disk == null || disk.pending == null, "starts a database whose cutover is undecided");
     require(disk != null && disk.role != Data.Role.HALF_REWOUND, "starts without a database");
     require(!(job instanceof Job.Rewind || job instanceof Job.Clone), "starts during a copy");
     require(!resume || disk.ending == Server.Ending.CLEAN, "resumes without a clean shutdown");

@@ -1,5 +1,6 @@
 package org.rale.pg.sim;
 
+import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Server;
 
@@ -28,6 +29,9 @@ final class Disk {
   /** Whether the unlogged table has rows. */
   boolean unloggedRows;
 
+  /** Null unless the server is {@link Server.Undecided}. */
+  Cutovers.@Nullable Pending pending;
+
   Disk(String system, Log log, Data.Role role, Server.Ending ending) {
     this.system = system;
     this.log = log;
@@ -53,7 +57,7 @@ final class Disk {
   }
 
   boolean isUsable() {
-    return !damaged && role != Data.Role.HALF_REWOUND;
+    return !damaged && pending == null && role != Data.Role.HALF_REWOUND;
   }
 
   /** Returns how many complete segments of the server's own WAL are not in the archive. */

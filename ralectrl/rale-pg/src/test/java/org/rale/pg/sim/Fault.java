@@ -95,6 +95,10 @@ enum Fault {
   REPLY_MISSED(Trouble.REPLY_MISSED),
   REMOTE_APPLY(Trouble.REMOTE_APPLY),
   CALLS_REFUSED(Trouble.CALLS_REFUSED),
+  /** The commands restore and upgrade, and their option --cancel. */
+  DATABASE_RESTORED,
+  DATABASE_UPGRADED,
+  CUTOVER_CANCELED,
   /** A client keeps its connection, so that PAUSE does not end. */
   POOLER_BUSY(Trouble.POOLER_BUSY),
   POOLER_CUT(Trouble.POOLER_CUT);

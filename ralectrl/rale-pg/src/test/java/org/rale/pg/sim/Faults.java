@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.rale.pg.rules.Input;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.Update;
@@ -30,7 +31,8 @@ final class Faults {
     PROMOTING,
     PROMOTED,
     RESUMED,
-    COPYING
+    COPYING,
+    CUTTING_OVER
   }
 
   /** Each fault causes new delicate moments, so their number needs a bound. */
@@ -57,6 +59,11 @@ final class Faults {
 
   void begin() {
     active = !world.plan.faults().isEmpty();
+    for (Fault fault : List.of(Fault.DATABASE_RESTORED, Fault.DATABASE_UPGRADED)) {
+      if (world.plan.faults().contains(fault) && !omitted.contains(fault)) {
+        strike(fault, world.machines.get(0), 0);
+      }
+    }
     // This fault needs a whole cluster, which later faults seldom leave.
     if (world.plan.faults().contains(Fault.UNHEARD) && !omitted.contains(Fault.UNHEARD)) {
       strike(Fault.UNHEARD, world.machines.get(0), dice.between(0, 2 * world.plan.ttlMs()));
@@ -209,6 +216,9 @@ final class Faults {
     switch (fault) {
       case STORE_OUTAGE -> world.store.fail(forMs);
       case STORE_RESTORED -> world.restores.strike(forMs);
+      case DATABASE_RESTORED -> world.cutovers.begin(Cutover.Kind.RESTORE);
+      case DATABASE_UPGRADED -> world.cutovers.begin(Cutover.Kind.UPGRADE);
+      case CUTOVER_CANCELED -> world.cutovers.cancel();
       case SYNC_WRITE_HELD -> holdsSyncWrite = true;
       case RESTORE_HANGS -> world.timelines.excuseForeign();
       case POWER_LOST -> machine.losePower(forMs);

@@ -45,7 +45,27 @@ final class Jobs {
       connect(rewind.source(), source -> rewind(source, rewind));
     } else if (job instanceof Job.Clone clone) {
       connect(clone.source(), source -> copy(source, clone));
+    } else if (job instanceof Job.Convert convert) {
+      then(1, 50, () -> convert(convert.id()));
+    } else {
+      then(
+          1,
+          200,
+          () -> finishCutoverStep(world.cutovers.conclude(machine, job instanceof Job.Install)));
     }
+  }
+
+  private void convert(String id) {
+    if (world.cutovers.beginConversion(machine, id)) {
+      then(200, 3000, () -> finishCutoverStep(world.cutovers.endConversion(machine)));
+    } else {
+      finish(new Job.Result.Refused("nothing is prepared"));
+    }
+  }
+
+  private void finishCutoverStep(Job.Result result) {
+    world.faults.aim(Faults.Moment.CUTTING_OVER, machine);
+    finish(result);
   }
 
   void cancel() {

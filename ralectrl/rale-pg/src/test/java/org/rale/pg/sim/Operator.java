@@ -89,7 +89,10 @@ final class Operator {
     Entry system = world.store.state().get(Key.SYSTEM);
     for (Machine machine : world.machines) {
       machine.reinit |=
-          machine.disk != null && system.exists() && !machine.disk.system.equals(system.value());
+          machine.disk != null
+              && machine.disk.pending == null
+              && system.exists()
+              && !machine.disk.system.equals(system.value());
     }
   }
 
@@ -137,6 +140,7 @@ final class Operator {
         || member == null
         || member.state() != Member.State.REPLICA
         || !target.hasUsableData()
+        || !world.cutovers.isCurrent(target.disk)
         || (world.restores.isPending() ? !world.restores.needsOperator() : hasCandidate())) {
       return;
     }

@@ -95,6 +95,16 @@ record Plan(
     } else if (seed % 5 == 2) {
       faults.addAll(List.of(Fault.DIRTY_BUFFERS, Fault.SWITCHOVER));
     }
+    if (seed % 4000 >= 2900 && seed % 4000 < 3500) {
+      // Until the first clone, the new database has only one copy, which must not be destroyed.
+      faults.removeAll(
+          List.of(Fault.SNAPSHOT_RESTORED, Fault.DISK_WIPED, Fault.DATA_DAMAGED, Fault.IMPOSTOR));
+      faults.addAll(
+          Collections.nCopies(
+              1 + faults.size() / 4,
+              seed % 2 == 0 ? Fault.DATABASE_RESTORED : Fault.DATABASE_UPGRADED));
+      faults.addAll(List.of(Fault.AGENT_KILLED, Fault.POWER_LOST, Fault.CUTOVER_CANCELED));
+    }
     if (faults.contains(Fault.CLOCK_WRONG)) {
       // Mode off and forced failovers keep the old primary out by its clock alone.
       faults.removeAll(List.of(Fault.MODE_CHANGED, Fault.FORCED_FAILOVER));

@@ -227,7 +227,9 @@ final class Polls {
     boolean scanning = scan();
     Server server = new Server.Empty();
     Data data = Data.NONE;
-    if (disk != null) {
+    if (disk != null && disk.pending != null) {
+      server = new Server.Undecided(disk.pending.id());
+    } else if (disk != null) {
       server =
           postgres != null
               ? postgres.look()

@@ -38,4 +38,10 @@ final class Timelines {
       throw new SimFailure(stint + " has a number that was taken");
     }
   }
+
+  /** Forgets all numbers, because an upgrade begins at 1 again. */
+  void startOver() {
+    last.clear();
+    foreign.clear();
+  }
 }

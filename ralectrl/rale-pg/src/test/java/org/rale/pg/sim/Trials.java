@@ -4,6 +4,7 @@ import java.util.List;
 import org.rale.pg.rules.Data;
 import org.rale.pg.rules.Policy;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Key;
 import org.rale.postgres.Member;
 import org.rale.postgres.ProblemCode;
@@ -55,6 +56,7 @@ final class Trials {
     if (primary == null
         || !state.holder().equals(primary.name)
         || world.restores.isPending()
+        || Cutover.underWay(state) != null
         || state.has(Key.SWITCHOVER)
         || state.has(Key.POOLERS)
         || state.request() != null

@@ -29,6 +29,12 @@ import org.rale.postgres.SharedConfiguration;
  * the text, so that an unchanged secret is no change.
  */
 public final class SecretCipher {
+  /**
+   * The file in the data directory that has the key of an earlier database, as after pg_upgrade. It
+   * takes precedence.
+   */
+  public static final String KEPT_KEY = "rale-pg.nonce";
+
   private static final Pattern SEED =
       Pattern.compile("Mock authentication nonce: *(?!0{64})(\\p{XDigit}{64})");
   private static final int NONCE_BYTES = 12;
@@ -46,6 +52,11 @@ public final class SecretCipher {
         .results()
         .findFirst()
         .map(found -> new SecretCipher(HexFormat.of().parseHex(found.group(1))));
+  }
+
+  /** Returns the text for {@link #KEPT_KEY}. */
+  public String export() {
+    return "Mock authentication nonce: " + HexFormat.of().formatHex(seed) + "\n";
   }
 
   public SharedConfiguration encrypt(SharedConfiguration shared) {

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.rale.pg.others.ServerConfiguration;
 import org.rale.pg.server.host.Disk;
@@ -16,7 +15,6 @@ import org.rale.pg.server.host.OperationException;
 import org.rale.pg.server.host.Processes;
 import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.session.Passfile;
-import org.rale.postgres.SharedConfiguration;
 
 /**
  * Starts a {@link ScratchCluster} with the server's configuration files, and logs in as the agent.
@@ -27,26 +25,15 @@ import org.rale.postgres.SharedConfiguration;
  */
 final class Trial {
   private static final int LIMIT_SECONDS = 60;
-  private static final int STATUS_LINE = 7;
 
   /** Only the owner can reach it, and it fits into a socket's address however long DATA is. */
   private static final String SOCKET_DIRECTORY = "/proc/self/cwd";
 
-  /** The scratch cluster must not listen, archive, log or run workers in the server's name. */
-  private static final List<String> ISOLATION =
+  private static final List<String> SCRATCH =
       List.of(
-          "listen_addresses=",
           "port=5432",
           "unix_socket_directories=" + SOCKET_DIRECTORY,
           "cluster_name=rale-pg trial",
-          "external_pid_file=trial.pid",
-          "archive_command=",
-          "synchronous_standby_names=",
-          "max_worker_processes=0",
-          "logging_collector=off",
-          "log_destination=stderr",
-          "log_line_prefix=",
-          "lc_messages=C",
           "fsync=off");
 
   private static final List<String> LITTLE_MEMORY =
@@ -135,23 +122,14 @@ final class Trial {
 
   private List<String> options(Goal goal) {
     Path data = host.data().path();
-    List<String> options = new ArrayList<>(ISOLATION);
+    List<String> options = new ArrayList<>(Isolation.options(host.version()));
+    options.addAll(SCRATCH);
     options.add("config_file=" + settingsFile);
     options.add("data_directory=" + directory);
-    options.add(host.version() >= 15 ? "archive_library=" : "stats_temp_directory=pg_stat_tmp");
     if (goal != Goal.START_ALONE) {
       options.addAll(LITTLE_MEMORY);
     }
-    // Relative paths would lead into the scratch cluster.
-    options.add("ssl_cert_file=" + configuration.path("ssl_cert_file", data, "server.crt"));
-    options.add("ssl_key_file=" + configuration.path("ssl_key_file", data, "server.key"));
-    for (String name :
-        List.of("ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file")) {
-      if (!configuration.value(name).isEmpty()) {
-        options.add(name + "=" + configuration.path(name, data, ""));
-      }
-    }
-    options.addAll(host.settings().sslOptions());
+    options.addAll(Isolation.tls(host, configuration, data));
     return options;
   }
 
@@ -170,7 +148,10 @@ final class Trial {
           Processes.await(
               LIMIT_SECONDS * 1000L,
               20,
-              () -> !postmaster.isAlive() || isReady(postmaster) || runner.cancelled());
+              () ->
+                  !postmaster.isAlive()
+                      || Isolation.isReady(postmaster, directory)
+                      || runner.cancelled());
       if (!ended || runner.cancelled()) {
         throw new OperationException("a trial start of PostgreSQL did not finish");
       }
@@ -182,13 +163,6 @@ final class Trial {
       }
       Processes.await(10_000, 10, () -> !postmaster.isAlive());
     }
-  }
-
-  private boolean isReady(Process postmaster) {
-    String[] lines = Disk.read(directory.resolve("postmaster.pid")).split("\n");
-    return lines.length > STATUS_LINE
-        && lines[0].equals(Long.toString(postmaster.pid()))
-        && lines[STATUS_LINE].strip().equals("ready");
   }
 
   private Optional<String> logIn(Goal goal) throws IOException, OperationException {
@@ -230,13 +204,8 @@ final class Trial {
 
   /** Returns the messages of a failed start, without the routine ones. */
   private String explain(String log) {
-    // The explanation is published in the store.
-    Map<String, String> settings = new TreeMap<>(configuration.settings());
-    settings.replaceAll((name, value) -> ServerConfiguration.unescape(value));
-    SharedConfiguration files =
-        SharedConfiguration.NONE.with(settings, SharedBlock.rules(Disk.read(rulesFile)));
     List<String> messages =
-        Secrets.redact(log, files)
+        Isolation.redact(log, configuration, rulesFile)
             .lines()
             .map(line -> line.replaceFirst("^.*?[A-Z]+:  ", "").strip())
             .filter(line -> !line.isEmpty() && !ROUTINE.matcher(line).lookingAt())

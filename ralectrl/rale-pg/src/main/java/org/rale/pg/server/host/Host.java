@@ -22,8 +22,10 @@ public final class Host {
 
   private final Logger log;
   private final DataDirectory data;
-  private final int version;
+  private volatile Programs programs;
   private volatile Settings settings;
+
+  private record Programs(Path directory, int version) {}
 
   /**
    * @throws OperationException if bin_directory has no PostgreSQL 14 or later
@@ -32,34 +34,59 @@ public final class Host {
     this.settings = settings;
     this.log = log;
     this.data = new DataDirectory(this, settings.dataDirectory());
-    Runner.Output output = new Runner(this).run(30, program("postgres"), "-V");
+    this.programs = new Programs(settings.programs(), 0);
+    usePrograms(programs.directory());
+  }
+
+  /** Changes the programs of a server that is stopped. */
+  public void usePrograms(Path directory) throws IOException, OperationException {
+    Path postgres = directory.resolve("postgres");
+    Runner.Output output = new Runner(this).run(30, postgres.toString(), "-V");
     Matcher matcher = VERSION.matcher(output.last());
     if (!matcher.find()) {
       throw new OperationException(
-          program("postgres") + " does not run (" + output.error() + "): correct bin_directory");
+          postgres + " does not run (" + output.error() + "): correct bin_directory");
     }
-    this.version = Integer.parseInt(matcher.group(1));
+    int version = Integer.parseInt(matcher.group(1));
     if (version < 14) {
       throw new OperationException(
           "bin_directory, %s, has PostgreSQL %s: rale-pg needs 14 or later"
-              .formatted(settings.binDirectory(), version));
+              .formatted(directory, version));
     } else if (version > LATEST_TESTED) {
       log.warn(
           "rale-pg is untested with PostgreSQL %s: try a switchover and a failover before you rely on it"
               .formatted(version));
     }
+    programs = new Programs(directory, version);
   }
 
   private Host(Host original, Settings settings) {
     this.settings = settings;
     this.log = original.log;
     this.data = original.data;
-    this.version = original.version;
+    this.programs = original.programs;
   }
 
   /** Returns a host for trying other settings, whose {@link Settings#fixed} is unchanged. */
   public Host with(Settings other) {
     return new Host(this, other);
+  }
+
+  /** Returns a host for running other programs beside the server. */
+  public Host withPrograms(Path directory) throws IOException, OperationException {
+    Host other = with(settings);
+    other.usePrograms(directory);
+    return other;
+  }
+
+  /** Returns the directory of the programs. */
+  public Path programs() {
+    return programs.directory();
+  }
+
+  /** Returns another data directory than the server's. */
+  public DataDirectory directory(Path path) {
+    return new DataDirectory(this, path);
   }
 
   public Settings settings() {
@@ -81,7 +108,7 @@ public final class Host {
 
   /** Returns the major version of the programs. */
   public int version() {
-    return version;
+    return programs.version();
   }
 
   /** Returns the path of a file in the state directory. */
@@ -96,7 +123,7 @@ public final class Host {
 
   /** Returns the path of one of PostgreSQL's programs. */
   public String program(String name) {
-    return settings.binDirectory().resolve(name).toString();
+    return programs.directory().resolve(name).toString();
   }
 
   /** Returns the name of the operating system user. */
@@ -110,7 +137,7 @@ public final class Host {
     Map<String, String> environment = builder.environment();
     environment.put("LC_ALL", "C");
     environment.put(
-        "PATH", settings.binDirectory() + ":" + environment.getOrDefault("PATH", "/usr/bin:/bin"));
+        "PATH", programs.directory() + ":" + environment.getOrDefault("PATH", "/usr/bin:/bin"));
     // PostgreSQL would report its own start and end to systemd as those of the unit.
     environment.remove("NOTIFY_SOCKET");
     // It would replace the name under which a standby streams.
@@ -146,7 +173,7 @@ public final class Host {
             source,
             "connect_timeout=2 keepalives_idle=5"
                 // The slot sync worker needs a database.
-                + (version >= 17 ? " dbname=postgres" : ""));
+                + (version() >= 17 ? " dbname=postgres" : ""));
   }
 
   /** Returns a connection string for the replication role, with these further parameters. */

@@ -1,7 +1,9 @@
 package org.rale.pg.server.host;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rale.postgres.Position;
@@ -17,7 +19,36 @@ public final class TimelineHistory {
   private static final Pattern ENTRY =
       Pattern.compile("(?m)^[ \\t]*(\\d{1,10})[ \\t]+(\\p{XDigit}{1,8}/\\p{XDigit}{1,8})");
 
+  private static final Pattern RESTORE =
+      Pattern.compile("(?m)^# rale-pg restore 1: left timeline (\\d{1,10}) at (\\d{1,15})");
+
+  /**
+   * The timeline that was in use until a restore. PostgreSQL copies the comment into all later
+   * files, so it reaches the archive.
+   */
+  public record Restore(long formerTimeline, Instant at) {
+    public String comment() {
+      return "# rale-pg restore 1: left timeline "
+          + formerTimeline
+          + " at "
+          + at.toEpochMilli()
+          + "\n";
+    }
+  }
+
   private TimelineHistory() {}
+
+  public static Optional<Restore> lastRestore(String text) {
+    return RESTORE
+        .matcher(text)
+        .results()
+        .reduce((earlier, later) -> later)
+        .map(
+            found ->
+                new Restore(
+                    Long.parseLong(found.group(1)),
+                    Instant.ofEpochMilli(Long.parseLong(found.group(2)))));
+  }
 
   public static String fileName(long timeline) {
     return "%08X.history".formatted(timeline);
@@ -28,6 +59,12 @@ public final class TimelineHistory {
     List<Position> forks = new ArrayList<>();
     for (Matcher entry = ENTRY.matcher(text); entry.find(); ) {
       forks.add(new Position(Long.parseLong(entry.group(1)), parseLsn(entry.group(2))));
+    }
+    // A recovery names its target timeline as the parent, even if it stopped before that one began.
+    for (int index = forks.size() - 2; index >= 0; index--) {
+      Position fork = forks.get(index);
+      forks.set(
+          index, new Position(fork.timeline(), Math.min(fork.lsn(), forks.get(index + 1).lsn())));
     }
     return List.copyOf(forks);
   }

@@ -212,9 +212,13 @@ final class Clone {
 
   /** Reports and returns how much clone_command has copied. */
   private long measure(Path target) {
-    long bytes = sizeOf(target.toFile(), MAX_DEPTH);
+    long bytes = sizeOf(target.toFile());
     progress.accept(new Progress(Progress.Task.CLONE, bytes, Text.UNKNOWN));
     return bytes;
+  }
+
+  static long sizeOf(File directory) {
+    return sizeOf(directory, MAX_DEPTH);
   }
 
   /** Follows links, and ignores the files that vanish meanwhile. */

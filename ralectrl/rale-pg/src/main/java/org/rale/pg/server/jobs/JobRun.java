@@ -19,6 +19,7 @@ import org.rale.pg.server.host.Runner;
 import org.rale.pg.server.host.StallWatch;
 import org.rale.pg.server.session.SqlSession;
 import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
 import org.rale.postgres.Progress;
 
 /**
@@ -53,11 +54,6 @@ public final class JobRun {
     this.runner = new Runner(host);
   }
 
-  /** Returns whether the job changes the data directory. */
-  public static boolean changesData(Job job) {
-    return job instanceof Job.Initdb || job instanceof Job.Rewind || job instanceof Job.Clone;
-  }
-
   /**
    * Runs the job on the calling thread.
    *
@@ -66,7 +62,7 @@ public final class JobRun {
   public Job.Result run(Job job, Data local, ClusterState cluster) {
     Job.Result result;
     try {
-      if (changesData(job) && !Processes.killPostgres(host.data().path())) {
+      if (job.changesData() && !Processes.killPostgres(host.data().path())) {
         throw new OperationException("could not kill PostgreSQL's processes: check the disk");
       }
       result = dispatch(job, local, cluster);
@@ -104,8 +100,21 @@ public final class JobRun {
       return new Rewind(host, runner, rewind, progress)
           .run(local, divergence, new UnarchivedWal(host, local, cluster));
     } else if (job instanceof Job.Clone clone) {
-      return new Clone(host, runner, replacement, clone, progress)
-          .run(divergence, new UnarchivedWal(host, local, cluster));
+      Staging.Plan plan = new Staging(host).awaitingClone(cluster);
+      boolean upgrades = plan != null && plan.kind() == Cutover.Kind.UPGRADE;
+      try {
+        if (plan != null && upgrades) {
+          Conversion.adoptPrograms(host, plan.programs());
+        }
+        return new Clone(host, runner, replacement, clone, progress)
+            .run(divergence, new UnarchivedWal(host, local, cluster));
+      } finally {
+        if (upgrades) {
+          host.usePrograms(host.settings().programs());
+        }
+      }
+    } else if (job instanceof Job.OfCutover step) {
+      return new Conversion(host, runner).run(step);
     }
     return initdb();
   }

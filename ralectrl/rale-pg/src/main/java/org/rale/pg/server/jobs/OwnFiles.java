@@ -25,16 +25,18 @@ final class OwnFiles {
     this.saved = host.data().beside(".own");
   }
 
-  /** Copies them to DATA.own, if they belong to the database with this system identifier. */
+  /**
+   * Copies them to DATA.own, if they belong to the database with this system identifier, or a
+   * cutover has tested them for it.
+   */
   void save(String system) throws IOException {
     DataDirectory data = host.data();
     String local = DataDirectory.system(data.path());
-    if (!data.hasDatabase()
-        || data.hasOtherVersion()
-        || !(local.isEmpty() || local.equals(system))) {
+    Staging.Plan plan = new Staging(host).plan();
+    boolean same = !data.hasOtherVersion() && (local.isEmpty() || local.equals(system));
+    if (!data.hasDatabase() || !(same || (plan != null && plan.ownSettings()))) {
       // Another database's rules would admit its clients, and its archive_command would write to
-      // its
-      // archive. Like any new standby, the server starts with the primary's files.
+      // its archive. Like any new standby, the server starts with the primary's files.
       discard();
     } else if (Files.exists(data.file("postgresql.conf"))
         // After an interrupted rewind, the earlier copy is the right one.
@@ -55,12 +57,7 @@ final class OwnFiles {
     }
     AutoConf autoConf = new AutoConf(directory);
     String restoreCommand = autoConf.get("restore_command");
-    for (Path file : in(directory)) {
-      Disk.delete(file);
-    }
-    for (Path file : in(saved)) {
-      Disk.copyInto(file, directory);
-    }
+    copy(saved, directory);
     if (restoreCommand != null
         && !host.settings().cloneCommand().isEmpty()
         && autoConf.get("restore_command") == null
@@ -68,6 +65,16 @@ final class OwnFiles {
             .lines()
             .noneMatch(line -> line.strip().startsWith("restore_command"))) {
       autoConf.set("restore_command", restoreCommand);
+    }
+  }
+
+  /** Replaces the files of one directory by those of another. */
+  static void copy(Path source, Path directory) throws IOException {
+    for (Path file : in(directory)) {
+      Disk.delete(file);
+    }
+    for (Path file : in(source)) {
+      Disk.copyInto(file, directory);
     }
   }
 

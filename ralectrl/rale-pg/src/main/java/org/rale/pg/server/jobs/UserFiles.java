@@ -25,7 +25,7 @@ public final class UserFiles {
               + "|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)"
               + "|(backup_label|tablespace_map)(\\.old)?|backup_manifest|current_logfiles(\\.tmp)?"
               + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|logrotate|lost\\+found"
-              + "|rale-pg\\.(replaced|swapping)|pg_tde|orioledb_(data|undo)");
+              + "|rale-pg\\.(replaced|swapping|nonce)|pg_tde|orioledb_(data|undo)");
 
   /** What the file system and WAL-G keep beside WAL and tablespaces, and can do without. */
   private static final Pattern DISPOSABLE = Pattern.compile("lost\\+found|\\.wal-g|walg_data");

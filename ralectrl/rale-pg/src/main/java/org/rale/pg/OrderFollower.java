@@ -1,0 +1,165 @@
+package org.rale.pg;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.jobs.Staging;
+import org.rale.pg.server.operations.BackupTimer;
+import org.rale.pg.server.operations.OrderRun;
+import org.rale.pg.store.ClusterStore;
+import org.rale.pg.store.ConfigurationStore;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
+import org.rale.postgres.Order;
+import org.rale.postgres.Problem;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * Has this server's {@link Order}s and scheduled backups carried out in the background, reports on
+ * them, and removes what they leave behind. The thread of the {@link ConfigurationFollower} calls
+ * it.
+ */
+final class OrderFollower {
+  private final Host host;
+  private final Staging staging;
+  private final BackupTimer timer;
+
+  /** One thread does all work in the staging directory. */
+  private final Executor worker = executor("order");
+
+  private CompletableFuture<?> work = CompletableFuture.completedFuture(null);
+  private @Nullable OrderRun run;
+  private List<Object> reported = List.of();
+  private volatile List<Problem> warnings = List.of();
+
+  OrderFollower(Host host) {
+    this.host = host;
+    staging = new Staging(host);
+    timer = new BackupTimer(host, executor("backup"));
+  }
+
+  private static Executor executor(String name) {
+    return Executors.newSingleThreadExecutor(
+        task -> {
+          Thread thread = new Thread(task, name);
+          thread.setDaemon(true);
+          return thread;
+        });
+  }
+
+  List<Problem> warnings() {
+    return warnings;
+  }
+
+  /** Returns whether an order is under way, so that the next step should follow soon. */
+  boolean step(ConfigurationStore orders, ClusterStore keys, long lease) throws Failure {
+    if (run != null && staging.isShortOfRoom()) {
+      run.cancel("the disk is nearly full: free up space, or enlarge the file system");
+    }
+    ConfigurationStore.Instructions wanted = orders.instructions();
+    Order order = wanted.order();
+    BackupPolicy policy = wanted.policy();
+    if (run != null && run.reply().revision() != wanted.revision()) {
+      run.cancel("the command has ended");
+      run = null;
+      timer.forget();
+    }
+    if (order == null && policy == null && !staging.exists()) {
+      stop();
+      return false;
+    }
+    // A command begins its cutover before it withdraws its order, so this read must come second.
+    ClusterState cluster = keys.read();
+    String node = host.settings().node();
+    if (order == null || isCutOver(order, cluster)) {
+      tidy(cluster);
+    } else if (run == null && order.servers().contains(node)) {
+      run = new OrderRun(host, order, wanted.revision(), cluster);
+      worker.execute(run);
+    }
+    if (policy == null || !cluster.holder().equals(node)) {
+      timer.stop();
+      warnings = List.of();
+    } else if (order == null && cluster.hasPrimary()) {
+      keepBackups(policy, cluster, keys);
+    }
+    if (run == null) {
+      return false;
+    }
+    Order.Reply reply = run.reply();
+    if (!reported.equals(List.of(reply, lease))) {
+      keys.write(Update.NONE.put(Order.Reply.path(node), reply.encode(), lease));
+      reported = List.of(reply, lease);
+    }
+    return reply.state() == Order.Reply.State.RUNNING;
+  }
+
+  /** Ends all work, because the server has no instructions or no longer obeys them. */
+  void stop() {
+    if (run != null) {
+      run.cancel("shared_configuration was turned off");
+    }
+    timer.stop();
+    warnings = List.of();
+  }
+
+  /** Returns whether a cutover has used this preparation, which a new agent must not repeat. */
+  private static boolean isCutOver(Order order, ClusterState cluster) {
+    Cutover cutover = Cutover.of(cluster);
+    return cutover != null
+        && cutover.id().equals(order.id())
+        && order.task() != Order.Task.FINISH_UPGRADE;
+  }
+
+  private void keepBackups(BackupPolicy policy, ClusterState cluster, ClusterStore keys)
+      throws Failure {
+    List<Problem> found = timer.step(policy, cluster);
+    found.stream()
+        .filter(each -> !warnings.contains(each))
+        .forEach(each -> host.log().warn(each.text()));
+    warnings = found;
+    long recorded = cluster.get(Key.LAST_BACKUP).number();
+    long last = timer.lastBackup().map(Instant::getEpochSecond).orElse(recorded);
+    if (last != recorded) {
+      keys.write(
+          Update.NONE
+              .ifUnchanged(cluster, Key.PRIMARY, Key.LAST_BACKUP)
+              .put(Key.LAST_BACKUP, last));
+    }
+  }
+
+  private void tidy(ClusterState cluster) {
+    Cutover last = Cutover.of(cluster);
+    // The old version's files stay until the new one has started.
+    boolean starting =
+        last != null && last.phase() == Cutover.Phase.COMMITTED && !cluster.hasPrimary();
+    if (work.isDone()
+        && !starting
+        && staging.exists()
+        && Cutover.underWay(cluster) == null
+        && staging.awaitingClone(cluster) == null) {
+      work =
+          CompletableFuture.runAsync(
+              () -> {
+                try {
+                  staging.discard();
+                } catch (IOException e) {
+                  host.log()
+                      .warn(
+                          "could not clean up after a restore or an upgrade: "
+                              + OperationException.of(e).text());
+                }
+              },
+              worker);
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package org.rale.pg.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.rale.pg.rules.Protocol;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
+import org.rale.postgres.Member;
+import org.rale.postgres.Progress;
+import org.rale.postgres.Successors;
+import org.rale.postgres.Update;
+import org.rale.ralectrl.client.Deadline;
+import org.rale.ralectrl.output.Failure;
+
+/**
+ * Begins a {@link Cutover} that the servers have prepared, and sees it through. The agents don't
+ * depend on it.
+ */
+public final class CutoverControl {
+  /** How long the agents may show no progress. */
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  private final Orders orders;
+  private final ClusterAdmin admin;
+
+  public CutoverControl(Orders orders) {
+    this.orders = orders;
+    admin = orders.admin;
+  }
+
+  /** Returns the server that would make a cutover, and fails if none may begin. */
+  public static String leader(ClusterState state) throws Failure {
+    Cutover other = Cutover.underWay(state);
+    if (other != null) {
+      throw Failure.failed(
+          "the database is stopped for another " + other.kind().word(),
+          "Wait for it, or run rale-pg " + other.kind().word() + " --cancel.");
+    } else if (state.has(Key.PAUSE)) {
+      throw Failure.failed("the cluster is in maintenance", "Run rale-pg resume first.");
+    } else if (state.has(Key.RESTORED) || state.has(Key.SWITCHOVER) || state.has(Key.HANDOVER)) {
+      throw Failure.failed("the primary is changing", "See rale-pg status, and try again.");
+    } else if (state.member(state.lastHolder()) == null) {
+      throw Failure.failed(
+          "the agent of the last primary is not running",
+          "Start it, or choose a primary with rale-pg failover. On new machines, run rale-pg setup"
+              + " first.");
+    }
+    return state.lastHolder();
+  }
+
+  /**
+   * Fails unless every standby will get the last commit, because their data are the way back from
+   * an upgrade.
+   */
+  public static void requireStreaming(ClusterState state) throws Failure {
+    String primary = Orders.primary(state);
+    for (Member member : state.members()) {
+      if (!member.streaming() && !member.name().equals(primary)) {
+        throw Failure.failed(
+            member.name() + " does not stream, so the database was not stopped",
+            "See rale-pg status, and try again.");
+      }
+    }
+  }
+
+  /** Gives out a timeline beyond the cluster's and this one (P-04). */
+  public long reserveTimeline(long highest) throws Failure {
+    ClusterState state = admin.state();
+    long next = 1 + Math.max(highest, state.get(Key.TIMELINE).number());
+    admin.write(Update.NONE.ifUnchanged(state, Key.TIMELINE, Key.RESTORED).put(Key.TIMELINE, next));
+    return next;
+  }
+
+  /**
+   * Stops the database.
+   *
+   * @param planned the state for which the servers have prepared
+   * @param reserved the timeline of a restored database; 0 for an upgrade
+   */
+  public Cutover begin(
+      ClusterState planned, Cutover.Kind kind, String target, long reserved, boolean pausesPoolers)
+      throws Failure {
+    ClusterState state = admin.state();
+    if (!leader(state).equals(planned.lastHolder())
+        || !Orders.allServers(state).equals(Orders.allServers(planned))
+        || !state.system().equals(planned.system())
+        || (reserved != 0 && state.get(Key.TIMELINE).number() != reserved)) {
+      throw Failure.failed(
+          "the primary or the servers have changed during the preparation, so the database was not"
+              + " stopped",
+          "Try again.");
+    }
+    if (kind == Cutover.Kind.UPGRADE) {
+      requireStreaming(state);
+    }
+    orders.requireCurrent();
+    Cutover cutover =
+        new Cutover(
+            orders.id,
+            kind,
+            Cutover.Phase.STOPPING,
+            state.lastHolder(),
+            state.system(),
+            target,
+            pausesPoolers,
+            "");
+    admin.write(Protocol.beginCutover(state, cutover).ifUnchanged(state, Key.TIMELINE));
+    return cutover;
+  }
+
+  /** Returns the primary of the new database, or fails once the former database is back. */
+  public String awaitPrimary(Cutover begun) throws Failure, InterruptedException {
+    ClusterState state = admin.state();
+    for (Cutover now; (now = Cutover.underWay(state)) != null; state = orders.next()) {
+      admin.progress(
+          now.node()
+              + (now.phase() == Cutover.Phase.STOPPING
+                  ? ": stopping the database"
+                  : now.kind() == Cutover.Kind.UPGRADE
+                      ? ": running pg_upgrade"
+                      : ": exchanging the data"));
+    }
+    if (Cutover.isCommitted(state, begun.id())) {
+      return await("the new database has no primary", ClusterState::hasPrimary).holder();
+    }
+    Cutover ended = Cutover.of(state);
+    String canceled =
+        "the %s was canceled: %s"
+            .formatted(
+                begun.kind().word(), ended == null ? "raled has lost its record" : ended.reason());
+    admin.progress("returning to the former database");
+    throw Failure.failed(
+        canceled,
+        "The former database accepts writes on "
+            + awaitFormer(canceled)
+            + ". Correct the cause, and try again.");
+  }
+
+  /** Cancels the cutover that is under way, and returns the primary of the former database. */
+  public String cancel() throws Failure, InterruptedException {
+    while (true) {
+      ClusterState state = admin.state();
+      if (admin.store.write(
+          cancelable(state).canceled("an administrator asked for that").replacing(state))) {
+        return awaitFormer("it was canceled");
+      }
+    }
+  }
+
+  /** Returns the cutover that is under way, and fails if there is none. */
+  public static Cutover cancelable(ClusterState state) throws Failure {
+    Cutover cutover = Cutover.underWay(state);
+    if (cutover == null) {
+      throw Failure.failed(
+          "the database is not stopped for a restore or an upgrade",
+          "A preparation ends with its command. To go back after the exchange, see BACKUP.md or"
+              + " UPGRADE.md.");
+    }
+    return cutover;
+  }
+
+  private String awaitFormer(String outcome) throws Failure, InterruptedException {
+    return await(
+            outcome + ", but the former database has no primary",
+            state -> {
+              Member leader = state.leader();
+              return leader != null
+                  && leader.acceptsWrites()
+                  && leader.agent().state().startsWith("leader");
+            })
+        .holder();
+  }
+
+  /** Waits until every standby streams from the new database, and one of them could take over. */
+  public void finish(Cutover cutover) throws Failure, InterruptedException {
+    ClusterState state =
+        await(
+            "the database was replaced, but not every standby follows it", CutoverControl::isWhole);
+    if (Cutover.isCommitted(state, cutover.id())) {
+      admin.write(cutover.in(Cutover.Phase.FINISHED).replacing(state));
+    }
+  }
+
+  private static boolean isWhole(ClusterState state) {
+    Member leader = state.leader();
+    List<Member> standbys = state.members().stream().filter(each -> !each.equals(leader)).toList();
+    return leader != null
+        && leader.acceptsWrites()
+        && state.missing().isEmpty()
+        && standbys.stream()
+            .allMatch(each -> each.streaming() && each.timeline() == leader.timeline())
+        && (standbys.stream().noneMatch(each -> each.mayLead() && each.isFit())
+            || !Successors.ready(state).isEmpty());
+  }
+
+  private ClusterState await(String otherwise, Predicate<ClusterState> condition)
+      throws Failure, InterruptedException {
+    Deadline deadline = Deadline.in(PATIENCE);
+    Deadline nextNote = Deadline.in(Duration.ofSeconds(3));
+    for (ClusterState state = admin.state(); ; state = orders.next()) {
+      if (condition.test(state)) {
+        return state;
+      }
+      List<String> activities = new ArrayList<>();
+      for (Member member : state.members()) {
+        Progress progress = member.agent().progress();
+        if (progress != null) {
+          deadline = Deadline.in(PATIENCE);
+          activities.add(member.name() + ": " + progress.text());
+        } else if (member.agent().problem() != null) {
+          activities.add(member.name() + ": " + member.agent().problemText());
+        }
+      }
+      state.missing().forEach(server -> activities.add("waiting for the agent of " + server));
+      if (deadline.isOver()) {
+        throw Failure.failed(otherwise, "The agents keep trying; see rale-pg status.")
+            .with(activities);
+      } else if (!activities.isEmpty() && nextNote.isOver()) {
+        admin.progress(String.join("; ", activities));
+        nextNote = Deadline.in(Duration.ofSeconds(3));
+      }
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package org.rale.pg.cli;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import org.rale.owner.Owner;
+import org.rale.owner.Root;
+import org.rale.pg.config.Settings;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.jobs.Tools;
+import org.rale.pg.server.operations.ArchivedWal;
+import org.rale.pg.server.operations.Catalog;
+import org.rale.pg.server.operations.Lineage;
+import org.rale.pg.server.operations.Repository;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Text;
+import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Failure;
+import org.slf4j.helpers.NOPLogger;
+
+/**
+ * The command backup list. It asks pgBackRest on this server, and so works while another command
+ * has the agents busy.
+ */
+record BackupList(Dialog dialog, Settings settings) {
+  private static final String ROW = "%-35s  %-4s  %-23s  %8s  %8s  %s";
+
+  /** The process becomes the owner of the data directory. */
+  void print(BackupPolicy policy, ClusterState state) throws Failure {
+    try {
+      Optional<Owner> owner = Owner.along(settings.dataDirectory());
+      if (owner.isPresent()) {
+        Root.become(owner.get());
+      } else if (Root.isCurrentUser()) {
+        throw Failure.failed(
+            "no other user than root owns " + settings.dataDirectory(), "Run rale-pg setup first.");
+      }
+      Host host = new Host(settings, NOPLogger.NOP_LOGGER);
+      Repository repository = Repository.of(new Tools(host, new Runner(host)), policy);
+      Catalog catalog = repository.catalog();
+      Catalog.Database database =
+          catalog
+              .current()
+              .orElseThrow(
+                  () ->
+                      Failure.failed(
+                          "%s has no stanza %s".formatted(policy.path(), policy.stanza()),
+                          "Check that the repository is reachable, and the name given by"
+                              + " --stanza."));
+      ArchivedWal archive = new ArchivedWal(repository, catalog, database);
+      Lineage lineage = archive.lineage(archive.currentTimeline(state));
+      List<ArchivedWal.Range> ranges = archive.ranges(lineage);
+      printBackups(catalog.backups());
+      printRanges(ranges, lineage);
+    } catch (IOException e) {
+      throw Failure.failed(OperationException.of(e).text(), null);
+    } catch (OperationException e) {
+      throw Failure.failed(e.text(), null);
+    }
+  }
+
+  private void printBackups(List<Catalog.Backup> backups) {
+    dialog.say(ROW.formatted("backup", "type", "ended", "size", "timeline", "version"));
+    JsonLine json = dialog.json.name("backups").open('[');
+    for (Catalog.Backup backup : backups) {
+      dialog.say(
+          ROW.formatted(
+              backup.label(),
+              backup.type(),
+              RestoreTarget.format(backup.ended()),
+              Text.size(backup.bytes()),
+              backup.end().timeline(),
+              backup.database().version()));
+      json.open('{')
+          .field("label", backup.label())
+          .field("type", backup.type())
+          .field("ended", backup.ended().toString())
+          .field("bytes", backup.bytes())
+          .field("timeline", backup.end().timeline())
+          .field("version", backup.database().version())
+          .close('}');
+    }
+    json.close(']');
+  }
+
+  private void printRanges(List<ArchivedWal.Range> ranges, Lineage lineage) {
+    dialog.say(ranges.isEmpty() ? "No backup leads to the present database." : "");
+    JsonLine json = dialog.json.name("ranges").open('[');
+    for (ArchivedWal.Range range : ranges) {
+      dialog.say(
+          "The archive covers %s to %s."
+              .formatted(RestoreTarget.format(range.from()), RestoreTarget.format(range.to())));
+      json.open('{')
+          .field("from", range.from().toString())
+          .field("to", range.to().toString())
+          .close('}');
+    }
+    List<String> gaps =
+        lineage.backups().stream()
+            .flatMap(backup -> lineage.gapAfter(backup).stream())
+            .distinct()
+            .toList();
+    json.close(']').strings("gaps", gaps);
+    gaps.forEach(segment -> dialog.warn("the archive lacks the WAL segment " + segment));
+  }
+}

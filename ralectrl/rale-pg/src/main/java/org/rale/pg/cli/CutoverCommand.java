@@ -1,0 +1,300 @@
+package org.rale.pg.cli;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.rale.pg.admin.ClusterAdmin;
+import org.rale.pg.admin.CutoverControl;
+import org.rale.pg.admin.Orders;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Order;
+import org.rale.postgres.Text;
+import org.rale.ralectrl.output.Failure;
+
+/** The commands restore and upgrade: check, ask, prepare, cut over, and wait for the standbys. */
+record CutoverCommand(Dialog dialog, ClusterAdmin admin, String cluster) {
+  /** The poolers hold their clients for 30 s, which must also cover a shutdown and a start. */
+  private static final long LONGEST_PAUSED_UPGRADE_SECONDS = 20;
+
+  void run() throws Failure, InterruptedException {
+    ClusterState state = admin.state();
+    Cutover last = Cutover.of(state);
+    if (dialog.arguments.has(OperationSyntax.CANCEL)) {
+      cancel(CutoverControl.cancelable(state));
+    } else if (last != null
+        && last.target().equals(fingerprint())
+        && (Cutover.underWay(state) != null || last.phase() == Cutover.Phase.COMMITTED)) {
+      if (dialog.agree(
+          "Continue?",
+          List.of(
+              "Finish the same "
+                  + last.kind().word()
+                  + ", which has begun already. The database is not replaced a second time."))) {
+        try (Orders orders = new Orders(admin, dialog::warn)) {
+          complete(orders, last);
+        }
+        dialog.warn(
+            "this has only finished the " + last.kind().word() + " that an earlier command began");
+      }
+    } else if (dialog.arguments.verb().equals("restore")) {
+      restore(state);
+    } else {
+      upgrade(state);
+    }
+  }
+
+  private String fingerprint() {
+    String words =
+        Stream.of(
+                CommandTable.TO,
+                OperationSyntax.TIMELINE,
+                OperationSyntax.REPOSITORY,
+                OperationSyntax.PGBACKREST_CONFIG,
+                OperationSyntax.STANZA)
+            .map(option -> dialog.value(option, ""))
+            .collect(Collectors.joining("\n"));
+    return UUID.nameUUIDFromBytes(
+            (dialog.arguments.verb() + words).getBytes(StandardCharsets.UTF_8))
+        .toString();
+  }
+
+  private void cancel(Cutover cutover) throws Failure, InterruptedException {
+    if (dialog.agree(
+        "Cancel it?",
+        List.of(
+            "Cancel the %s on %s, and start the former database."
+                .formatted(cutover.kind().word(), cutover.node())))) {
+      try (Orders orders = new Orders(admin, dialog::warn)) {
+        String primary = new CutoverControl(orders).cancel();
+        dialog.json.field("primary", primary);
+        dialog.say("The former database accepts writes on " + primary + ".");
+      }
+    }
+  }
+
+  private void restore(ClusterState state) throws Failure, InterruptedException {
+    Optional<Instant> target = target(state);
+    BackupPolicy stored = admin.configuration().instructions().policy();
+    BackupPolicy policy = dialog.policy(stored, cluster);
+    List<String> servers = Orders.allServers(state);
+    String leader = CutoverControl.leader(state);
+    boolean keepsSettings = dialog.arguments.has(OperationSyntax.KEEP_SETTINGS);
+    Map<String, String> arguments =
+        new TreeMap<>(
+            Map.of(
+                "leader",
+                leader,
+                "policy",
+                policy.encode(),
+                "timeline",
+                Long.toString(dialog.number(OperationSyntax.TIMELINE)),
+                "keep-settings",
+                Boolean.toString(keepsSettings)));
+    target.ifPresent(
+        time ->
+            arguments.put("micros", Long.toString(ChronoUnit.MICROS.between(Instant.EPOCH, time))));
+    Order.Reply found =
+        Objects.requireNonNull(check(Order.Task.CHECK_RESTORE, servers, arguments).get(leader));
+    boolean own = found.text("system").equals(state.system());
+    if (!own && stored != null) {
+      throw Failure.failed(
+          "the backup is of another database, whose WAL this cluster's stanza would refuse",
+          "Run rale-pg backup disable first.");
+    }
+    String until = target.map(RestoreTarget::format).orElse("the end of the archive");
+    dialog
+        .json
+        .field("backup", found.text("backup"))
+        .field("timeline", found.number("timeline"))
+        .field("target", target.map(Instant::toString).orElse("latest"));
+    if (!dialog.agree(
+        "Restore the database?",
+        List.of(
+            "On %s, recover the backup %s (%s) along timeline %d, up to %s. The database keeps running."
+                .formatted(
+                    leader,
+                    found.text("backup"),
+                    Text.size(found.number("bytes")),
+                    found.number("timeline"),
+                    until),
+            "Stop the database, and replace it. "
+                + (own
+                    ? "IT LOSES EVERY LATER COMMIT, including those made during the recovery."
+                    : "THE BACKUP IS OF ANOTHER DATABASE, so none of the present rows stay."),
+            own || keepsSettings
+                ? "Keep the present settings and access rules."
+                : "Use the settings and access rules of the backup, but archive nothing.",
+            "Clone the standbys. Every server keeps its present data in DATA.kept-TIME."))) {
+      return;
+    }
+    try (Orders orders = new Orders(admin, dialog::warn)) {
+      CutoverControl control = new CutoverControl(orders);
+      long reserved = control.reserveTimeline(found.number("highest"));
+      arguments.put("reserved", Long.toString(reserved));
+      arguments.put("timeline", found.text("timeline"));
+      prepare(orders, Order.Task.PREPARE_RESTORE, servers, arguments);
+      complete(
+          orders,
+          control.begin(
+              state, Cutover.Kind.RESTORE, fingerprint(), reserved, /* pausesPoolers= */ false));
+    }
+    if (!own) {
+      dialog.warn(
+          "backups are not enabled here: run rale-pg backup enable, with a new --stanza if the"
+              + " original cluster still runs");
+    }
+  }
+
+  /** Returns empty for the end of the archive. */
+  private Optional<Instant> target(ClusterState state) throws Failure {
+    String text = dialog.value(CommandTable.TO, "");
+    if (text.equalsIgnoreCase("latest")) {
+      return Optional.empty();
+    }
+    // A time may have been read in a shell or in a session, and another cluster's zone is unknown.
+    List<String> zones = new ArrayList<>();
+    if (state.hasPrimary()
+        && !dialog.arguments.has(OperationSyntax.REPOSITORY)
+        && !dialog.arguments.has(OperationSyntax.PGBACKREST_CONFIG)) {
+      zones.add(ZoneId.systemDefault().getId());
+      admin
+          .serverSettings(state)
+          .values()
+          .forEach(each -> zones.add(each.getOrDefault("TimeZone", "GMT")));
+    }
+    Instant time = RestoreTarget.parse(text, zones);
+    if (time.isAfter(Instant.now()) || time.isBefore(Instant.EPOCH)) {
+      throw Failure.failed(
+          RestoreTarget.format(time) + " is in the future, or before any backup",
+          "Check the time zone, and see rale-pg backup list.");
+    }
+    return Optional.of(time);
+  }
+
+  private void upgrade(ClusterState state) throws Failure, InterruptedException {
+    String given = dialog.value(CommandTable.TO, "");
+    List<String> servers = Orders.allServers(state);
+    CutoverControl.leader(state);
+    CutoverControl.requireStreaming(state);
+    String primary = Orders.primary(state);
+    String policy = policy();
+    Map<String, String> arguments =
+        Map.of(
+            "leader",
+            primary,
+            "policy",
+            policy,
+            "to",
+            Text.number(given) > 0 ? given : dialog.path(CommandTable.TO));
+    Map<String, Order.Reply> replies = check(Order.Task.CHECK_UPGRADE, servers, arguments);
+    Order.Reply found = Objects.requireNonNull(replies.get(primary));
+    if (replies.values().stream()
+        .anyMatch(
+            each ->
+                each.number("to") != found.number("to")
+                    || each.number("from") != found.number("from"))) {
+      throw Failure.failed(
+          "the servers have different versions of PostgreSQL, now or in " + given,
+          "Install the same on all.");
+    }
+    dialog.json.field("from", found.number("from")).field("to", found.number("to"));
+    if (found.number("from") == found.number("to")) {
+      dialog.say(
+          "The cluster already runs PostgreSQL "
+              + found.number("to")
+              + ". For a minor release, use rale-pg restart --all.");
+      return;
+    }
+    long seconds = found.number("seconds");
+    boolean pauses = seconds <= LONGEST_PAUSED_UPGRADE_SECONDS;
+    dialog.json.field("rehearsal_seconds", seconds);
+    if (!dialog.agree(
+        "Upgrade the database?",
+        List.of(
+            pauses
+                ? "Pause any PgBouncers, and stop the database."
+                : "Stop the database. That takes too long for clients to wait in PgBouncer.",
+            "On %s, upgrade from PostgreSQL %d to %d with pg_upgrade --link, which took %d s in the rehearsal."
+                .formatted(primary, found.number("from"), found.number("to"), seconds),
+            "Start the new version. If anything fails before that, start the old one.",
+            servers.size() == 1
+                ? "There is no standby, so afterwards only a backup has the old version's data."
+                : "Clone the standbys, which keep the old version's data in DATA.kept-TIME. Until"
+                    + " then there is no failover, and in mode strict commits wait.",
+            policy.isEmpty()
+                ? "Refresh the statistics."
+                : "Refresh the statistics, and take a full backup."))) {
+      return;
+    }
+    try (Orders orders = new Orders(admin, dialog::warn)) {
+      prepare(orders, Order.Task.PREPARE_UPGRADE, servers, arguments);
+      complete(
+          orders,
+          new CutoverControl(orders).begin(state, Cutover.Kind.UPGRADE, fingerprint(), 0, pauses));
+    }
+  }
+
+  private String policy() throws Failure {
+    BackupPolicy policy = admin.configuration().instructions().policy();
+    return policy == null ? "" : policy.encode();
+  }
+
+  /** No order is held while the administrator reads the plan. */
+  private Map<String, Order.Reply> check(
+      Order.Task task, List<String> servers, Map<String, String> arguments)
+      throws Failure, InterruptedException {
+    try (Orders orders = new Orders(admin, dialog::warn)) {
+      return prepare(orders, task, servers, arguments);
+    }
+  }
+
+  private static Map<String, Order.Reply> prepare(
+      Orders orders, Order.Task task, List<String> servers, Map<String, String> arguments)
+      throws Failure, InterruptedException {
+    try {
+      return orders.run(task, servers, arguments);
+    } catch (Failure e) {
+      throw Failure.failed(
+          e.text(),
+          "The database was not stopped or changed." + (e.hint() == null ? "" : " " + e.hint()));
+    }
+  }
+
+  private void complete(Orders orders, Cutover cutover) throws Failure, InterruptedException {
+    CutoverControl control = new CutoverControl(orders);
+    String primary = control.awaitPrimary(cutover);
+    boolean upgrade = cutover.kind() == Cutover.Kind.UPGRADE;
+    dialog.json.field("primary", primary);
+    dialog.say("The %s database runs on %s.".formatted(upgrade ? "upgraded" : "restored", primary));
+    try {
+      if (upgrade) {
+        Order.Reply reply =
+            orders.run(Order.Task.FINISH_UPGRADE, primary, Map.of("policy", policy()));
+        if (!reply.text("backup").isEmpty()) {
+          BackupCommand.report(dialog, admin, reply);
+        }
+      }
+      control.finish(cutover);
+    } catch (Failure e) {
+      throw Failure.failed(
+              "the database was replaced, but a later step failed: " + e.text(),
+              "Correct that, and repeat this command with the same options.")
+          .with(e.details());
+    }
+    dialog.say(
+        "The %s is complete. rale-pg check names the previous data until you remove it."
+            .formatted(cutover.kind().word()));
+  }
+}

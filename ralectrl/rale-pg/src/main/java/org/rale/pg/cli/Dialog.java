@@ -1,0 +1,153 @@
+package org.rale.pg.cli;
+
+import java.io.PrintStream;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.rale.postgres.BackupPolicy;
+import org.rale.postgres.Text;
+import org.rale.protocol.JsonLine;
+import org.rale.ralectrl.output.Failure;
+import org.rale.ralectrl.output.Output;
+import org.rale.ralectrl.syntax.Option;
+import org.rale.ralectrl.syntax.ValueParser;
+
+/**
+ * What backup, restore and upgrade have in common: they show a plan, ask, and report in text or in
+ * one JSON object.
+ */
+final class Dialog {
+  final Arguments arguments;
+  final Terminal terminal;
+  private final List<String> plan = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+
+  /** The command adds its own members. */
+  final JsonLine json = JsonLine.object();
+
+  interface Work {
+    void run() throws Failure, InterruptedException;
+  }
+
+  Dialog(Arguments arguments, Terminal terminal) {
+    this.arguments = arguments;
+    this.terminal = terminal;
+  }
+
+  void conduct(String cluster, Work work) throws Failure, InterruptedException {
+    json.field("cluster", cluster).field("dry_run", arguments.has(CommandTable.DRY_RUN));
+    try {
+      work.run();
+    } catch (Failure e) {
+      json.field("error", e.sentence());
+      throw e;
+    } finally {
+      if (arguments.json()) {
+        terminal
+            .out()
+            .println(json.strings("plan", plan).strings("warnings", List.copyOf(warnings)).end());
+      }
+    }
+  }
+
+  /** Shows the plan, and returns false for a dry run. It fails if the administrator declines. */
+  boolean agree(String question, List<String> steps) throws Failure {
+    plan.addAll(steps);
+    boolean dryRun = arguments.has(CommandTable.DRY_RUN);
+    PrintStream stream = arguments.json() ? terminal.err() : terminal.out();
+    stream.println("Plan:");
+    steps.forEach(step -> stream.println("  - " + Output.printable(step)));
+    if (dryRun) {
+      say("Nothing was changed.");
+    } else if (!arguments.yes()) {
+      terminal.confirm(question);
+    }
+    return !dryRun;
+  }
+
+  void say(String line) {
+    if (!arguments.json()) {
+      terminal.out().println(Output.printable(line));
+    }
+  }
+
+  void warn(String warning) {
+    if (warnings.add(warning)) {
+      terminal.note("warning: " + warning);
+    }
+  }
+
+  String value(Option option, String byDefault) {
+    return arguments.options().getOrDefault(option.name(), byDefault).strip();
+  }
+
+  /** Returns a number from 1 on; 0 if the option is not given. */
+  long number(Option option) throws Failure {
+    long number = Text.number(value(option, "0"));
+    if (arguments.has(option) && (number < 1 || number > 9_999_999)) {
+      throw usage(option.name() + " needs a number from 1 to 9999999");
+    }
+    return number;
+  }
+
+  /** Returns an absolute path that needs no quoting. */
+  String path(Option option) throws Failure {
+    String path =
+        ValueParser.path(option.name(), value(option, "")).toAbsolutePath().normalize().toString();
+    if (!BackupPolicy.isValidPath(path)) {
+      throw usage(option.name() + " needs a path of only letters, digits and / _ . + @ : , -");
+    }
+    return path;
+  }
+
+  /**
+   * Returns the repository that the options name, or else the cluster's, with the schedule that
+   * they give.
+   */
+  BackupPolicy policy(@Nullable BackupPolicy stored, String cluster) throws Failure {
+    BackupPolicy base = stored;
+    boolean directory = arguments.has(OperationSyntax.REPOSITORY);
+    if (directory && arguments.has(OperationSyntax.PGBACKREST_CONFIG)) {
+      throw usage("--repository and --pgbackrest-config exclude each other");
+    } else if (directory || arguments.has(OperationSyntax.PGBACKREST_CONFIG)) {
+      String path =
+          path(directory ? OperationSyntax.REPOSITORY : OperationSyntax.PGBACKREST_CONFIG);
+      if (base == null || !base.path().equals(path)) {
+        base =
+            new BackupPolicy(
+                directory ? BackupPolicy.Location.DIRECTORY : BackupPolicy.Location.CONFIGURATION,
+                path,
+                cluster,
+                LocalTime.of(2, 0),
+                directory ? 2 : 0);
+      }
+    }
+    if (base == null) {
+      throw Failure.failed(
+          "backups are not enabled",
+          "Run rale-pg backup enable --repository DIRECTORY. To list or restore the backups of"
+              + " another cluster, name their --repository.");
+    }
+    String stanza = value(OperationSyntax.STANZA, base.stanza());
+    String at =
+        value(OperationSyntax.AT, base.dailyAt() == null ? "never" : base.dailyAt().toString());
+    if (!Text.isName(stanza)) {
+      throw usage("--stanza needs a name of letters, digits, _ and -");
+    } else if (!at.matches("(?i)never|([01]?[0-9]|2[0-3]):[0-5][0-9]")) {
+      throw usage("--at needs a time of day in UTC, such as 02:00, or never");
+    }
+    return new BackupPolicy(
+        base.location(),
+        base.path(),
+        stanza,
+        at.contains(":") ? LocalTime.parse(at.length() == 4 ? "0" + at : at) : null,
+        arguments.has(OperationSyntax.KEEP) ? number(OperationSyntax.KEEP) : base.keep());
+  }
+
+  Failure usage(String message) {
+    return Arguments.usage(arguments.verb(), message);
+  }
+}

@@ -1,0 +1,76 @@
+package org.rale.pg.cli;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.rale.ralectrl.output.Failure;
+
+/** Reads the time of {@code rale-pg restore --to}. */
+final class RestoreTarget {
+  private static final Pattern TIME =
+      Pattern.compile(
+          "(\\d{4}-\\d\\d-\\d\\d)(?:[Tt]| +)(\\d\\d:\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?) *(.*)");
+  private static final String HINT =
+      "Write it as '2027-03-01 14:30:00+01', or end it with UTC or a name such as Europe/Berlin.";
+
+  private RestoreTarget() {}
+
+  /**
+   * @param assumed the zones in which a time without one could be meant. They must all give the
+   *     same moment
+   */
+  static Instant parse(String text, List<String> assumed) throws Failure {
+    Matcher time = TIME.matcher(text.replaceAll("\\h", " ").strip());
+    Set<Instant> meanings = new HashSet<>();
+    try {
+      if (!time.matches()) {
+        throw new DateTimeException(text);
+      }
+      LocalDateTime local =
+          LocalDateTime.parse(time.group(1) + "T" + time.group(2).replace(',', '.'));
+      for (String name : time.group(3).isEmpty() ? assumed : List.of(time.group(3))) {
+        zone(name, text)
+            .getRules()
+            .getValidOffsets(local)
+            .forEach(offset -> meanings.add(local.toInstant(offset)));
+      }
+    } catch (DateTimeException e) {
+      throw Failure.usage("\"" + text + "\" is not a valid time", HINT);
+    }
+    if (meanings.size() != 1) {
+      throw ambiguous(text);
+    }
+    return meanings.iterator().next().truncatedTo(ChronoUnit.MICROS);
+  }
+
+  /** Abbreviations have several meanings, and PostgreSQL reads UTC+2 as west of Greenwich. */
+  private static ZoneId zone(String name, String text) throws Failure {
+    if (name.matches("(?i)z|utc|gmt")) {
+      return ZoneOffset.UTC;
+    } else if (name.matches("[+-][0-9:]+")) {
+      return ZoneOffset.of(name);
+    }
+    return ZoneId.of(
+        ZoneId.getAvailableZoneIds().stream()
+            .filter(id -> id.contains("/") && id.equalsIgnoreCase(name))
+            .findFirst()
+            .orElseThrow(() -> ambiguous(text)));
+  }
+
+  private static Failure ambiguous(String text) {
+    return Failure.usage(
+        "the time \"" + text + "\" is ambiguous without the offset of its time zone", HINT);
+  }
+
+  static String format(Instant time) {
+    return time.toString().replace('T', ' ').replace("Z", " UTC");
+  }
+}

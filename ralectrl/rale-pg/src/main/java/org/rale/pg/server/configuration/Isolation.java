@@ -1,0 +1,74 @@
+package org.rale.pg.server.configuration;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.postgres.SharedConfiguration;
+
+/**
+ * Settings for a postmaster that reads a server's configuration, but must not act in that server's
+ * name.
+ */
+public final class Isolation {
+  private Isolation() {}
+
+  /**
+   * Returns, as {@code name=value}, what keeps it from listening, archiving, streaming, logging and
+   * running workers.
+   */
+  public static List<String> options(int version) {
+    return List.of(
+        "listen_addresses=",
+        "external_pid_file=trial.pid",
+        "archive_command=",
+        version >= 15 ? "archive_library=" : "stats_temp_directory=pg_stat_tmp",
+        "archive_cleanup_command=",
+        "recovery_end_command=",
+        "primary_conninfo=",
+        "synchronous_standby_names=",
+        "max_worker_processes=0",
+        "logging_collector=off",
+        "log_destination=stderr",
+        "log_line_prefix=",
+        "lc_messages=C");
+  }
+
+  /**
+   * Returns the server's settings for TLS, with paths that are valid outside its data directory.
+   */
+  public static List<String> tls(Host host, ServerConfiguration configuration, Path data) {
+    List<String> options = new ArrayList<>();
+    options.add("ssl_cert_file=" + configuration.path("ssl_cert_file", data, "server.crt"));
+    options.add("ssl_key_file=" + configuration.path("ssl_key_file", data, "server.key"));
+    for (String name :
+        List.of("ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file")) {
+      if (!configuration.value(name).isEmpty()) {
+        options.add(name + "=" + configuration.path(name, data, ""));
+      }
+    }
+    options.addAll(host.settings().sslOptions());
+    return options;
+  }
+
+  /** Returns whether the postmaster of this directory accepts writes. */
+  public static boolean isReady(Process postmaster, Path directory) {
+    List<String> lines =
+        Disk.read(directory.resolve("postmaster.pid")).lines().map(String::strip).toList();
+    return lines.contains("ready") && lines.get(0).equals(Long.toString(postmaster.pid()));
+  }
+
+  /**
+   * Removes the secrets of these files from a message, so that it can be published in the store.
+   */
+  public static String redact(String message, ServerConfiguration configuration, Path rulesFile) {
+    Map<String, String> settings = new TreeMap<>(configuration.settings());
+    settings.replaceAll((name, value) -> ServerConfiguration.unescape(value));
+    return Secrets.redact(
+        message, SharedConfiguration.NONE.with(settings, SharedBlock.rules(Disk.read(rulesFile))));
+  }
+}

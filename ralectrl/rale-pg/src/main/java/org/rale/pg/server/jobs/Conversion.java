@@ -1,0 +1,184 @@
+package org.rale.pg.server.jobs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.rale.pg.config.ProgramsFile;
+import org.rale.pg.others.ServerConfiguration;
+import org.rale.pg.rules.Job;
+import org.rale.pg.server.configuration.SecretCipher;
+import org.rale.pg.server.host.ControlFile;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.DataLayout;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Processes;
+import org.rale.pg.server.host.ReinitRequest;
+import org.rale.pg.server.host.Runner;
+import org.rale.pg.server.host.TimelineHistory;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Position;
+
+/** Carries out the jobs of a cutover, on the database that is prepared in {@link Staging}. */
+final class Conversion {
+  private final Host host;
+  private final Tools tools;
+  private final DataDirectory data;
+  private final Staging staging;
+
+  /** Once it exists there is no way back. It names the place of the former data. */
+  private final Path installing;
+
+  /** Holds the space that the last step needs, even if pg_upgrade has filled the disk. */
+  private final Path ballast;
+
+  Conversion(Host host, Runner runner) {
+    this.host = host;
+    tools = new Tools(host, runner);
+    data = host.data();
+    staging = new Staging(host);
+    installing = staging.file("installing");
+    ballast = staging.file("ballast");
+  }
+
+  Job.Result run(Job.OfCutover job) throws IOException, OperationException {
+    if (job instanceof Job.Convert convert) {
+      return convert(staging.beginConversion(convert.id()));
+    }
+    Staging.Plan plan = staging.plan();
+    if (plan == null) {
+      throw new OperationException("could not read " + staging.file("plan") + ": check the disk");
+    }
+    Files.deleteIfExists(ballast);
+    // A store that was restored may have forgotten the commit.
+    if (job instanceof Job.Install || Files.exists(installing)) {
+      install(plan);
+    } else {
+      revert(plan);
+    }
+    staging.endConversion();
+    return new Job.Result.Done();
+  }
+
+  private Job.Result convert(Staging.Plan plan) throws IOException, OperationException {
+    Tools after = tools.withPrograms(plan.programs());
+    DataDirectory next = after.host().directory(staging.database());
+    staging.requireExchangeable();
+    Disk.replace(ballast, new byte[1 << 20]);
+    if (plan.ownSettings()) {
+      OwnFiles.copy(data.path(), next.path());
+      staging.copyAlterations(next.path());
+    }
+    keepSecretsReadable(next);
+    if (plan.kind() == Cutover.Kind.UPGRADE) {
+      Disk.unmark(data.file("standby.signal"));
+      data.removeLockFiles();
+      long began = System.nanoTime();
+      new PgUpgrade(tools, after).link(data.path(), next.path());
+      host.log()
+          .info(
+              "pg_upgrade took " + Duration.ofNanos(System.nanoTime() - began).toMillis() + " ms");
+      // The old server has released its memory, so this start can ask for all of it.
+      Map<String, String> settings = ServerConfiguration.ofData(data.path()).settings();
+      PrivateServer.tryStart(
+          after,
+          next.path(),
+          data.path(),
+          "shared_buffers=" + settings.getOrDefault("shared_buffers", "128MB"),
+          "huge_pages=" + settings.getOrDefault("huge_pages", "try"));
+    } else {
+      Path history =
+          next.file("pg_wal").resolve(TimelineHistory.fileName(next.control().timeline()));
+      Disk.replace(
+          history,
+          Disk.read(history)
+              + new TimelineHistory.Restore(plan.formerTimeline(), Instant.now()).comment());
+    }
+    ControlFile control = next.control();
+    if (control.state() != ControlFile.State.SHUT_DOWN) {
+      throw new OperationException("the new database was not shut down cleanly");
+    }
+
+    next.leaveStandbySignal();
+    return new Job.Result.Converted(
+        control.system(), new Position(control.timeline(), control.checkpoint()));
+  }
+
+  private void keepSecretsReadable(DataDirectory next) throws IOException {
+    List<String> control =
+        tools
+            .runner()
+            .run(30, host.program("pg_controldata"), "-D", data.path().toString())
+            .lines();
+    Optional<SecretCipher> cipher =
+        SecretCipher.of(Disk.read(data.file(SecretCipher.KEPT_KEY)) + String.join("\n", control));
+    if (cipher.isPresent()) {
+      Disk.replace(next.file(SecretCipher.KEPT_KEY), cipher.get().export());
+    }
+  }
+
+  private void revert(Staging.Plan plan) throws IOException {
+    Processes.killPostgres(staging.database());
+    data.leaveStandbySignal();
+    Path disabled = data.file("global/pg_control.old");
+    if (Files.exists(disabled) && !Files.exists(data.file("global/pg_control"))) {
+      Disk.rename(disabled, data.file("global/pg_control"));
+    }
+    host.log().info("the " + plan.kind().word() + " is undone");
+  }
+
+  private void install(Staging.Plan plan) throws IOException, OperationException {
+    boolean upgrade = plan.kind() == Cutover.Kind.UPGRADE;
+    if (!Files.exists(installing)) {
+      Disk.replace(
+          installing,
+          (upgrade ? staging.superseded() : data.beside(".kept-" + Divergence.timestamp()))
+              .toString());
+    }
+    if (upgrade) {
+      adoptPrograms(host, plan.programs());
+    }
+    UserFiles userFiles = new UserFiles(data.path());
+    if (Files.exists(staging.database())) {
+      if (!Disk.list(data.path()).isEmpty()) {
+        if (plan.ownSettings()) {
+          userFiles.setAside(0);
+        }
+        moveAway(Path.of(Disk.read(installing)));
+      }
+      data.markStandby();
+      Disk.unmark(data.beside(".rewinding"));
+      new ReinitRequest(host.settings()).complete();
+      Disk.rename(staging.database(), data.path());
+    }
+    userFiles.putBack();
+    host.log().info("the " + plan.kind().word() + " has replaced the data directory");
+  }
+
+  private void moveAway(Path place) throws IOException {
+    Path real = Disk.real(data.path());
+    for (DataLayout.Link link : data.layout().linksInto(data.layout())) {
+      Disk.relink(
+          link.path(),
+          link.target().startsWith(real)
+              ? place.resolve(real.relativize(link.target()))
+              : link.target());
+    }
+    data.leaveStandbySignal();
+    Disk.rename(data.path(), place);
+  }
+
+  /** Makes the host use these programs, and later agents too once the data are of their version. */
+  static void adoptPrograms(Host host, Path programs) throws IOException, OperationException {
+    ProgramsFile file = new ProgramsFile(host.settings());
+    Disk.replace(file.path(), file.with(host.version(), host.programs()));
+    host.usePrograms(programs);
+    Disk.replace(file.path(), file.with(host.version(), programs));
+  }
+}

@@ -1,0 +1,311 @@
+package org.rale.pg.server.jobs;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Server;
+import org.rale.pg.server.host.AutoConf;
+import org.rale.pg.server.host.DataDirectory;
+import org.rale.pg.server.host.DataLayout;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.Processes;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
+import org.rale.postgres.Text;
+
+/**
+ * DATA.staging, where a restore or an upgrade builds its database while the server runs. A {@link
+ * Plan} there shows that an administrator has ordered a cutover, and that this server is ready for
+ * it. It is thread-safe.
+ */
+public final class Staging {
+  /** The free space that the running server keeps for itself. */
+  private static final long RESERVE = 256 << 20;
+
+  /** Keeps a conversion from beginning while the directory is being discarded. */
+  private static final Object LOCK = new Object();
+
+  private final Host host;
+  private final Path root;
+
+  /**
+   * Shows that rale-pg has created the directory, and has the major version of {@link #database}.
+   */
+  private final Path owner;
+
+  /**
+   * @param formerTimeline the timeline that a restore abandons
+   * @param ownSettings false if the configuration files are those of a backup
+   */
+  public record Plan(
+      String id, Cutover.Kind kind, Path programs, long formerTimeline, boolean ownSettings) {}
+
+  public Staging(Host host) {
+    this.host = host;
+    root = host.data().beside(".staging");
+    owner = file("rale-pg.staging");
+  }
+
+  public Path file(String name) {
+    return root.resolve(name);
+  }
+
+  /** Returns the place of the new data directory. */
+  public Path database() {
+    return file("data");
+  }
+
+  /** Returns the place of the data directory that pg_upgrade has made useless. */
+  Path superseded() {
+    return file("superseded");
+  }
+
+  public boolean exists() {
+    return Files.exists(owner);
+  }
+
+  /** Starts over with an empty directory, for a database of this major version. */
+  public void begin(int version) throws IOException, OperationException {
+    discard();
+    if (!Disk.list(root).isEmpty()) {
+      throw new OperationException(
+          exists()
+              ? "the agent has not concluded the last restore or upgrade: see rale-pg status"
+              : root + " is in the way, and rale-pg did not create it: move it away");
+    }
+    Disk.createPrivate(root);
+    Disk.sync(Disk.parent(root));
+    Disk.replace(owner, Integer.toString(version));
+  }
+
+  /** Fails unless the data directory could be exchanged. */
+  public void requireExchangeable() throws IOException, OperationException {
+    Replacement.requireRenamable(host);
+    new UserFiles(host.data().path()).requireMovable();
+  }
+
+  /** Fails unless the file system of the data can spare so many bytes. */
+  public void requireRoom(long bytes) throws IOException, OperationException {
+    requireRoom(Disk.parent(root), bytes);
+  }
+
+  private static void requireRoom(Path place, long bytes) throws IOException, OperationException {
+    long room = Files.getFileStore(place).getUsableSpace();
+    if (room < bytes + RESERVE) {
+      throw new OperationException(
+          "%s of disk space is needed, but %s has only %s free: free up space, or enlarge that file system"
+              .formatted(Text.size(bytes + RESERVE), place, Text.size(room)));
+    }
+  }
+
+  /**
+   * Fails unless a second database of this size and with these tablespaces finds its directories,
+   * and room in each.
+   */
+  public void requireRoomForCopy(long bytes, Map<String, Path> tablespaces)
+      throws IOException, OperationException {
+    var unused = walLocation();
+    Map<FileStore, Long> shares = new HashMap<>();
+    for (Map.Entry<String, Path> each : locate(tablespaces).entrySet()) {
+      FileStore store = Files.getFileStore(each.getValue());
+      File present = host.data().file("pg_tblspc").resolve(each.getKey()).toFile();
+      if (present.exists()) {
+        requireRoom(each.getValue(), shares.merge(store, Clone.sizeOf(present), Long::sum));
+      } else {
+        // A backup does not say how large each tablespace is.
+        shares.putIfAbsent(store, store.getUsableSpace() - RESERVE);
+      }
+    }
+    shares.remove(Files.getFileStore(Disk.parent(root)));
+    requireRoom(Math.max(0, bytes - shares.values().stream().mapToLong(Long::longValue).sum()));
+  }
+
+  private Optional<Path> walLocation() throws IOException, OperationException {
+    Path own = host.data().file("pg_wal");
+    return Files.isSymbolicLink(own) && Files.exists(own)
+        ? Optional.of(new Locations(host).choose("pg_wal", Disk.real(own)))
+        : Optional.empty();
+  }
+
+  /** Returns whether the work here is about to fill a disk of the running server. */
+  public boolean isShortOfRoom() {
+    try {
+      return exists()
+          && Stream.concat(
+                  Stream.of(root),
+                  new DataLayout(database()).links().stream().map(DataLayout.Link::target))
+              .map(Path::toFile)
+              .anyMatch(place -> place.getUsableSpace() < RESERVE / 2 && place.exists());
+    } catch (IOException e) {
+      return false; // The files are changing.
+    }
+  }
+
+  /**
+   * Returns an empty directory for each tablespace, by OID, on the disk of its present or former
+   * location.
+   */
+  public Map<String, Path> locate(Map<String, Path> tablespaces)
+      throws IOException, OperationException {
+    Locations locations = new Locations(host);
+    Map<String, Path> chosen = new TreeMap<>();
+    for (Map.Entry<String, Path> each : tablespaces.entrySet()) {
+      Path link = host.data().file("pg_tblspc").resolve(each.getKey());
+      chosen.put(
+          each.getKey(),
+          locations.choose(each.getKey(), Files.exists(link) ? Disk.real(link) : each.getValue()));
+    }
+    return chosen;
+  }
+
+  /** Puts the pg_wal of the stopped database on the same disk as the server's. */
+  public void placeWal() throws IOException, OperationException {
+    Path location = walLocation().orElse(null);
+    if (location != null) {
+      Path link = database().resolve("pg_wal");
+      Disk.rename(link, file("wal"));
+      Disk.relink(link, location);
+      for (Path entry : Disk.list(file("wal"))) {
+        Disk.copyInto(entry, location);
+      }
+    }
+  }
+
+  /** Gives a data directory what ALTER SYSTEM has set on the server. */
+  public void copyAlterations(Path directory) throws IOException {
+    Disk.replace(
+        new AutoConf(directory).file(),
+        host.data().autoConf().usersLines().getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  public void complete(Plan plan) throws IOException {
+    Disk.replace(
+        file("plan"),
+        "version=1 id=%s kind=%s programs=%s timeline=%s own=%s"
+            .formatted(
+                plan.id(),
+                plan.kind().word(),
+                plan.programs(),
+                plan.formerTimeline(),
+                plan.ownSettings()));
+  }
+
+  /** Returns null unless the preparation is complete. */
+  public @Nullable Plan plan() {
+    Map<String, String> fields = Text.fields(Disk.read(file("plan")));
+    if (!"1".equals(fields.get("version"))) {
+      return null;
+    }
+    return new Plan(
+        fields.getOrDefault("id", ""),
+        "upgrade".equals(fields.get("kind")) ? Cutover.Kind.UPGRADE : Cutover.Kind.RESTORE,
+        Path.of(fields.getOrDefault("programs", "")),
+        Text.number(fields.getOrDefault("timeline", "")),
+        "true".equals(fields.get("own")));
+  }
+
+  /**
+   * Returns the plan if its cutover has given the cluster another database system than the local
+   * one.
+   */
+  public @Nullable Plan awaitingClone(ClusterState cluster) {
+    Plan plan = cluster.has(Key.CUTOVER) ? plan() : null;
+    try {
+      return plan != null
+              && Cutover.isCommitted(cluster, plan.id())
+              && !DataDirectory.system(host.data().path()).equals(cluster.system())
+          ? plan
+          : null;
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /** Makes the server {@link Server.Undecided}, and returns the plan of this cutover. */
+  Plan beginConversion(String id) throws IOException, OperationException {
+    synchronized (LOCK) {
+      Plan plan = plan();
+      if (plan == null || !plan.id().equals(id) || !Files.isDirectory(database())) {
+        throw new OperationException(host.settings().node() + " has not prepared the new database");
+      }
+      Disk.replace(file("converting"), id);
+      return plan;
+    }
+  }
+
+  /**
+   * Returns the ID of the cutover for which the server is {@link Server.Undecided}; otherwise
+   * empty.
+   */
+  public String undecided() {
+    return Disk.read(file("converting"));
+  }
+
+  void endConversion() throws IOException {
+    Disk.unmark(file("converting"));
+  }
+
+  /**
+   * Removes the directory, and what only it links to, unless the server is undecided. This may take
+   * long.
+   */
+  public void discard() throws IOException {
+    synchronized (LOCK) {
+      if (!exists() || Disk.exists(file("converting"))) {
+        return;
+      }
+      Disk.unmark(file("plan"));
+    }
+    Disk.list(root).stream().filter(Files::isDirectory).forEach(Processes::killPostgres);
+    clearLinked(database(), Disk.read(owner));
+    clearLinked(superseded(), host.directory(superseded()).version());
+    for (Path entry : Disk.list(root)) {
+      if (!entry.equals(owner)) {
+        Disk.delete(entry);
+      }
+    }
+    Disk.delete(root);
+  }
+
+  /** After pg_upgrade, two versions of a tablespace share one location. */
+  private void clearLinked(Path directory, String version) throws IOException {
+    if (Files.isDirectory(directory.resolve("pg_tblspc"))) {
+      Disk.createPrivate(directory.resolve("pg_tblspc"));
+    }
+    for (DataLayout.Link link : new DataLayout(directory).links()) {
+      for (Path entry : Disk.list(link.target())) {
+        if (link.owns(entry, version) && !isInUse(entry)) {
+          Disk.delete(entry);
+        }
+      }
+    }
+  }
+
+  private boolean isInUse(Path entry) throws IOException {
+    List<Path> directories = new ArrayList<>(host.data().kept());
+    directories.addAll(List.of(host.data().path(), host.data().beside(".new")));
+    for (Path directory : directories) {
+      String version = host.directory(directory).version();
+      if (new DataLayout(directory)
+          .links().stream()
+              .anyMatch(link -> version.isEmpty() ? link.owns(entry) : link.owns(entry, version))) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

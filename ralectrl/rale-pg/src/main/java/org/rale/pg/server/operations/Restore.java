@@ -1,0 +1,337 @@
+package org.rale.pg.server.operations;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.rale.pg.server.configuration.AccessRule;
+import org.rale.pg.server.configuration.SharedBlock;
+import org.rale.pg.server.host.AutoConf;
+import org.rale.pg.server.host.DataLayout;
+import org.rale.pg.server.host.Disk;
+import org.rale.pg.server.host.Host;
+import org.rale.pg.server.host.OperationException;
+import org.rale.pg.server.host.TimelineHistory;
+import org.rale.pg.server.host.WalDirectory;
+import org.rale.pg.server.jobs.PrivateServer;
+import org.rale.pg.server.jobs.Staging;
+import org.rale.pg.server.session.SqlSession;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Position;
+import org.rale.postgres.Text;
+
+/** Recovers a backup in {@link Staging}, for a restore or to prove it. */
+final class Restore {
+  private static final DateTimeFormatter TIMESTAMP =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSS'+00'", Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
+
+  private final OrderRun run;
+  private final Host host;
+  private final Staging staging;
+  private final Path directory;
+  private final Repository repository;
+
+  /** {@link Instant#MAX} stands for the end of the archive. */
+  private final Instant target;
+
+  /**
+   * @param current the timeline that the database is on before the restore
+   */
+  record Choice(ArchivedWal archive, Lineage lineage, Catalog.Backup backup, long current) {}
+
+  Restore(OrderRun run) throws OperationException {
+    this.run = run;
+    host = run.host;
+    staging = run.staging;
+    directory = staging.database();
+    repository = Repository.of(run.tools, run.policy());
+    long micros = Text.number(run.order.argument("micros"));
+    target = micros < 0 ? Instant.MAX : Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+  }
+
+  /** Chooses the backup, and checks that this server has room for it. */
+  Choice check() throws IOException, OperationException {
+    if (run.leads()) {
+      archiveLatestWal();
+    }
+    Choice choice = choose();
+    staging.requireExchangeable();
+    staging.requireRoomForCopy(choice.backup().bytes(), repository.tablespaces(choice.backup()));
+    run.found("system", choice.backup().database().system());
+    run.found("highest", choice.archive().highestTimeline());
+    return choice;
+  }
+
+  void prepare() throws IOException, OperationException {
+    staging.begin(host.version());
+    Choice choice = check();
+    boolean ownSettings =
+        hasSettings() && (isOwn(choice) || run.order.argument("keep-settings").equals("true"));
+    if (run.leads()) {
+      repository.restore(
+          choice.backup(),
+          directory,
+          staging.locate(repository.tablespaces(choice.backup())),
+          run::progress);
+      staging.placeWal();
+      Path configured = configure(choice, ownSettings);
+      long timeline = Text.number(run.order.argument("reserved"));
+      reserve(choice, timeline);
+      // Another database's tablespaces can only be in the way of local ones.
+      boolean mayCreateTablespaces =
+          !isOwn(choice)
+              && Disk.list(host.data().file("pg_tblspc")).isEmpty()
+              && host.data().kept().isEmpty();
+      if (recover(choice, configured, mayCreateTablespaces) != timeline) {
+        throw new OperationException(
+            "another server has begun a timeline in the archive meanwhile: try again");
+      }
+      // Without archive_mode, a checkpoint would remove WAL that has yet to be archived.
+      PrivateServer.tryStart(run.tools, directory, configured, "archive_mode=on");
+    }
+    staging.complete(
+        new Staging.Plan(
+            run.order.id(), Cutover.Kind.RESTORE, host.programs(), choice.current(), ownSettings));
+  }
+
+  void verify() throws IOException, OperationException {
+    Choice choice = choose();
+    staging.requireRoom(choice.backup().bytes());
+    if (run.order.argument("dry-run").equals("true")) {
+      return;
+    }
+    staging.begin(host.version());
+    try {
+      Map<String, Path> tablespaces = new TreeMap<>(repository.tablespaces(choice.backup()));
+      tablespaces.replaceAll((oid, location) -> staging.file("tablespace-" + oid));
+      repository.restore(choice.backup(), directory, tablespaces, run::progress);
+      recover(choice, configure(choice, hasSettings()), /* mayCreateTablespaces= */ false);
+    } finally {
+      staging.discard();
+    }
+  }
+
+  private boolean hasSettings() {
+    return Files.exists(host.data().file("postgresql.conf"));
+  }
+
+  private boolean isOwn(Choice choice) {
+    return choice.backup().database().system().equals(run.cluster.system());
+  }
+
+  /** Recovery knows that it has reached a time only when it finds a later commit. */
+  private void archiveLatestWal() throws IOException, OperationException {
+    if (run.cluster.hasPrimary() && repository.catalog().belongsTo(run.cluster.system())) {
+      run.progress("archiving the latest WAL");
+      try {
+        run.query(SqlSession.DATABASE, "select pg_current_xact_id()");
+        repository.administer("check");
+      } catch (SQLException | OperationException e) {
+        // A damaged database is a reason for a restore, not against one.
+        run.warn("could not archive the latest WAL: " + e.getMessage());
+      }
+    }
+  }
+
+  private Choice choose() throws IOException, OperationException {
+    Catalog catalog = repository.catalog();
+    if (catalog.backups().isEmpty()) {
+      throw new OperationException(
+          "%s has no backup in the stanza %s: check that the repository is reachable from this server"
+              .formatted(run.policy().path(), run.policy().stanza()));
+    }
+    String label = run.order.argument("backup");
+    Catalog.Backup named =
+        catalog.backups().stream()
+            .filter(
+                each ->
+                    label.isEmpty() ? !each.ended().isAfter(target) : each.label().equals(label))
+            .reduce((earlier, later) -> later)
+            .orElseThrow(
+                () ->
+                    new OperationException(
+                        (label.isEmpty()
+                                ? "the earliest time that can be restored is "
+                                    + catalog.backups().get(0).ended()
+                                : "there is no backup " + label)
+                            + ": see rale-pg backup list"));
+    Catalog.Database database = named.database();
+    if (!database.version().equals(Integer.toString(host.version()))) {
+      throw new OperationException(
+          "the backup %s is of PostgreSQL %s, but this server has %s: restore it on a cluster that was set up with that version"
+              .formatted(named.label(), database.version(), host.version()));
+    }
+    ArchivedWal archive = new ArchivedWal(repository, catalog, database);
+    long current = archive.currentTimeline(run.cluster);
+    long asked = Text.number(run.order.argument("timeline"));
+    Lineage lineage =
+        archive.lineage(
+            asked > 0
+                ? asked
+                : archive.timelineAt(
+                    label.isEmpty() || archive.lineage(current).backups().contains(named)
+                        ? target
+                        : named.began(),
+                    current));
+    Catalog.Backup backup =
+        (label.isEmpty()
+                ? lineage.latest(target)
+                : Optional.of(named).filter(lineage.backups()::contains))
+            .orElseThrow(
+                () ->
+                    new OperationException(
+                        "no such backup leads to timeline "
+                            + lineage.timeline()
+                            + ": see rale-pg backup list, and choose another with --timeline"));
+    Optional<String> gap = lineage.gapAfter(backup);
+    if (gap.isPresent()
+        && archive.ranges(lineage).stream()
+            .noneMatch(range -> !target.isBefore(range.from()) && !target.isAfter(range.to()))) {
+      throw new OperationException(
+          "the archive lacks the WAL segment %s, which follows the backup %s: rale-pg backup list shows what can be restored"
+              .formatted(gap.get(), backup.label()));
+    }
+
+    run.found("backup", backup.label());
+    run.found("bytes", backup.bytes());
+    run.found("timeline", lineage.timeline());
+    return new Choice(archive, lineage, backup, current);
+  }
+
+  /** Returns the directory with the postgresql.conf of the restored database. */
+  private Path configure(Choice choice, boolean ownSettings)
+      throws IOException, OperationException {
+    if (ownSettings) {
+      staging.copyAlterations(directory);
+      return host.data().path();
+    }
+    Path settings = directory.resolve("postgresql.conf");
+    Path rules = directory.resolve("pg_hba.conf");
+    if (!Files.exists(settings) || !Files.exists(rules)) {
+      throw new OperationException("the backup has no configuration files: use --keep-settings");
+    }
+    // The cluster that the backup came from may still be writing to the archive.
+    String obsolete =
+        "(?im)^[ \\t]*(data_directory|hba_file|ident_file|recovery_target\\w*"
+            + (isOwn(choice) ? "" : "|archive_(mode|command|library)|restore_command")
+            + ")\\b.*\\n?";
+    AutoConf auto = new AutoConf(directory);
+    write(
+        auto.file(),
+        auto.usersLines().replaceAll(obsolete, "").replaceAll("(?m)^restore_command\\b.*\\n?", ""));
+    String text = Files.readString(settings, StandardCharsets.ISO_8859_1).replaceAll(obsolete, "");
+    if (isOwn(choice)) {
+      write(settings, text);
+    } else {
+      write(settings, SharedBlock.withoutMarkers(text) + "\narchive_mode = off\n");
+      String restored =
+          SharedBlock.withoutMarkers(Files.readString(rules, StandardCharsets.ISO_8859_1));
+      String forStandbys =
+          AccessRule.in(Disk.read(host.data().file("pg_hba.conf"))).stream()
+              .filter(
+                  rule ->
+                      rule.isForReplication(host.settings().replicationUser())
+                          && !SharedBlock.rules(restored).contains(rule.text()))
+              .map(rule -> rule.text() + "\n")
+              .collect(Collectors.joining());
+      write(rules, forStandbys + restored);
+    }
+    return directory;
+  }
+
+  private static void write(Path file, String latin1) throws IOException {
+    Disk.replace(file, latin1.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  /**
+   * The files for the numbers in between may be archived again, so they must equal the archive's.
+   */
+  private void reserve(Choice choice, long timeline) throws IOException, OperationException {
+    WalDirectory wal = new WalDirectory(directory.resolve("pg_wal"));
+    for (long number = choice.lineage().timeline() + 1; number < timeline; number++) {
+      String history = choice.archive().history(number);
+      if (!history.isEmpty()) {
+        Disk.replace(wal.file(TimelineHistory.fileName(number)), history);
+      }
+    }
+    wal.reserve(choice.lineage().timeline(), timeline);
+  }
+
+  /** Replays the WAL up to the target, shuts the database down, and returns its new timeline. */
+  private long recover(Choice choice, Path configured, boolean mayCreateTablespaces)
+      throws IOException, OperationException {
+    Path links = directory.resolve("pg_tblspc");
+    if (!mayCreateTablespaces) {
+      // Replaying CREATE TABLESPACE would link to the running server's files, and then overwrite
+      // them.
+      Files.setPosixFilePermissions(links, PosixFilePermissions.fromString("r-x------"));
+    }
+    Disk.unmark(directory.resolve("standby.signal"));
+    Disk.mark(directory.resolve("recovery.signal"));
+    try (PrivateServer server =
+        PrivateServer.start(run.tools, directory, configured, recoverySettings(choice))) {
+      server.awaitReady(segment -> run.progress("replaying the WAL segment " + segment));
+      server.query("select count(*) from pg_class");
+      server.stop();
+    } catch (OperationException e) {
+      throw new OperationException(
+          "the recovery has failed. %s. It needs a commit after the target, and a backup after any CREATE TABLESPACE"
+              .formatted(e.text()));
+    }
+    Disk.createPrivate(links);
+    for (Path link : Disk.list(links)) {
+      // Replay could not remove the link of a tablespace that was dropped.
+      if (!new DataLayout(directory).hasTablespace(Disk.name(link))) {
+        Disk.unmark(link);
+      }
+    }
+    long timeline = host.directory(directory).control().timeline();
+    List<Position> forks =
+        new WalDirectory(directory.resolve("pg_wal")).endingAt(timeline, 0).forks();
+    long reached = forks.isEmpty() ? 0 : forks.get(forks.size() - 1).lsn();
+    // PostgreSQL takes a segment that it can't fetch for the end of the archive.
+    if (target.equals(Instant.MAX) && reached <= choice.lineage().lastSegment()) {
+      throw new OperationException(
+          "the recovery stopped at %s, before the end of the archive: run pgbackrest verify"
+              .formatted(Position.format(reached)));
+    }
+    run.found("lsn", Position.format(reached));
+    return timeline;
+  }
+
+  private List<String> recoverySettings(Choice choice) throws IOException, OperationException {
+    long timeline = choice.lineage().timeline();
+    List<String> settings = new ArrayList<>();
+    for (String suffix : List.of("", "_lsn", "_name", "_xid")) {
+      settings.add("recovery_target" + suffix + "=");
+    }
+    settings.addAll(
+        List.of(
+            "recovery_target_time=" + (target.equals(Instant.MAX) ? "" : TIMESTAMP.format(target)),
+            "recovery_target_timeline="
+                + (choice.archive().history(timeline).isEmpty() ? "current" : timeline),
+            "recovery_target_inclusive=on",
+            "recovery_target_action=promote",
+            "recovery_min_apply_delay=0",
+            "hot_standby=off",
+            // There is no archive_command, so the WAL of the new timeline waits for the real
+            // server.
+            "archive_mode=on",
+            "restore_command=" + run.policy().restoreCommand() + " --no-archive-async --repo=1"));
+    return settings;
+  }
+}

@@ -1,0 +1,57 @@
+package org.rale.pg.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.rale.ralectrl.output.Failure;
+
+final class RestoreTargetTest {
+  private static final Instant NOON = Instant.parse("2026-07-01T12:00:00Z");
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "2026-07-01 14:00:00+02",
+        "2026-07-01T12:00Z",
+        " 2026-07-01\u00a012:00:00.000 utc ",
+        "2026-07-01 17:30 +0530",
+        "2026-07-01T08:00:00,0-04:00",
+        "2026-07-01 14:00 europe/berlin"
+      })
+  void acceptsTheSpellingsOfPsqlAndDate(String text) throws Failure {
+    assertThat(RestoreTarget.parse(text, List.of())).isEqualTo(NOON);
+  }
+
+  @Test
+  void timeWithoutZoneIsAcceptedIfMachineAndDatabaseAgree() throws Failure {
+    assertThat(RestoreTarget.parse("2026-07-01 12:00", List.of("Etc/UTC", "GMT"))).isEqualTo(NOON);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "2026-07-01 12:00",
+        "2026-07-01 12:00 CST",
+        "2026-07-01 12:00 UTC+2",
+        "2026-10-25 02:30 Europe/Berlin",
+        "2026-03-29 02:30 Europe/Berlin"
+      })
+  void ambiguousTimeIsRefused(String text) {
+    assertThatThrownBy(() -> RestoreTarget.parse(text, List.of("UTC", "Europe/Berlin")))
+        .isInstanceOf(Failure.class)
+        .hasMessageContaining("ambiguous");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"yesterday", "2026-07-01", "2026-02-30 12:00Z", "2026-07-01 12:00+99"})
+  void malformedTimeIsRefused(String text) {
+    assertThatThrownBy(() -> RestoreTarget.parse(text, List.of("UTC")))
+        .isInstanceOf(Failure.class)
+        .hasMessageContaining("not a valid time");
+  }
+}

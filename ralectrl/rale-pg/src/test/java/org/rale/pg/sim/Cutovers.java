@@ -1,0 +1,197 @@
+package org.rale.pg.sim;
+
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.rale.pg.rules.Data;
+import org.rale.pg.rules.Job;
+import org.rale.pg.rules.Protocol;
+import org.rale.pg.rules.Server;
+import org.rale.postgres.ClusterState;
+import org.rale.postgres.Cutover;
+import org.rale.postgres.Key;
+import org.rale.postgres.Position;
+import org.rale.postgres.Update;
+import org.rale.sim.SimFailure;
+
+/**
+ * Does what {@code rale-pg restore} and {@code upgrade} do, and judges the result: an upgrade has
+ * every promised commit, and only the database that the store has chosen accepts writes.
+ */
+final class Cutovers {
+  private static final int MOST = 3;
+
+  private final World world;
+  private int count;
+
+  /** The database that is prepared for the latest cutover. */
+  private @Nullable Disk prepared;
+
+  /** The WAL that the latest conversion began with. */
+  private @Nullable Log converted;
+
+  /** What every primary must have since the last committed cutover. */
+  private @Nullable Log required;
+
+  /** A database that waits beside the data directory. It is unusable until it is complete. */
+  record Pending(String id, Disk disk) {}
+
+  Cutovers(World world) {
+    this.world = world;
+  }
+
+  void begin(Cutover.Kind kind) {
+    ClusterState state = world.store.state();
+    Machine machine = world.machine(state.lastHolder());
+    if (count == MOST
+        || machine == null
+        || !state.has(Key.POSITION)
+        || world.store.isDown()
+        || Cutover.underWay(state) != null
+        || Stream.of(Key.PAUSE, Key.SWITCHOVER, Key.HANDOVER).anyMatch(state::has)
+        || (kind == Cutover.Kind.UPGRADE && !state.hasPrimary())
+        || !world.machines.stream().allMatch(each -> answersOrders(each, state))) {
+      return;
+    }
+    count++;
+    prepared =
+        kind == Cutover.Kind.UPGRADE
+            ? database("8" + world.now(), new Stint(machine.name, 1, null, true))
+            : recover(machine, state);
+    world.machines.forEach(
+        each -> each.disturbedUntil = Math.max(each.disturbedUntil, world.now() + 60_000));
+    world.store.write(
+        Protocol.beginCutover(
+            state,
+            new Cutover(
+                "c" + count,
+                kind,
+                Cutover.Phase.STOPPING,
+                machine.name,
+                state.system(),
+                "",
+                kind == Cutover.Kind.UPGRADE,
+                "")));
+  }
+
+  private static boolean answersOrders(Machine machine, ClusterState state) {
+    return machine.agent != null
+        && state.member(machine.name) != null
+        && machine.disk != null
+        && machine.disk.pending == null
+        && machine.disk.system.equals(state.system());
+  }
+
+  private Disk recover(Machine machine, ClusterState state) {
+    long timeline =
+        1 + world.archivedHistories.stream().reduce(state.get(Key.TIMELINE).number(), Math::max);
+    world.store.write(Update.NONE.put(Key.TIMELINE, timeline));
+    Log all = machine.disk.log;
+    Log base = all.cut(world.dice.between(Log.FIRST + Log.RECORD, all.end())).complete();
+    return database(state.system(), new Stint(machine.name, timeline, base, true));
+  }
+
+  private static Disk database(String system, Stint stint) {
+    stint.end += 2 * Log.RECORD;
+    Disk disk = new Disk(system, stint.upTo(stint.end), Data.Role.UNMANAGED, Server.Ending.CLEAN);
+    disk.damaged = true;
+    return disk;
+  }
+
+  void cancel() {
+    Cutover cutover = Cutover.underWay(world.store.state());
+    if (cutover != null) {
+      world.store.write(cutover.canceled("on request").replacing(world.store.state()));
+    }
+  }
+
+  /** Returns false if nothing is prepared for this cutover. */
+  boolean beginConversion(Machine machine, String id) {
+    if (machine.postgres != null) {
+      throw new SimFailure(machine + " converts a database that is running");
+    }
+    if (!id.equals("c" + count)) {
+      return false;
+    }
+    machine.disk.pending = new Pending(id, prepared);
+    converted = machine.disk.log;
+    return true;
+  }
+
+  Job.Result endConversion(Machine machine) {
+    if (machine.has(Trouble.JOBS_FAIL)) {
+      return new Job.Result.Failed("pg_upgrade failed");
+    }
+    Disk disk = machine.disk.pending.disk();
+    disk.damaged = false;
+    disk.unloggedRows = disk.log.timeline() == 1 && world.plan.seed() % 3 == 0;
+    return new Job.Result.Converted(
+        disk.system, new Position(disk.log.timeline(), disk.log.end() - Log.RECORD));
+  }
+
+  Job.Result conclude(Machine machine, boolean installs) {
+    Pending pending = machine.disk.pending;
+    if (installs != world.stints.contains(pending.disk().log.stint())) {
+      throw new SimFailure(machine + " keeps another database than the store has chosen");
+    } else if (machine.has(Trouble.DISK_FULL)) {
+      return new Job.Result.Failed("no space is left");
+    }
+    machine.disk.pending = null;
+    if (installs) {
+      machine.disk = pending.disk();
+      machine.reinit = false;
+    }
+    return new Job.Result.Done();
+  }
+
+  void storeChanged(ClusterState before, ClusterState after) {
+    if (Cutover.underWay(before) != null
+        && after.get(Key.PRIMARY).revision() > before.get(Key.PRIMARY).revision()) {
+      throw new SimFailure(after.holder() + " takes the lock during a cutover");
+    }
+    Cutover cutover = Cutover.of(after);
+    if (cutover == null || before.get(Key.CUTOVER).equals(after.get(Key.CUTOVER))) {
+      return;
+    }
+    world.faults.aim(Faults.Moment.CUTTING_OVER, world.machine(cutover.node()));
+    if (cutover.phase() == Cutover.Phase.CANCELED) {
+      world.saw(Seen.CUTOVER_CANCELED);
+    } else if (cutover.phase() == Cutover.Phase.COMMITTED) {
+      committed(cutover);
+    }
+  }
+
+  private void committed(Cutover cutover) {
+    Machine machine = world.machine(cutover.node());
+    if (prepared.damaged) {
+      throw new SimFailure("an incomplete database is committed");
+    }
+    required = prepared.log;
+    if (cutover.kind() == Cutover.Kind.UPGRADE) {
+      world.saw(Seen.DATABASE_UPGRADED);
+      world.commits.requireLatest(converted);
+      world.stints.clear();
+      world.archivedHistories.clear();
+      world.timelines.startOver();
+      world.commits.forget();
+      world.machines.forEach(each -> each.reinit |= each != machine);
+    } else {
+      world.saw(Seen.DATABASE_RESTORED);
+      world.timelines.opened(required.stint());
+    }
+    world.commits.forced(machine, required);
+    world.stints.add(required.stint());
+  }
+
+  /** Judges a server that an agent has made writable. */
+  void opened(Machine machine, Log base) {
+    if (required != null && !base.contains(required)) {
+      throw new SimFailure(machine + " accepts writes with the database that was replaced");
+    }
+  }
+
+  /** Returns whether an administrator would regard these data as the cluster's. */
+  boolean isCurrent(Disk disk) {
+    return Cutover.underWay(world.store.state()) == null
+        && (required == null || disk.log.contains(required));
+  }
+}
