@@ -101,7 +101,7 @@ boot() {
       done
       SYSTEMD_NSPAWN_TMPFS_TMP=0 exec systemd-nspawn --quiet --directory="$work/machines/$machine" --boot --register=no \
         --keep-unit --link-journal=no --resolv-conf=off --timezone=off --bind="$work/machines:/mnt" --machine="$machine" \
-        --network-namespace-path="/run/netns/$machine"
+        --network-namespace-path="/run/netns/$machine" ${earlier_postgresql:+"--bind-ro=${earlier_postgresql%/*}"}
     ) </dev/null >"$work/console.$machine" 2>&1 &
     # While it sets the machine up, systemd-nspawn has a second child.
     within 30 pgrep --parent $! --exact systemd

@@ -7,10 +7,10 @@ page=docs/SETUP.md
 # tokens MACHINE: those that the last command there printed.
 tokens() { grep -o 'rale1[a-z0-9]*' "$work/output.$1"; }
 
-set_up() {
-  local start seconds found
+# Boots bare machines, and follows the page until raled runs on all.
+form_cluster() {
+  local found
   boot "${machines[@]}"
-  start=$SECONDS commands=0
   follow $page 'Install the packages'
   said witness 'ralectrl INIT'
   said witness 'ralectrl JOIN'
@@ -18,6 +18,12 @@ set_up() {
   mapfile -t found < <(tokens pg1)
   value[token@pg2]=${found[0]-} value[token@witness]=${found[1]-}
   follow $page 'Form the cluster' 2
+}
+
+set_up() {
+  local start=$SECONDS seconds
+  commands=0
+  form_cluster
   follow $page 'Start PostgreSQL'
   seconds=$((SECONDS - start))
   ! grep -i warning "$work/output.pg2" || fail 'rale-pg setup warns'

@@ -2,6 +2,7 @@ package org.rale.process.lab;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 
@@ -45,6 +46,10 @@ public final class History {
 
   synchronized List<Commit> commits() {
     return List.copyOf(commits);
+  }
+
+  synchronized void forget(List<Commit> discarded) {
+    commits.removeAll(new HashSet<>(discarded));
   }
 
   synchronized int primaries() {

@@ -1,5 +1,7 @@
 package org.rale.process.lab;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -157,6 +159,30 @@ public final class Load {
   /** Returns the judges' own commits, the latest last. */
   public List<History.Commit> commits() {
     return history.commits();
+  }
+
+  /**
+   * Requires that a restore has discarded the commits that earlier primaries made after its target,
+   * and no longer expects them.
+   *
+   * @param before a reading of {@link System#nanoTime} just before the target, as {@code after} is
+   *     one just after it
+   */
+  public void requireRestored(Server primary, long before, long after) {
+    String started = primary.sql("select " + STARTED);
+    List<History.Commit> later =
+        commits().stream()
+            .filter(
+                commit ->
+                    commit.acknowledged() >= before
+                        && !commit.instance().equals(new History.Instance(primary.name(), started)))
+            .toList();
+    assertThat(later.stream().filter(commit -> commit.sent() > after).map(History.Commit::id))
+        .as("the rows after the target")
+        .isNotEmpty()
+        .isSubsetOf(missingOn(primary));
+    history.forget(later);
+    assertThat(missingOn(primary)).as("the missing rows from before the target").isEmpty();
   }
 
   /** Counts the answers that a primary gave as such after its successor's first. */

@@ -29,7 +29,7 @@ public final class Server extends Machine {
   public static final int PORT = 5432;
 
   private static final Set<String> DISRUPTIVE =
-      Set.of("switchover", "failover", "restart", "reinit", "release");
+      Set.of("switchover", "failover", "restart", "reinit", "release", "restore", "upgrade");
 
   private final Disk disk;
   private @Nullable Job agent;
@@ -152,7 +152,10 @@ public final class Server extends Machine {
     if (DISRUPTIVE.contains(arguments[0])) {
       cluster.expectDisruption(arguments[0]);
     }
-    return start(ralePgCommand(arguments));
+    boolean givesOrders = arguments[0].matches("backup|restore|upgrade");
+    return start(
+        ralePgCommand(
+            givesOrders ? concat(List.of(arguments), "--raled-config", RALED_CONF) : arguments));
   }
 
   String[] ralePgCommand(String... arguments) {

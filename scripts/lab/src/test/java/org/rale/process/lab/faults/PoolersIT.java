@@ -143,7 +143,7 @@ class PoolersIT {
     cluster.primary().ralePg("reload", "--all").require();
   }
 
-  private static Machine startPoolers(PgCluster cluster) {
+  static Machine startPoolers(PgCluster cluster) {
     admitAgents(cluster);
     Examples examples = new Examples(cluster);
     examples.startHaproxy();
