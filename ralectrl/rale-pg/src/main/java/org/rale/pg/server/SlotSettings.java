@@ -53,6 +53,12 @@ final class SlotSettings {
   private long movedAt;
   private long avoidedUntil;
   private boolean avoided;
+
+  /**
+   * It doubles with each attempt, or a receiver that is slow to connect would never get its slot.
+   */
+  private long blockedMs = BLOCKED_MS;
+
   private long keepBytes;
 
   SlotSettings(Host host) {
@@ -84,6 +90,7 @@ final class SlotSettings {
   void follow(Address next, boolean starting, ClusterState cluster) throws IOException {
     if (starting || !next.equals(source)) {
       avoided = false;
+      blockedMs = BLOCKED_MS;
     }
     source = next;
     movedAt = Uptime.now();
@@ -125,6 +132,7 @@ final class SlotSettings {
       avoided &= now < avoidedUntil;
       // A stream through the slot proves that it exists, whatever the primary has reported.
       if (uses && host.settings().slots().enabled() && !isUsers(SLOT_NAME)) {
+        blockedMs = BLOCKED_MS;
         return false;
       }
     } else if (postmaster.receivesWal() || (postmaster.isStarting() && postmaster.startup() == 0)) {
@@ -132,12 +140,13 @@ final class SlotSettings {
       movedAt = now;
       return false;
     } else if (uses
-        && now - movedAt >= BLOCKED_MS
+        && now - movedAt >= blockedMs
         && !(cluster.quorum().required() > 1
             && cluster.quorum().contains(host.settings().node()))) {
       // The WAL sender of a lost connection occupies the slot until wal_sender_timeout, the ttl. In
       // a quorum of several, a second sender would count as a second standby.
       avoided = true;
+      blockedMs = Math.min(2 * blockedMs, host.settings().policy().ttlMs());
       avoidedUntil = now + 2 * host.settings().policy().ttlMs();
       host.log().warn("no WAL arrives through the replication slot: trying without it");
     }
