@@ -8,9 +8,9 @@ lifecycle() {
   value[repository]=/mnt/backups value[password]=secret
   form_cluster
   for machine in pg1 pg2; do logged $machine rale-pg setup --yes --bin-directory "$earlier_postgresql"; done
-  follow $page 'Connect'
+  follow "$page" 'Connect'
   copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
-  start_inserts "$(grep -A 2 '^host=' $page)"
+  start_inserts "$(grep -A 2 '^host=' "$page")"
   synchronous
   assign_roles
   runbook 'Back up PostgreSQL with pgBackRest'
@@ -107,7 +107,7 @@ restore_from_the_repository() {
   say 'all machines are lost'
   for machine in "${machines[@]}"; do discard "$machine"; done
   form_cluster
-  follow $page 'Start PostgreSQL'
+  follow "$page" 'Start PostgreSQL'
   copy pg1 /var/lib/rale/tls/ca.crt client /ca.crt
   runbook 'Restore PostgreSQL onto bare machines'
   require_frozen_rows
