@@ -19,6 +19,7 @@ import org.rale.pg.store.ClusterStore;
 import org.rale.pg.store.ConfigurationStore;
 import org.rale.pg.store.EndpointCheck;
 import org.rale.pg.store.MemberStatus;
+import org.rale.pg.store.PatientChannel;
 import org.rale.pg.store.StoreChannel;
 import org.rale.pg.store.StoreWatch;
 import org.rale.pg.store.VoterZones;
@@ -60,16 +61,30 @@ public final class ClusterAdmin implements AutoCloseable {
   final ClientSettings settings;
   final Listener listener;
   private final StoreChannel channel;
+  private final PatientChannel requests;
   final ClusterStore store;
   private @Nullable StoreWatch watch;
   private String progress = "";
   private Deadline silence = Deadline.in(SILENCE);
 
   public ClusterAdmin(ClientSettings settings, Listener listener) {
+    this(settings, listener, Duration.ZERO);
+  }
+
+  /**
+   * Returns a connection for an operation with many steps, each of which waits out a short outage
+   * of raled.
+   */
+  public static ClusterAdmin patient(ClientSettings settings, Listener listener) {
+    return new ClusterAdmin(settings, listener, OUTAGE);
+  }
+
+  private ClusterAdmin(ClientSettings settings, Listener listener, Duration patience) {
     this.settings = settings;
     this.listener = listener;
     channel = new StoreChannel(settings.store(), listener::note);
-    store = new ClusterStore(channel, settings.cluster());
+    requests = new PatientChannel(channel, patience);
+    store = new ClusterStore(requests, settings.cluster());
   }
 
   public ClusterState state() throws Failure {
@@ -107,7 +122,7 @@ public final class ClusterAdmin implements AutoCloseable {
   }
 
   public ConfigurationStore configuration() {
-    return new ConfigurationStore(channel, settings.cluster());
+    return new ConfigurationStore(requests, settings.cluster());
   }
 
   /** Returns, for each zone in use, why its loss would not be survived; empty if it would. */

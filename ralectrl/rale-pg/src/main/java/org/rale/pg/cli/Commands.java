@@ -107,7 +107,7 @@ public final class Commands implements ClusterAdmin.Listener {
               arguments.verb().equals("backup") ? BackupCommand.action(dialog) : arguments.verb();
           ClientSettings privileged =
               Administrator.settings(arguments, settings, agents, !action.equals("list"));
-          try (ClusterAdmin admin = new ClusterAdmin(privileged, this)) {
+          try (ClusterAdmin admin = ClusterAdmin.patient(privileged, this)) {
             if (arguments.verb().equals("backup")) {
               new BackupCommand(dialog, admin, privileged, this).run(action);
             } else {

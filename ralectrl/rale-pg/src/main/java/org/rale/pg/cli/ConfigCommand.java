@@ -76,7 +76,7 @@ final class ConfigCommand {
     checkUsage();
     try {
       ClientSettings privileged = Administrator.settings(arguments, settings, admin, changes());
-      try (ClusterAdmin used = new ClusterAdmin(privileged, listener)) {
+      try (ClusterAdmin used = ClusterAdmin.patient(privileged, listener)) {
         dispatch(used);
       }
     } catch (Failure e) {

@@ -1,0 +1,50 @@
+package org.rale.pg.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.rale.ralectrl.output.ExitCode;
+import org.rale.ralectrl.output.Failure;
+import org.rale.request.ErrorCode;
+import org.rale.request.Request;
+import org.rale.request.Response;
+
+final class PatientChannelTest {
+  private static final Request REQUEST = new Request.LeaseKeepAlive(1);
+  private static final Response RESPONSE = new Response.LeaseKept(1, 1000);
+
+  @Test
+  void requestIsRepeatedAfterAnElection() throws Failure {
+    assertThat(failingOnce(ErrorCode.NO_LEADER, Duration.ofMinutes(1)).ask(REQUEST))
+        .isEqualTo(RESPONSE);
+  }
+
+  @Test
+  void changeWithUnknownOutcomeIsNotRepeated() {
+    assertThatThrownBy(
+            () -> failingOnce(ErrorCode.UNKNOWN_OUTCOME, Duration.ofMinutes(1)).ask(REQUEST))
+        .isInstanceOf(Failure.class);
+  }
+
+  @Test
+  void requestFailsWhenThePatienceHasRunOut() {
+    assertThatThrownBy(() -> failingOnce(ErrorCode.NO_LEADER, Duration.ZERO).ask(REQUEST))
+        .isInstanceOf(Failure.class);
+  }
+
+  private static PatientChannel failingOnce(ErrorCode code, Duration patience) {
+    AtomicBoolean failed = new AtomicBoolean();
+    return new PatientChannel(
+        request -> {
+          if (!failed.getAndSet(true)) {
+            throw Failure.of(ExitCode.FAILED, code, "failed", List.of(), null);
+          }
+          return RESPONSE;
+        },
+        patience);
+  }
+}
