@@ -7,8 +7,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import org.rale.postgres.ProblemCode;
+import org.rale.process.Until;
 import org.rale.process.lab.ClusterTest;
 import org.rale.process.lab.Fault;
+import org.rale.process.lab.Job;
 import org.rale.process.lab.Machine;
 import org.rale.process.lab.PgCluster;
 import org.rale.process.lab.Server;
@@ -75,6 +77,22 @@ class BackupRestoreIT {
     assertThat(former.ralePg("check").output())
         .contains("the last backup ended")
         .doesNotContain("archive");
+  }
+
+  @ClusterTest
+  void canceledRestoreKeepsEveryRow(PgCluster cluster) {
+    enableBackups(cluster, "never");
+    Moment target = Moment.now(cluster);
+    Server first = cluster.primary();
+    Job canceled = first.startRalePg(target.restore());
+    Fault stuck = Interruption.holdShutdown(cluster, first, canceled);
+    Job cancel = first.startRalePg("restore", "--cancel", "--yes");
+    Until.holds(
+        "the restore is canceled", () -> cluster.store().get("cutover").contains("phase=canceled"));
+    stuck.heal();
+    cancel.await().require();
+    assertThat(canceled.await().requireExit(1)).contains("an administrator asked");
+    cluster.awaitHealthy();
   }
 
   @ClusterTest

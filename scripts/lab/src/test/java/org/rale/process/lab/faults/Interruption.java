@@ -54,29 +54,18 @@ enum Interruption {
     return cluster.awaitHealthy();
   }
 
-  /**
-   * A suspended session holds up the shutdown. After that, the agent blocks on a file that is a
-   * named pipe.
-   */
+  /** After the shutdown, the agent blocks on a file that is a named pipe. */
   private void holdCutover(PgCluster cluster, Server primary, Job job, boolean upgrade) {
-    try (Session session = primary.connect("postgres")) {
-      Processes backend = primary.process(Long.parseLong(session.sql("select pg_backend_pid()")));
-      await(job, "the preparation has begun", () -> primary.exists(STAGING));
-      Fault stuck = backend.suspend();
-      await(
-          job,
-          "the primary is stopping",
-          () -> cluster.store().get("cutover").contains("phase=stopping"));
-      if (this == STOPPING) {
-        return;
-      }
-      if (this == COMMITTED || !upgrade) {
-        primary.shell(
-            "mkfifo "
-                + (this == COMMITTED ? STAGING + "/installing" : Server.DATA + "/rale-pg.nonce"));
-      }
-      stuck.heal();
+    Fault stuck = holdShutdown(cluster, primary, job);
+    if (this == STOPPING) {
+      return;
     }
+    if (this == COMMITTED || !upgrade) {
+      primary.shell(
+          "mkfifo "
+              + (this == COMMITTED ? STAGING + "/installing" : Server.DATA + "/rale-pg.nonce"));
+    }
+    stuck.heal();
     await(
         job,
         "the phase is " + this,
@@ -85,6 +74,20 @@ enum Interruption {
                 ? cluster.store().get("cutover").contains("phase=committed")
                 : primary.exists(
                     upgrade ? Server.DATA + "/global/pg_control.old" : STAGING + "/converting"));
+  }
+
+  /** Returns when the primary is stopping, which a suspended session keeps it from completing. */
+  static Fault holdShutdown(PgCluster cluster, Server primary, Job job) {
+    try (Session session = primary.connect("postgres")) {
+      Processes backend = primary.process(Long.parseLong(session.sql("select pg_backend_pid()")));
+      await(job, "the preparation has begun", () -> primary.exists(STAGING));
+      Fault stuck = backend.suspend();
+      await(
+          job,
+          "the primary is stopping",
+          () -> cluster.store().get("cutover").contains("phase=stopping"));
+      return stuck;
+    }
   }
 
   private static void await(Job job, String description, BooleanSupplier condition) {
