@@ -23,7 +23,7 @@ class HeapBudgetTest {
   }
 
   @Test
-  void aFullNodeCanReceiveASnapshotAndStartAgain() {
+  void heapCeilingFitsTwoFullTablesAndStaysWithinTheStartupLimit() {
     for (long heap = 16 * MIB; heap < 1L << 38; heap += heap / 50) {
       HeapBudget budget = new HeapBudget(heap);
       assertThat(budget.heapLimits().ceilingBytes())

@@ -193,7 +193,7 @@ final class NewClusterTest {
   }
 
   @Test
-  void aBackupIsRestored() throws Exception {
+  void restoringBackupIntoEmptyDirectoryRecoversAllData() throws Exception {
     Path backup = backup("b");
     VirtualStorage empty = new VirtualStorage(new Random(1));
     NewCluster.Source source = NewCluster.ofBackup(empty, backup);

@@ -45,7 +45,7 @@ final class HistoryTest {
   }
 
   @Test
-  void theRevisionAdvancesWithoutAMatch() {
+  void queryWithNoMatchingChangesStillReturnsTheCurrentRevision() {
     History history = new History(BYTES);
     history.put(row("a", 3), null);
     assertThat(after(history, 0, "b")).isEqualTo(new Changes(List.of(), 1_000, true));

@@ -66,7 +66,7 @@ class HangingDiskTest {
   }
 
   @Test
-  void aFollowerStillLearnsThatItWasRemoved() {
+  void followerWithHungDiskStillLearnsOfItsRemoval() {
     Node node = followerWithAnUnsyncedEntry();
     node.ticks(Node.LEASE);
     node.receive(1, new Message.PreVoteResponse(1, 2, Denial.NOT_MEMBER));

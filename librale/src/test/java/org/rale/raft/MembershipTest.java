@@ -222,7 +222,7 @@ class MembershipTest {
   }
 
   @Test
-  void aLearnerThatWasRemovedWhileItWasAwayIsTold() {
+  void learnerRemovedWhileOfflineFindsOutFromPreVoteDenials() {
     Membership membership = Node.voters(2, 3).with(Node.member(1, false));
     Node node = node(1).membership(membership).term(1).start();
     node.ticks(Node.TIMEOUT);

@@ -83,7 +83,7 @@ class SimultaneousPreVoteTest {
   }
 
   @Test
-  void rivalThatDeniedOurPreVoteIsGrantedItsOwn() {
+  void preVoteIsGrantedToRivalThatHasDeniedThisNode() {
     Node node = asking(1);
     node.receive(2, new Message.PreVoteResponse(0, 1, Denial.LEADER_HEARD));
     assertThat(answerTo(node, 2)).isEqualTo(Denial.NONE);

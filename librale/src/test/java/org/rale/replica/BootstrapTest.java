@@ -102,7 +102,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void timeoutErrorExplainsThatFounderAwaitsOtherNodes() {
+  void requestTimeoutBeforeClusterExistsSaysFounderAwaitsOtherNodes() {
     ManualReplica node = ManualReplica.listed();
     node.link(1, 0);
     times(

@@ -201,7 +201,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void survivesAChangeOfTheLeader() {
+  void pendingWatchStillGetsItsEventAfterLeaderChange() {
     long token = watch("a", 10);
     node.hear(3, new Message.Heartbeat(3, 10, 0, 1));
     node.sync();

@@ -210,7 +210,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void claimedFounderWithOtherVotersOnlyWarns() {
+  void founderWithOtherVotersOnlyWarnsIfAnotherClusterListsItAsMember() {
     World world = running(3);
     NodeProcess founder = world.machine(1).process();
     for (int second = 3; second < 8; second++) {

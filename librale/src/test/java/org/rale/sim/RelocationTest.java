@@ -58,7 +58,7 @@ final class RelocationTest {
   }
 
   @Test
-  void aMemberMovesWhileAnotherIsDown() {
+  void newAddressOfMemberIsRecordedWhileAnotherMemberIsDown() {
     found(3);
     world.machine(3).crash(true);
     restartAt(2, elsewhere(2));

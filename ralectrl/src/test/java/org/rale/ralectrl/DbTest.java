@@ -78,7 +78,7 @@ class DbTest {
     "dump -o json --values,dump-values.json",
     "keys --snapshot --values,keys-snapshot.txt",
   })
-  void intactFilePrintsTheExpectedOutput(String words, String golden) throws Exception {
+  void outputForUndamagedFileMatchesGoldenFile(String words, String golden) throws Exception {
     Path file = file(SampleFiles.whole());
     db(words, file).printed(expected(golden, file));
   }

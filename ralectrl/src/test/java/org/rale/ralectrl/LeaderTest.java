@@ -62,7 +62,7 @@ class LeaderTest {
   }
 
   @Test
-  void aNodeInNoClusterFails() throws IOException {
+  void exitsWith1IfTheNodeIsInNoCluster() throws IOException {
     try (FakeServer server = FakeServer.tcp(FakeServer.failing("NOT_MEMBER", "in no cluster"))) {
       new Program()
           .run("-s", server.address(), "LEADER")

@@ -288,7 +288,7 @@ class LockTest {
   }
 
   @Test
-  void itWaitsUntilTheLockIsFree() throws IOException {
+  void waitOptionPollsAHeldLockAndAcquiresItOnceFree() throws IOException {
     FakeServer.Conduct held = FakeServer.replying(heldBy("other"));
     FakeServer.Conduct free = new OneLock(FREE, TAKEN, heldBy("%s"));
     try (FakeServer server = FakeServer.tcp(held, held, free)) {

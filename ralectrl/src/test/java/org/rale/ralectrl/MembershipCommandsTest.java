@@ -76,7 +76,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void aFileFoundsAClusterOnlyOnRequest() throws IOException {
+  void addWithConfigFileFoundsAClusterOnlyWithNewClusterOption() throws IOException {
     String empty = "{\"status\":\"ok\",\"node_id\":3,\"cluster_size\":0}";
     try (FakeServer itself = server(command -> command.equals("STATUS") ? empty : DONE);
         FakeServer other = member("a")) {
@@ -89,7 +89,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void anotherKindOfFileAddsNoNode() throws IOException {
+  void addRefusesAFileThatDescribesNoNode() throws IOException {
     Path file = Files.writeString(directory.resolve("rale-pg.conf"), "node = pg1\n");
     try (FakeServer server = member("a")) {
       assertThat(run(server, "ADD", file.toString()).err()).contains("describes no node");
@@ -148,7 +148,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void waitingEndsWhenTheClusterWorks() throws IOException {
+  void statusWithWaitRetriesUntilAReadSucceeds() throws IOException {
     AtomicInteger reads = new AtomicInteger();
     try (FakeServer server =
         server(

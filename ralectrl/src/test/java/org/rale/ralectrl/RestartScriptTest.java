@@ -109,7 +109,7 @@ class RestartScriptTest {
   }
 
   @Test
-  void itShowsWhyANodeDoesNotAnswer() throws Exception {
+  void unreachablePeerPreventsTheRestartAndTheCauseIsShown() throws Exception {
     script(
         "node3",
         "printf 'ralectrl: %s\\n' 'error: no server' 'detail: bad certificate' >&2; exit 3");
@@ -130,14 +130,14 @@ class RestartScriptTest {
   }
 
   @Test
-  void itWaitsAsLongAsANodeMakesProgress() throws Exception {
+  void restartWaitsAsLongAsALaggingPeerMakesProgress() throws Exception {
     node(3, WELL + ", last_applied=$((now / 8))");
     assertThat(run()).as(output).isZero();
     assertThat(dir.resolve("restarted")).hasContent("800");
   }
 
   @Test
-  void itFollowsTheLongStartOfTheNodeThatHoldsTheLock() throws Exception {
+  void restartWaitsForSlowlyStartingPeerThatHoldsTheLock() throws Exception {
     script("lock", "[ $(cat now) -lt 800 ] && echo c");
     node(
         3,
@@ -147,7 +147,7 @@ class RestartScriptTest {
   }
 
   @Test
-  void aNodeThatKeepsCrashingMakesNoProgress() throws Exception {
+  void restartTimesOutIfAPeerKeepsCrashing() throws Exception {
     script(
         "node3",
         "[ $(($(cat now) % 200)) = 0 ] && echo 'STATUS: node_id=3, state=starting, read_bytes=5'");
@@ -155,7 +155,7 @@ class RestartScriptTest {
   }
 
   @Test
-  void aLockThatIsNeverReleasedIsNamed() throws Exception {
+  void unreleasedLockPreventsTheRestartAndItsHolderIsNamed() throws Exception {
     script("lock", "echo c");
     assertRefused("another node is being restarted: c");
   }

@@ -92,7 +92,7 @@ class SetupTest {
   }
 
   @Test
-  void aPortInUseIsNamed() throws Exception {
+  void initWithPortInUseNamesTheOptionAndWritesNothing() throws Exception {
     try (ServerSocket taken = new ServerSocket(Ports.free(), 1, InetAddress.getLoopbackAddress())) {
       assertThat(
               run(

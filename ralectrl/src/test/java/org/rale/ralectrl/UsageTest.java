@@ -216,7 +216,7 @@ class UsageTest {
     "START, -o out -o JSON, --stdout out -o JSON",
     "START, -oout -o=text, --stdout=out -o=text"
   })
-  void theValueDecidesWhatAShortOptionMeans(String command, String typed, String meant) {
+  void ambiguousShortOptionIsResolvedByItsValue(String command, String typed, String meant) {
     assertThat(Catalog.find(command).expandShortOptions(List.of(typed.split(" "))))
         .containsExactly(meant.split(" "));
   }

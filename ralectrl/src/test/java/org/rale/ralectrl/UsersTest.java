@@ -102,7 +102,7 @@ class UsersTest {
   }
 
   @Test
-  void usersAndRolesAreTables() throws IOException {
+  void userListAndRoleListArePrintedAsTables() throws IOException {
     String users =
         "{\"status\":\"ok\",\"users\":[{\"user\":\"app\",\"password\":true,\"roles\":[\"r\",\"w\"]},"
             + "{\"user\":\"bob\",\"password\":false,\"roles\":[]}]}";

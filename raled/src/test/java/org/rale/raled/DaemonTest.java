@@ -56,7 +56,7 @@ class DaemonTest {
   }
 
   @Test
-  void theFirstStopIsGracefulAndTheSecondIsNot() throws IOException {
+  void firstSignalStopsGracefullyAndSecondStopsImmediately() throws IOException {
     signal("TERM");
     signal("INT");
     assertThat(node.calls).containsExactly("stop gracefully", "stop at once");

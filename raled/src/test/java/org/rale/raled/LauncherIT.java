@@ -208,7 +208,7 @@ class LauncherIT {
   }
 
   @Test
-  void launcherBecomesTheDaemonAndHandlesSignals() throws Exception {
+  void launchersPidReportsOnUsrSignalsReloadsOnHupAndExitsOnTerm() throws Exception {
     Process process = startNode("");
     BufferedReader out = process.inputReader();
     BufferedReader err = process.errorReader();

@@ -56,7 +56,7 @@ class StoreThreadsTest {
   }
 
   @Test
-  void writesThenRenewsThenReads() {
+  void storeExchangeWritesThenRenewsTheLeaseThenReads() {
     assertThat(exchange(3, "", ErrorCode.INTERNAL))
         .extracting("lease", "ttlMs", "written", "writeError")
         .containsExactly(3L, 8000L, true, "");
@@ -64,7 +64,7 @@ class StoreThreadsTest {
   }
 
   @Test
-  void aFailedWriteDoesNotCostTheLease() {
+  void leaseIsKeptWhenAWriteToTheStoreFails() {
     assertThat(exchange(0, "write", ErrorCode.STORE_FULL))
         .extracting("lease", "ttlMs", "written", "writeError")
         .containsExactly(4L, 10_000L, false, "write failed");

@@ -47,7 +47,7 @@ class TallyTest {
   }
 
   @Test
-  void percentilesOfAKnownDistribution() {
+  void latencyPercentilesAreAccurateToATenthOfAPercent() {
     Tally tally = known();
     assertThat(tally.countNew()).isEqualTo(10_000);
     assertThat(tally.countNew()).isZero();

@@ -32,13 +32,13 @@ class SetupOptionsTest {
   }
 
   @Test
-  void asksOnlyIfThereIsAChoice() throws Exception {
+  void promptsForAnAddressOnlyIfTheMachineHasSeveral() throws Exception {
     assertThat(address(List.of("10.0.0.1"), true, "10.0.0.2\n")).isEqualTo("10.0.0.1");
     assertThat(address(TWO, true, " 172.17.0.1\r\n")).isEqualTo("172.17.0.1");
   }
 
   @Test
-  void namesTheCandidatesWithoutATerminal() {
+  void ambiguousAddressWithoutATerminalFailsAndListsTheChoices() {
     assertThatThrownBy(() -> address(TWO, false, "10.0.0.1\n"))
         .hasMessageContaining("10.0.0.1, 172.17.0.1")
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.hint()).contains("--address"));

@@ -161,7 +161,7 @@ class ChecksTest {
   }
 
   @Test
-  void itNamesTheNodesThatDoNotRenewTheirCertificates() {
+  void reportNamesNodesThatCannotRenewTheirCertificates() {
     assertThat(new DoctorReport(examine(WELL, WELL, WELL + " certificate_renewal=manual")).text())
         .contains("raled lacks the authority's key to renew them on n3\n");
   }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MachineTest {
   @Test
-  void settingAsideKeepsEveryEarlierFile(@TempDir Path home) throws Exception {
+  void renamingAFileToOldKeepsEarlierCopiesAsNumberedBackups(@TempDir Path home) throws Exception {
     Machine machine =
         new Machine(
             home.resolve("raled.conf"), home, false, home.resolve("raled"), Duration.ofMinutes(1));

@@ -428,7 +428,7 @@ final class AccessTest {
   }
 
   @Test
-  void usersOutliveTheProcess() throws Exception {
+  void userCanStillLogInAfterNodeRestart() throws Exception {
     node.close();
     node = new GuardedNode(directory, /* required= */ true);
     succeeds(node.client("bob", "b1"), "GET jobs/1");

@@ -58,7 +58,7 @@ class CallerIdentifierTest {
   }
 
   @Test
-  void withoutASecretANodeHasACertificateForAMembersAddress() throws Exception {
+  void withoutASecretCertificateForMemberAddressIdentifiesCallerAsNode() throws Exception {
     try (TestNode node = node()) {
       assertThat(caller(node, "n2")).isEqualTo(Caller.NODE);
       assertThat(caller(node, "bob")).isEqualTo(Caller.User.ofCertificate("bob"));
@@ -73,7 +73,7 @@ class CallerIdentifierTest {
   }
 
   @Test
-  void withASecretANodeNeedsBoth() throws Exception {
+  void withASecretCallerNeedsSecretAndMemberCertificateToCountAsNode() throws Exception {
     try (TestNode node = node("shared_secret = " + SECRET)) {
       assertThat(caller(node, "n2", new SharedSecret(SECRET))).isEqualTo(Caller.NODE);
       assertThat(caller(node, "n2")).isEqualTo(Caller.User.ofCertificate("n2"));

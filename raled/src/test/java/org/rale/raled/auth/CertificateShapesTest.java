@@ -181,8 +181,8 @@ class CertificateShapesTest {
     "crl2pkcs7 -nocrl -certfile n1.crt, binary, n1.key, NEW.crt",
     "crl2pkcs7 -nocrl -certfile n1.crt -outform DER, binary, n1.key, NEW.crt",
   })
-  void theHintConvertsAnotherFormat(String making, String certificate, String key, String converted)
-      throws Exception {
+  void fileInUnsupportedFormatLoadsAfterTheSuggestedConversion(
+      String making, String certificate, String key, String converted) throws Exception {
     files.openssl(making + " -out binary");
     sh("chmod 600 " + files.file("binary"));
     String hint = load(certificate, key, "ca.crt").errors().get(0).hint();

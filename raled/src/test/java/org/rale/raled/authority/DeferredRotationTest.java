@@ -72,7 +72,7 @@ class DeferredRotationTest {
   }
 
   @Test
-  void aNewLeaderDoesNotWaitAnotherHour() {
+  void newLeaderRunsAnOverdueRotationImmediately() {
     leader = false;
     removeMember();
     runUntil(70);

@@ -90,7 +90,7 @@ class PlacementTest {
   }
 
   @Test
-  void variesAHostNameThatIsTaken() throws Exception {
+  void nodeIdIsAppendedToAHostNameThatIsTaken() throws Exception {
     assertThat(place("pg2", 9, 7401, null)).isEqualTo("4 pg2-4");
     assertThat(place("pg3", 3, 7411, null)).isEqualTo("4 pg3-4");
     assertThat(place("pg2", 3, 7401, "pg3")).isEqualTo("4 pg2-4 for 3");
@@ -104,7 +104,7 @@ class PlacementTest {
   }
 
   @Test
-  void namesTheMembersOfAnOlderRelease() throws Exception {
+  void releaseCheckFailsAndNamesMembersRunningAnOlderRelease() throws Exception {
     survey.requireCurrentRelease();
     survey = new Survey(MEMBERS, Map.of(1, CURRENT, 2, new NodeReport(Map.of(), MEMBERS)));
     assertThatThrownBy(survey::requireCurrentRelease).hasMessageEndingWith(": pg2");

@@ -94,7 +94,7 @@ class RenewalTest {
   }
 
   @Test
-  void leavesAllOtherFilesAlone() throws Exception {
+  void renewalDoesNotChangeForeignCertificatesOrCopiesOfTheCa() throws Exception {
     TestCertificates other = TestCertificates.make(directory.resolve("other"), "n=10.0.0.2");
     Files.copy(other.file("n.crt"), files.file("foreign.crt"));
     Files.copy(files.file("ca.crt"), files.file("copy.crt"));

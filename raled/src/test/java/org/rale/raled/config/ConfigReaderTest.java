@@ -425,7 +425,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void eachMemberIsChecked() {
+  void malformedOrDuplicateClusterMemberIsRefusedWithTheReason() {
     assertThat(memberProblem("1:node1:127.0.0.1:7400"))
         .isEqualTo(
             "The member \"1:node1:127.0.0.1:7400\" is not of the form"

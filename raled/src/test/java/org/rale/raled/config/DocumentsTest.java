@@ -69,7 +69,7 @@ class DocumentsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void theThreeNodesOfTheQuickStartFitEachOther(int id) {
+  void quickStartFilesAreValidWithDistinctIdsPortsAndDirectories(int id) {
     Loaded loaded = ConfigReader.read(Path.of("../conf/raled" + id + ".conf"), Map.of());
     assertThat(loaded.problems()).isEmpty();
     NodeConfig config = loaded.config().orElseThrow();

@@ -68,7 +68,7 @@ class ForeignConfigTest {
     "LOG_FILE, scripts/../log/new.log",
     "SOCKET_PATH, tmp/rale.sock"
   })
-  void theNodesOwnPlacesAreAccepted(String key, String path) throws IOException {
+  void rootAcceptsPathsThatBelongToTheNode(String key, String path) throws IOException {
     set(key, path);
     assertThat(confine("").hooks().onRoleChange()).isEmpty();
     assertThat(warnings).isEmpty();
@@ -85,7 +85,8 @@ class ForeignConfigTest {
     "LOG_FILE, log/new.sh",
     "LOG_FILE, log/%d.log"
   })
-  void otherLogsGoToTheDataDirectory(String key, String path) throws IOException {
+  void rootRedirectsLogsOutsideTheNodesPathsToTheDataDirectory(String key, String path)
+      throws IOException {
     set(key, path);
     assertThat(confine("").logging().files(true))
         .contains(home.resolve("data/raled.log"))
@@ -114,7 +115,7 @@ class ForeignConfigTest {
     "SOCKET_PATH, users/rale.sock",
     "SOCKET_PATH, shared/rale.sock"
   })
-  void otherPlacesAreRefused(String key, String path) {
+  void rootRefusesPathsThatDoNotBelongToTheNode(String key, String path) {
     set(key, path);
     assertThatThrownBy(() -> confine(""))
         .hasMessageContaining("root does not use " + home.resolve(path));

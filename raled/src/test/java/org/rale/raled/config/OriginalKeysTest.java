@@ -30,7 +30,7 @@ class OriginalKeysTest {
   }
 
   @Test
-  void nodeIpStaysInForceBesideIt() {
+  void nodeIpOverridesExternalIpWithAWarning() {
     Loaded loaded = read("external_ip = 192.0.2.1\nnode_ip = 192.0.2.2");
     assertThat(loaded.config().orElseThrow().nodeIp()).isEqualTo("192.0.2.2");
     assertThat(loaded.problems())
@@ -47,7 +47,7 @@ class OriginalKeysTest {
   }
 
   @Test
-  void anUnsetVariableLeavesBothUnset() {
+  void externalIpAndBootstrapClusterAreIgnoredIfTheirVariablesAreUnset() {
     Loaded loaded = read("external_ip = ${A:}\nbootstrap_cluster = ${B:}");
     assertThat(loaded.problems()).isEmpty();
     assertThat(loaded.config().orElseThrow().raleConfig())
@@ -77,7 +77,7 @@ class OriginalKeysTest {
         "join_cluster = true|false",
         "join_cluster = false|true"
       })
-  void bootstrapYieldsToAnotherOrigin(String line, boolean founds) {
+  void bootstrapClusterIsIgnoredWithAWarningIfAnotherSettingConflicts(String line, boolean founds) {
     Loaded loaded = read("bootstrap_cluster = true\n" + line);
     assertThat(loaded.config().orElseThrow().foundsAlone()).isEqualTo(founds);
     assertThat(

@@ -43,7 +43,7 @@ class VariableCompatibilityTest {
   }
 
   @Test
-  void theDataStaysWhereEveryReleaseHasPutIt() {
+  void dataDirVariableOverridesEvenAPathSettingThatExpandsIt() {
     Loaded loaded =
         ConfigReader.parse("a.conf", "path = ${RALE_DATA_DIR}/2", Map.of("RALE_DATA_DIR", "/data"));
     assertThat(loaded.config().orElseThrow().dataDirectory()).hasToString("/data");

@@ -47,7 +47,7 @@ class LaggingNodeTest extends LiveNodeFixture {
   }
 
   @Test
-  void aWatchEndsInsteadOfStayingSilent() throws Exception {
+  void watchOnLaggingNodeEndsWithATimeoutError() throws Exception {
     fallBehind();
 
     assertThat(node.server.post("/v3/watch", "{\"create_request\":{\"key\":\"aw==\"}}"))

@@ -39,7 +39,7 @@ final class PlainClientsTest {
   }
 
   @Test
-  void aLongConnectionStaysCurrent() {
+  void hostWithAnOpenConnectionIsListedAsSeenJustNow() {
     connect(5, false);
     connect(5, false);
     connect(6, false).close();

@@ -36,7 +36,7 @@ class PlainHttpRefusalTest {
   }
 
   @Test
-  void patroniIsSentToItsNextAddress() {
+  void patroniWithoutTlsGets503SoThatItTriesAnotherNode() {
     assertThat(answer("POST /v3/lease/keepalive", "Patroni/3.0.2"))
         .startsWith("HTTP/1.1 503 ")
         .contains("content-encoding: gzip", "connection: close", "TLS only", "\"code\":14");

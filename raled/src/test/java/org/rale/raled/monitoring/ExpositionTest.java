@@ -230,7 +230,7 @@ class ExpositionTest {
   }
 
   @Test
-  void S_22_eitherSignOfASecondClusterSetsTheGauge() {
+  void S_22_secondClusterWarningFromReplicaOrTransportSetsTheGauge() {
     assertThat(write(null)).contains("rale_cluster_warning 0.0");
     node.replicaWarns = true;
     assertThat(write(null)).contains("rale_cluster_warning 1.0");

@@ -126,7 +126,7 @@ class ProbesTest {
   }
 
   @Test
-  void theApiListsOneNodeLikeAll() {
+  void requestForOneNodeReturnsAListOfOneOr404IfUnknown() {
     node.answers = request -> new Response.Nodes(List.of(nodeInfo(1), nodeInfo(2)));
     assertThat(ask("GET /api/v1/nodes")).startsWith("200 ").contains("\"id\":1,", "\"id\":2,");
     assertThat(ask("GET /api/v1/nodes/2"))

@@ -16,7 +16,7 @@ import org.rale.request.Response.Failed;
 class StartupRoutesTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 2_000, 100_000})
-  void aClientOfEtcdGetsCode14(int length) {
+  void etcdRequestDuringStartupGets503AndCodeUnavailable(int length) {
     EmbeddedChannel channel = new EmbeddedChannel();
     TestSessions.http(channel);
     StartupRoutes.port(() -> Failed.of(ErrorCode.NO_LEADER, "starting"), () -> false)

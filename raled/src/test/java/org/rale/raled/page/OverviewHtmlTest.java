@@ -135,14 +135,14 @@ class OverviewHtmlTest {
   }
 
   @Test
-  void namesKeepTheirSpelling() throws Exception {
+  void namesAreNotCapitalizedAtTheStartOfASentence() throws Exception {
     assertThat(render(List.of(afterFailover().cluster()), "x")).contains(">alpha fell silent.");
     assertThat(Finding.sentence("pg1 failed")).isEqualTo("pg1 failed.");
     assertThat(Finding.sentence("rale-pg was stopped")).isEqualTo("rale-pg was stopped.");
   }
 
   @Test
-  void theDatabaseComesBeforeTheStore() throws Exception {
+  void postgresStatusIsShownBeforeTheStoresLeader() throws Exception {
     PostgresCluster cluster = new FakeTable().healthy().cluster();
     assertThat(render(List.of(cluster), "x").replaceAll("(<[^>]*>|\\s)+", " "))
         .containsSubsequence("Primary pg1", "Failover ready to pg2", "Store&#39;s leader")

@@ -68,7 +68,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void S_22_onlyACallerWithTheSecretClaimsASecuredNode() throws Exception {
+  void S_22_securedNodeIgnoresMembershipClaimsFromPeersWithoutTheSecret() throws Exception {
     TestNode node = rebuilt(secured(SECRET, false));
     formerPeer(node, THREE, SecuritySettings.OFF).await(RefusedLink.class);
     formerPeer(node, new Identity(0xc1, 4, 14), secured("a secret of another cluster", false))
@@ -108,7 +108,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void anEarlierReleaseProvesItsClaimByASecondCaller() throws Exception {
+  void membershipClaimOfOlderReleaseIsTrustedOnceASecondPeerConnects() throws Exception {
     TestNode node = rebuilt(SecuritySettings.OFF);
     assertThat(callSilently(node, TWO)).isFalse();
     assertThat(callSilently(node, TWO)).isFalse();
@@ -117,7 +117,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void anEarlierReleaseProvesItsClaimByDatagrams() throws Exception {
+  void membershipClaimOfOlderReleaseIsTrustedOnceItsDatagramsArrive() throws Exception {
     TestNode node = rebuilt(SecuritySettings.OFF);
     TestNode sender = node(TWO, SecuritySettings.OFF);
     // Its own calls lead back to itself, so that only its datagrams arrive.

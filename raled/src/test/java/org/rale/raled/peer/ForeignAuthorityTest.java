@@ -34,7 +34,7 @@ final class ForeignAuthorityTest {
   }
 
   @Test
-  void S_22_aLoneFounderWarnsWhileItIsRejected() {
+  void S_22_singleNodeWarnsOnlyWhileCallersKeepRejectingItsCertificate() {
     assertThat(warnsOfCalls(ALONE, REJECTED, 1_000)).isTrue();
     now += TimeUnit.SECONDS.toNanos(11);
     assertThat(authority.warning()).isEmpty();

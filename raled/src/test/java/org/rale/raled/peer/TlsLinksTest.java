@@ -181,7 +181,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void theSecretIsBoundToTls() throws Exception {
+  void sharedSecretHandshakeOverTlsUsesChannelBinding() throws Exception {
     String secret = "shared_secret = a secret of the cluster";
     Layers layers = new Layers(new SecurityContext(certificates.security("n1", secret)));
     EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());

@@ -154,7 +154,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void longValuesAreLeftOut() throws Exception {
+  void oversizedServerReportIsSkippedAndCounted() throws Exception {
     ralePg("main");
     put("pg/main/node/pg3", "state=replica says=" + "x".repeat(64 << 10));
     PostgresCluster cluster = find().clusters().get(0);

@@ -60,7 +60,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void readyAndStoppingArriveAtAPath() {
+  void readyAndStoppingAreSentToTheNotifySocketPath() {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       ServiceManager manager = ServiceManager.of(Map.of("NOTIFY_SOCKET", path), PID);

@@ -343,7 +343,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aBackupThatIsCutShortMovesNothing() throws Exception {
+  void restoreOfTruncatedBackupFailsAndLeavesTheDataFileUnchanged() throws Exception {
     Path backup = backup();
     byte[] whole = Files.readAllBytes(backup);
     Files.write(backup, Arrays.copyOf(whole, 4096 + 40));
@@ -366,7 +366,7 @@ class FreshStartTest {
   }
 
   @Test
-  void replaceAndExitWhenDoneNeedARepair() {
+  void replaceOrExitWhenDoneWithoutARecoveryOptionIsAUsageError() {
     assertThat(run(null, "--exit-when-done")).isEqualTo(ExitCode.USAGE);
     assertThat(run(null, "--replace")).isEqualTo(ExitCode.USAGE);
     assertThat(run(null, "--replace", "--rejoin")).isEqualTo(ExitCode.USAGE);
@@ -383,7 +383,7 @@ class FreshStartTest {
   }
 
   @Test
-  void S_21_aRestoreResolvesALossAndKeepsTheSavedData() throws Exception {
+  void S_21_restoreAfterFileLossNeedsReplaceAndKeepsTheSalvagedCopy() throws Exception {
     String backup = backup().toString();
     aNodeOfThree();
     Files.writeString(data.resolve("cluster.db.saved"), "saved");

@@ -31,7 +31,7 @@ class MemberEntryCheckTest {
   }
 
   @Test
-  void anotherNodesDataDirectoryIsNoticed() {
+  void warnsIfConfiguredNameAndPortDifferFromTheStoredMembership() {
     assertThat(
             MemberListCheck.warningOfOwnEntry(
                 new Founder(1, "other", "10.0.0.1", 8400, 7401), KNOWN))

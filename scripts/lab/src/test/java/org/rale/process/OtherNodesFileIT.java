@@ -115,7 +115,7 @@ class OtherNodesFileIT {
   }
 
   @Test
-  void raledLeavesAnotherNodesDataAlone() throws Exception {
+  void checkRestoreAndRejoinRefuseDataDirectoryOfAnotherNodeId() throws Exception {
     Path backup = home.resolve("backup");
     assertThat(run(node.config(), "BACKUP " + backup).exitCode()).isZero();
     node.kill9();

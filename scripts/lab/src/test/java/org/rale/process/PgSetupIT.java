@@ -172,7 +172,7 @@ class PgSetupIT {
   }
 
   @Test
-  void aManagedServerIsLeftRunning() throws Exception {
+  void setupRefusesToAdoptPostgresThatAnotherProgramManages() throws Exception {
     Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
     Path data = home.resolve("a/data");
     assertThat(asOwner("%s/initdb --no-sync -D %s".formatted(BIN, data)).waitFor()).isZero();

@@ -55,7 +55,7 @@ class SetupHintsIT {
 
   /** A single node never calls the address, which is one of those reserved for documentation. */
   @Test
-  void aTranslatedAddressNeedsABindAddress() throws Exception {
+  void initWithNonLocalAddressSucceedsWithTheSuggestedBindAddress() throws Exception {
     String init = "INIT --address 192.0.2.1";
     String bind = advice(machines.refused("a", init), "add: (--bind-address \\S+)");
     machines.done("a", init + " " + bind);
@@ -67,7 +67,7 @@ class SetupHintsIT {
   }
 
   @Test
-  void aSingleNodeFollowsTheAdviceOfInitAddAndMove() throws Exception {
+  void hintsResolveRefusedInitAddAndMoveOnASingleNode() throws Exception {
     assertThat(machines.refused("a", "MOVE --address 127.0.1.1")).contains("Use ralectrl JOIN");
     int port = machines.ports("a").dstore();
     try (ServerSocket taken =
@@ -99,7 +99,7 @@ class SetupHintsIT {
   }
 
   @Test
-  void membersFollowTheAdviceOfInitAndJoin() throws Exception {
+  void hintsResolveRefusedInitAndJoinInAMultiNodeCluster() throws Exception {
     machines.done("a", INIT);
     machines.done("a", "PUT k v");
 
@@ -139,7 +139,7 @@ class SetupHintsIT {
   }
 
   @Test
-  void aSupervisedNodeIsRestartedByItsAdministrator() throws Exception {
+  void moveOfSupervisedNodeSucceedsAfterTheSuggestedManualRestart() throws Exception {
     try (Daemon node = new Daemon(directory, 1).set("bind_ip", "0.0.0.0").launch()) {
       Until.holds("a cluster", () -> node.ask("ADD " + node.words()).startsWith("OK"));
       String refusal = machines.refused("a", "MOVE --address 127.0.2.1 --config " + node.config());

@@ -28,7 +28,7 @@ class WatchLeaderIT {
   }
 
   @Test
-  void aLineFollowsWhenTheLeaderIsKilled() throws Exception {
+  void newLeaderIsPrintedAfterTheOldOneIsKilled() throws Exception {
     try (Cluster cluster = Cluster.formed(home).whole()) {
       Daemon old = cluster.leader();
       // Tests that run in the background inherit SIGINT as ignored.

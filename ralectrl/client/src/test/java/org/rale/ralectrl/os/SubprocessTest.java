@@ -36,7 +36,7 @@ class SubprocessTest {
   }
 
   @Test
-  void doesNotWaitForADaemon() throws IOException {
+  void returnsWithoutWaitingForTheCommandsBackgroundChild() throws IOException {
     long pid = Long.parseLong(shell("sleep 600 & echo $!", "", LONG).out().strip());
 
     assertThat(ProcessHandle.of(pid).map(ProcessHandle::destroy)).contains(true);

@@ -266,7 +266,7 @@ class StatusTest {
   }
 
   @Test
-  void showsProgress() {
+  void runningCloneIsShownWithItsProgressInTextAndJson() {
     Progress progress = new Progress(Progress.Task.CLONE, 30L << 30, 120L << 30);
     StatusOutput status =
         status(

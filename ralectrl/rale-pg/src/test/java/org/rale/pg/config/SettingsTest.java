@@ -40,7 +40,7 @@ class SettingsTest {
   }
 
   @Test
-  void hasDefaults() throws Exception {
+  void omittedSettingsGetTheirDefaultValues() throws Exception {
     Settings settings = Settings.read(file(""));
 
     assertThat(settings.policy())
@@ -302,7 +302,8 @@ class SettingsTest {
           data_directory | /srv/other/ | /srv/other
           rale | unix:/s,a:1, [fd00::1]:7401, | unix:/s a:1 fd00::1:7401
           """)
-  void spellingsAreEquivalent(String key, String one, String other) throws Exception {
+  void differentSpellingsOfAValueGiveEqualSettings(String key, String one, String other)
+      throws Exception {
     assertThat(Settings.read(file(key + " = " + one)))
         .isEqualTo(Settings.read(file(key + " = " + other)));
   }

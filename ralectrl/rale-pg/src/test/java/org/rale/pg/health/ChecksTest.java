@@ -80,7 +80,7 @@ class ChecksTest {
 
   @ParameterizedTest
   @CsvSource({"POST /primary HTTP/1.1,501", "'',400", "GET /,400", "GET ? HTTP/1.0,400"})
-  void refusesOtherRequests(String line, int code) {
+  void unsupportedRequestGetsAnHttpErrorStatus(String line, int code) {
     assertThat(ask("primary", line)).startsWith("HTTP/1.0 " + code);
   }
 }

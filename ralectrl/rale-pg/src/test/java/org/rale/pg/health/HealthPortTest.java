@@ -131,7 +131,7 @@ class HealthPortTest {
   }
 
   @Test
-  void theDefaultPortDependsOnFailover() throws Exception {
+  void portIsOpenByDefaultOnlyWithFastFailover() throws Exception {
     assertThat(settings("").httpPort().number()).isZero();
     assertThat(settings(FAST).httpPort().number()).isEqualTo(8008);
     assertThat(settings(FAST + "http_port = 0").httpPort().number()).isZero();

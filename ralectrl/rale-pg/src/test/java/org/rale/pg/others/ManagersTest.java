@@ -88,7 +88,7 @@ class ManagersTest {
   }
 
   @Test
-  void patroniIsSuspectUntilItsDataDirectoryIsKnown() throws IOException {
+  void patroniWithUnknownDataDirectoryIsAssumedToManageThisDatabase() throws IOException {
     run("patroni /deleted.yml");
     assertThat(ours.running()).hasSize(1);
 
@@ -125,7 +125,7 @@ class ManagersTest {
           0 | EnvironmentFile=/env~ExecStart=sudo -u postgres pg_dump postgres
           0 | Environment=PGDATA=/db~ExecStart=rale-pg --config /own.conf run
           """)
-  void readsUnits(int found, String unit) throws IOException {
+  void findsEnabledSystemdUnitsThatStartThisDatabase(int found, String unit) throws IOException {
     write("env", "PGDATA=/db");
     write("start", "#!/bin/sh~D=/db~su postgres -c \"pg_ctl -D $D start\"");
     enable(unit);
@@ -135,7 +135,7 @@ class ManagersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"etc/rc.local", "etc/service/db/run", "etc/cron.d/db"})
-  void readsBootScripts(String file) throws IOException {
+  void findsBootScriptsAndCronJobsThatStartThisDatabase(String file) throws IOException {
     String line = (file.contains("cron") ? "@reboot postgres" : "exec") + " postgres -D /db";
     assertThat(write(file, line).toFile().setExecutable(true)).isTrue();
 

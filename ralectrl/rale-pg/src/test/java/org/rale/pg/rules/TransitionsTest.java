@@ -40,7 +40,7 @@ final class TransitionsTest {
   }
 
   @Test
-  void everyRowIsExpectedByAScenario() throws IOException {
+  void everyStateTransitionIsCoveredByAScenario() throws IOException {
     List<Transitions.Rule> untested = new ArrayList<>(Transitions.ALL);
     try (Stream<Path> files = Files.list(Path.of("src/test/resources/scenarios"))) {
       for (Path file : files.filter(each -> each.toString().endsWith(".scenario")).toList()) {

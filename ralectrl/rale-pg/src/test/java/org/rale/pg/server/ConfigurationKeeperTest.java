@@ -78,7 +78,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void anEditThatBlocksReloadsIsSavedAndReported() throws Exception {
+  void invalidEditIsRevertedBackedUpAndReported() throws Exception {
     append("postgresql.conf", "typo = 1\n");
     keeper.ensureLoadable();
 
@@ -92,7 +92,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void aValidEditStays() throws Exception {
+  void validEditIsNotReverted() throws Exception {
     append("postgresql.conf", "work_mem = 1MB\n");
     keeper.ensureLoadable();
 
@@ -101,7 +101,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void anEditStaysIfTheEarlierFilesFailToo() throws Exception {
+  void editIsNotRevertedIfThePreviousConfigurationAlsoFailsToLoad() throws Exception {
     append("postgresql.conf", "work_mem = 1MB\n");
     append("server.key", "typo");
     keeper.ensureLoadable();
@@ -156,7 +156,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void anEditStaysWhileTheServerAppliesReloadsDespiteIt() throws Exception {
+  void invalidEditIsNotRevertedForAReloadThatSucceedsAnyway() throws Exception {
     append("postgresql.conf", "work_mem = typo\n");
     assertThat(keeper.ensureReloadable(() -> true)).isFalse();
     assertThat(reversions()).isEmpty();

@@ -263,7 +263,7 @@ class GuardScriptTest {
 
   @ParameterizedTest
   @CsvSource({"guard-caller", "guard-helper"})
-  void replacesAKilledProcess(String script) throws Exception {
+  void killedHelperProcessIsRestartedAndReconnectsToTheStandby(String script) throws Exception {
     List<Long> family = startWithGrantor();
 
     Processes.kill(descendant(script));

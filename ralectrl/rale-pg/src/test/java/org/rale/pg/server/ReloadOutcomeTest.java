@@ -39,7 +39,8 @@ class ReloadOutcomeTest {
   }
 
   @Test
-  void aByteOrderMarkIsNamed(@TempDir Path directory) throws Exception {
+  void syntaxErrorFromByteOrderMarkAdvisesRemovingTheMark(@TempDir Path directory)
+      throws Exception {
     Path file = Files.writeString(directory.resolve("a.conf"), "\uFEFF# comment\n");
     List<SqlSession.Row> rows =
         List.of(new SqlSession.Row(List.of(file.toString(), "1", "", "syntax error", "")));

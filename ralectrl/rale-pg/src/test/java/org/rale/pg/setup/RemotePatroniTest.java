@@ -19,7 +19,8 @@ class RemotePatroniTest {
           false | {"role": "replica", "database_system_identifier": "712"}
           false | {"role": "replica", "timeline": 71}
           """)
-  void countsOnlyAReplyAboutThisDatabase(boolean counts, String reply) throws IOException {
+  void patroniIsDetectedOnlyIfItsReplyIsAboutThisDatabase(boolean counts, String reply)
+      throws IOException {
     HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     server.createContext(
         "/patroni",

@@ -54,7 +54,7 @@ class SetupTest {
   }
 
   @Test
-  void replacesTheTemplateOnce() throws Exception {
+  void firstSetupReplacesTheTemplateAndSecondKeepsTheSettings() throws Exception {
     Files.copy(TEMPLATE, home.resolve("pg.conf"));
     DraftSettings first = draft(Map.of("--port", "5433"));
     assertThat(first.fresh).as("Draft.TEMPLATES has the hash of " + TEMPLATE).isTrue();

@@ -159,7 +159,7 @@ class StoreChannelTest {
   }
 
   @Test
-  void theCheckFindsAnUnusableSpare() throws Exception {
+  void endpointCheckReportsUnreachableAndForbiddenFallbackEndpoints() throws Exception {
     String closed = FakeServer.closedAddress();
     try (FakeServer raled = FakeServer.tcp(failing("KEY_NOT_FOUND", "key not found"));
         FakeServer locked = FakeServer.tcp(failing("FORBIDDEN", "no access"));

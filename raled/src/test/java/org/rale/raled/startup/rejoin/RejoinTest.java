@@ -514,7 +514,7 @@ class RejoinTest {
   }
 
   @Test
-  void S_21_aRefusedRejoinKeepsTheMarker() throws Exception {
+  void S_21_refusedRejoinKeepsTheDataLossMarker() throws Exception {
     make(self(5));
     Path marker = Files.createFile(directory.resolve("cluster.db.lost"));
 

@@ -11,7 +11,7 @@ import org.rale.process.Checkout;
 
 class FaultNamesTest {
   @Test
-  void everyNameLeadsToExistingTests() throws Exception {
+  void everyFaultNameRefersToExistingTests() throws Exception {
     List<String> tests =
         Files.readAllLines(Checkout.ROOT.resolve("scripts/lab/rale-pg/fault-names")).stream()
             .filter(line -> !line.startsWith("#"))

@@ -77,7 +77,7 @@ class SecretsTest {
   }
 
   @Test
-  void aGuessedControlFileGivesNoKey() {
+  void controlFileWithAllZeroNonceYieldsNoEncryptionKey() {
     assertThat(SecretCipher.of("Mock authentication nonce: " + "0".repeat(64))).isEmpty();
   }
 

@@ -74,7 +74,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void aStoreThatHasGoneBackInTimeIsNoticed() {
+  void storedVersionBelowTheFilesIsClassifiedAsOutdatedOrUnrelated() {
     String file = SharedBlock.withSettings("", version(7, 1000));
     assertThat(SharedBlock.succession(file, version(7, 1000))).isEqualTo(Succession.FOLLOWS);
     assertThat(SharedBlock.succession(file, version(8, 900))).isEqualTo(Succession.FOLLOWS);

@@ -29,7 +29,7 @@ class AutoConfTest {
   }
 
   @Test
-  void withdrawsOnlyItsOwnValues() throws IOException {
+  void clearingAgentsSettingsKeepsValuesSetByTheUser() throws IOException {
     AutoConf conf = new AutoConf(data);
     conf.set("emptied", "");
     assertThat(conf.manage(Map.of("emptied", "a", "unset", "b", "overridden", "c"))).isTrue();

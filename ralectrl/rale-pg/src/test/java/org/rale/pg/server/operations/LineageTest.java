@@ -42,7 +42,7 @@ final class LineageTest {
   }
 
   @Test
-  void backupWithoutItsOwnWalReachesNothing() {
+  void backupWhoseOwnWalIsMissingHasNoRecoveryPoint() {
     assertThat(lineage().gapAfter(beforeFork)).contains(name(2, 3));
     assertThat(lineage(name(2, 4)).reach(beforeFork)).isEmpty();
   }
