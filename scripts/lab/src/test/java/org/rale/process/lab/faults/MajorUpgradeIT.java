@@ -21,6 +21,7 @@ class MajorUpgradeIT {
   private static final String[] UPGRADE = {"upgrade", "--to", NEWER, "--yes"};
 
   @ClusterTest
+  @WithCluster(failover = "fast", limitSeconds = 900)
   void upgradeKeepsDataSettingsAndSecrets(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
@@ -119,7 +120,10 @@ class MajorUpgradeIT {
   }
 
   @ClusterTest
-  @WithCluster(limitSeconds = 900, agentSettings = "pgbouncers = 10.0.0.200:6432")
+  @WithCluster(
+      failover = "fast",
+      limitSeconds = 900,
+      agentSettings = "pgbouncers = 10.0.0.200:6432")
   void failureAfterLinkingReturnsToTheOldVersion(PgCluster cluster) {
     Machine client = PoolersIT.startPoolers(cluster);
     Server primary = cluster.primary();
