@@ -8,6 +8,8 @@ final class Link {
   final Postgres source;
   final Machine standby;
   final Server.Client client;
+
+  /** By the clock of the source, with which its agent measures. */
   final long openedAt;
 
   /** What the sender knows of the standby. */
@@ -25,7 +27,7 @@ final class Link {
     client = standby.world.newClient(standby.connectsFrom);
     heardAt = standby.world.now();
     messageAt = heardAt;
-    openedAt = heardAt;
+    openedAt = source.machine.clock();
   }
 
   /** Returns the port that the standby's agent finds. */

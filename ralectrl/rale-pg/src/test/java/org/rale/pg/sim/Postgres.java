@@ -255,7 +255,7 @@ final class Postgres {
         // However slow its agent is, a standby gets time to confirm a new connection.
         boolean disturbed =
             (world.now() < Math.max(machine.disturbedUntil, link.standby.disturbedUntil)
-                    && world.now() - link.openedAt >= world.plan.ttlMs())
+                    && machine.clock() - link.openedAt >= world.plan.ttlMs())
                 || (world.plan.translatesPorts() && world.plan.faults().contains(Fault.IMPOSTOR));
         if (!link.isClosed() && !disturbed) {
           throw new SimFailure(link.standby + " is mistaken for an impostor");

@@ -199,7 +199,8 @@ final class Startup {
       }
     }
     if (promoteTo != 0) {
-      postgres.open(promoteTo, !byHand);
+      // PostgreSQL chooses the number only now, and may have followed a new timeline meanwhile.
+      postgres.open(byHand ? Math.max(promoteTo, disk.log.timeline() + 1) : promoteTo, !byHand);
       promoteTo = 0;
     } else {
       retryAt = world.now() + RETRY_MS;
