@@ -208,7 +208,7 @@ final class Trials {
     Fault drawn = turn < OBSTACLES.size() ? OBSTACLES.get(turn) : Fault.POWER_LOST;
     // Between two crashes, a busy primary may get further ahead than a small maximum_lag allows.
     boolean tight =
-        primary.policy.mode() == Policy.Mode.OFF && world.plan.maximumLag() < Log.SEGMENT;
+        primary.policy.mode() == Policy.Mode.OFF && world.plan.maximumLag() <= Log.SEGMENT;
     Fault fault = drawn == Fault.BACKENDS_CRASH && tight ? Fault.POWER_LOST : drawn;
     world.trace("trial", "of a failover with", fault);
     Postgres failed = primary.postgres;
