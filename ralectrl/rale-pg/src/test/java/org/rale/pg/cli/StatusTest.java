@@ -255,7 +255,7 @@ class StatusTest {
 
   @ParameterizedTest
   @EnumSource(ProblemCode.class)
-  void exitCodeFollowsTheCodeAndNotTheMessage(ProblemCode code) {
+  void checkExitCodeFollowsProblemSeverityNotMessage(ProblemCode code) {
     for (String message : List.of("reworded", "writes wait")) {
       AgentStatus agent = new AgentStatus("", Problem.of(code, message), List.of());
       CheckOutput check = check(States.after(States.report(agent)));

@@ -347,7 +347,7 @@ class SettingsTest {
   }
 
   @Test
-  void anAgentThatInheritsPostgresNeedsOneValidEndpoint() {
+  void startupFailsWithoutValidRaleAddressEvenIfPostgresIsRunning() {
     assertThatThrownBy(() -> StartupSettings.read(file("rale = b:74o1"), settings -> true))
         .hasMessageContaining("b:74o1");
   }

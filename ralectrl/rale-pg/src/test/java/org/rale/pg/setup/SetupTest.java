@@ -72,7 +72,7 @@ class SetupTest {
   }
 
   @Test
-  void keepsAnEditedTemplate() throws Exception {
+  void setupFailsWithHintIfTemplateWasEdited() throws Exception {
     Files.writeString(home.resolve("pg.conf"), Files.readString(TEMPLATE) + "# mine\n");
 
     assertThatThrownBy(() -> draft(Map.of()))
