@@ -16,6 +16,11 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -74,6 +79,11 @@ final class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> PURE_AND_JSON =
       PURE.or(resideInAnyPackage("com.fasterxml.jackson..", "java.io.."));
 
+  /** For the schedule of backups. See {@link #clusterStateReadsNoClock}. */
+  private static final DescribedPredicate<JavaClass> TIME_VALUES =
+      belongToAnyOf(
+          Duration.class, Instant.class, LocalTime.class, OffsetDateTime.class, ZoneOffset.class);
+
   private static final DescribedPredicate<JavaClass> ANYTHING =
       resideOutsideOfPackage("org.rale..").as("anything outside RALE");
 
@@ -92,7 +102,7 @@ final class ArchitectureTest {
           new Layer(
               "org.rale.postgres",
               Set.of("protocol", "bytes"),
-              PURE_AND_JSON.or(resideInAnyPackage("java.util.regex"))),
+              PURE_AND_JSON.or(resideInAnyPackage("java.util.regex")).or(TIME_VALUES)),
           new Layer("org.rale.dstore", Set.of("bytes"), PURE),
           new Layer("org.rale.raft", Set.of("bytes"), PURE),
           new Layer("org.rale.request", Set.of("dstore", "raft", "bytes"), PURE),
@@ -172,6 +182,18 @@ final class ArchitectureTest {
           .beFinal()
           .because("two nodes of one test live in one JVM")
           .allowEmptyShould(true);
+
+  @ArchTest
+  static final ArchRule clusterStateReadsNoClock =
+      noClasses()
+          .that()
+          .resideInAPackage("org.rale.postgres")
+          .should()
+          .callMethod(Instant.class, "now")
+          .orShould()
+          .callMethod(LocalTime.class, "now")
+          .orShould()
+          .callMethod(OffsetDateTime.class, "now");
 
   /** Clocks and sources of randomness in classes that the layers otherwise allow. */
   @ArchTest

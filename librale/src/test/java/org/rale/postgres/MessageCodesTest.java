@@ -82,8 +82,9 @@ class MessageCodesTest {
 
       assertThat(PrimaryChange.parse(value).cause().code()).isEqualTo(code);
       assertThat(States.of("reason=" + cause.encode(7)).releaseCause(7).code()).isEqualTo(code);
+      // Older releases know only two planned causes, and a restore must not pass for either.
       assertThat(old.matches("switchover|first start of the database"))
-          .isEqualTo(cause.isPlanned());
+          .isEqualTo(cause.isPlanned() && !cause.replacesDatabase());
     }
   }
 
