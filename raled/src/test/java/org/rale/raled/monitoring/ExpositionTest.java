@@ -117,6 +117,7 @@ class ExpositionTest {
 
   @Test
   void theDocumentationHasEveryMetricOfTheNode() throws Exception {
+    table.put("pg/main/last-backup", "1600000000");
     Set<String> own =
         series().stream()
             .filter(name -> name.startsWith("rale_"))
