@@ -128,8 +128,10 @@ final class Commits {
       known = log == null || (known != null && known.contains(log)) ? known : log;
     }
     if (after.get(Key.HANDOVER).revision() > before.get(Key.HANDOVER).revision()) {
-      switchedTo =
-          before.has(Key.SWITCHOVER) && before.has(Key.PRIMARY) ? after.handoverTarget() : "";
+      // A restored store may have the keys of a switchover that is long past.
+      boolean switching =
+          before.has(Key.SWITCHOVER) && before.has(Key.PRIMARY) && !before.has(Key.RESTORED);
+      switchedTo = switching ? after.handoverTarget() : "";
     }
     if (after.get(Key.PRIMARY).revision() > before.get(Key.PRIMARY).revision()) {
       reported = before.has(Key.SYNC) ? Position.ZERO : before.position();
