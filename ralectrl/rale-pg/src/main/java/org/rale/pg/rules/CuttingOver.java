@@ -73,6 +73,11 @@ final class CuttingOver implements Role {
   }
 
   @Override
+  public boolean keepsServerStopped() {
+    return !(phase.get() instanceof Waiting);
+  }
+
+  @Override
   public void step(Observation seen) {
     out.pollSoon();
     Cutover cutover = seen.cluster().has(Key.RESTORED) ? null : Cutover.underWay(seen.cluster());
@@ -87,7 +92,7 @@ final class CuttingOver implements Role {
     } else if (cutover.phase() == Cutover.Phase.STOPPING) {
       stop(seen, cutover);
     } else if (phase.get().equals(new Converting(cutover.id()))) {
-      convert(cutover);
+      convert(seen, cutover);
     } else if (phase.get() instanceof Deciding deciding && deciding.id().equals(cutover.id())) {
       decide(seen, cutover, deciding.result());
     } else {
@@ -132,8 +137,10 @@ final class CuttingOver implements Role {
         && eligibility.mayResume(seen, /* uninterrupted= */ true);
   }
 
-  private void convert(Cutover cutover) {
-    if (jobs.isFree()) {
+  private void convert(Observation seen, Cutover cutover) {
+    if (seen.running()) {
+      cancel(seen, cutover, "PostgreSQL was started on " + seen.node() + " meanwhile");
+    } else if (jobs.isFree()) {
       jobs.run(
           new Job.Convert(cutover.id()),
           (later, result) -> phase.enter(new Deciding(cutover.id(), result)));

@@ -23,4 +23,9 @@ sealed interface Role
   default boolean holdsClients() {
     return false;
   }
+
+  /** Returns whether PostgreSQL must stay stopped while the store is unreachable. */
+  default boolean keepsServerStopped() {
+    return false;
+  }
 }

@@ -104,7 +104,7 @@ final class Roles {
       role.get().step(seen);
     } else if (seen.fresh()) {
       act(seen);
-    } else if (storeUnreachable) {
+    } else if (storeUnreachable && !role.get().keepsServerStopped()) {
       // A standby can't follow anyone now, but it can answer queries.
       recovery.startWithoutSource(seen);
     }
