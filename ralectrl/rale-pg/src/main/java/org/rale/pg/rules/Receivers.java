@@ -68,7 +68,11 @@ final class Receivers {
    */
   private record Confirmation(Server.Client client, long port) {}
 
-  private record ReportedPort(long port, long since) {}
+  /**
+   * @param outdated whether a later poll found no receiver under that name, although the report
+   *     says that it streams
+   */
+  private record ReportedPort(long port, boolean streaming, long since, boolean outdated) {}
 
   private record Impostor(Server.Client client, long seenAt) {}
 
@@ -101,13 +105,7 @@ final class Receivers {
     Map<Server.Client, Connection> earlier = connections;
     connections = new HashMap<>();
     connectionsAt = seen.now();
-    for (Member member : seen.cluster().members()) {
-      ports.merge(
-          member.name(),
-          new ReportedPort(member.receiverPort(), seen.now()),
-          (known, next) -> known.port() == next.port() ? known : next);
-    }
-    ports.keySet().removeIf(name -> seen.cluster().member(name) == null);
+    notePorts(seen, primary);
     List<Connection> present = new ArrayList<>();
     for (Server.Sender sender : primary.allSenders()) {
       Member member = seen.cluster().member(sender.name());
@@ -133,6 +131,25 @@ final class Receivers {
     }
     impostors.values().removeIf(impostor -> seen.since(impostor.seenAt()) >= WARNING_MS);
     present.forEach(connection -> examine(seen, connection));
+  }
+
+  private void notePorts(Observation seen, Server.Primary primary) {
+    for (Member member : seen.cluster().members()) {
+      String name = member.name();
+      ReportedPort known = ports.get(name);
+      if (known == null
+          || known.port() != member.receiverPort()
+          || known.streaming() != member.streaming()) {
+        ports.put(
+            name, new ReportedPort(member.receiverPort(), member.streaming(), seen.now(), false));
+      } else if (known.streaming()
+          && known.port() > 0
+          && seen.reportedAt() > known.since()
+          && primary.allSenders().stream().noneMatch(sender -> sender.name().equals(name))) {
+        ports.put(name, new ReportedPort(known.port(), true, known.since(), true));
+      }
+    }
+    ports.keySet().removeIf(name -> seen.cluster().member(name) == null);
   }
 
   /** Returns whether this server's own receiver is connected, and none that is in doubt. */
@@ -257,12 +274,13 @@ final class Receivers {
     String name = connection.firstSeen.name();
     String host = connection.firstSeen.client().host();
     Impostor earlier = impostors.get(name);
-    if (name.equals(Command.NOBODY) || (earlier != null && earlier.client().host().equals(host))) {
+    boolean returns = earlier != null && earlier.client().host().equals(host);
+    if (name.equals(Command.NOBODY) || (returns && own != null)) {
       return true;
     }
     long doubtMs = seen.since(connection.unconfirmedSince);
     if (!isHostOf(seen, name, host)) {
-      return own != null || doubtMs >= STRANGER_MS;
+      return returns || own != null || doubtMs >= STRANGER_MS;
     }
     // A standby has one receiver. An agent that keeps its lease this long is more than slow.
     Connection rival = own == null ? null : connections.get(own);
@@ -303,6 +321,7 @@ final class Receivers {
         last != null
             && last.port() > 0
             && (last.port() == member.receiverPort() || connection.wasConfirmed);
+    ReportedPort reported = ports.get(member.name());
     // The report may be about a receiver that came directly, and ended before it was seen.
     boolean bypassesProxy =
         !isDirect(connection.firstSeen.client(), member)
@@ -310,6 +329,7 @@ final class Receivers {
     return hasReceiver(member)
         && !bypassesProxy
         && !accountedFor
+        && (reported == null || !reported.outdated())
         && (member.state() != Member.State.REPLICA
             || member.lsn() >= connection.firstSeen.flushed());
   }

@@ -17,6 +17,7 @@ import org.rale.sim.Dice;
  * @param archive whether WAL is archived
  * @param fast whether fast failover is configured
  * @param slowServer the index of a server that lacks fast failover all the same; -1 if none does
+ * @param translatesPorts whether the standbys reach the primary through a proxy
  * @param zones a letter for each server; empty if they have none
  * @param priorities a digit for each server; empty if all are equal
  */
@@ -36,6 +37,7 @@ record Plan(
     boolean fast,
     int slowServer,
     boolean poolers,
+    boolean translatesPorts,
     String zones,
     String priorities) {
   static final long HEALTH_TIMEOUT_MS = 10_000;
@@ -130,6 +132,7 @@ record Plan(
         fast,
         theme == null && dice.chance(0.1) ? dice.below(2) : -1,
         theme == Theme.POOLERS || seed % 7 == 3,
+        seed % 2000 >= 1000 && seed % 2000 < 1250,
         seed % 11 == 5 ? List.of("xyxyz", "xxyyz", "xyzxy").get((int) (seed / 11 % 3)) : "",
         seed % 13 == 6 ? List.of("12345", "31221").get((int) (seed / 13 % 2)) : "");
   }
@@ -142,6 +145,7 @@ record Plan(
       boolean archive,
       boolean fast,
       boolean poolers,
+      boolean translatesPorts,
       String zones,
       String priorities) {
     return new Plan(
@@ -160,13 +164,9 @@ record Plan(
         fast,
         -1,
         poolers,
+        translatesPorts,
         zones,
         priorities);
-  }
-
-  /** Returns whether the standbys reach the primary through a proxy. */
-  boolean translatesPorts() {
-    return seed % 2000 >= 1000 && seed % 2000 < 1250;
   }
 
   boolean isFast(int server) {

@@ -110,7 +110,7 @@ final class Scenario {
         zones = word.substring("zones=".length());
       } else if (word.startsWith("priorities=")) {
         priorities = word.substring("priorities=".length());
-      } else if (!List.of("fast", "archive", "pooler").contains(word)) {
+      } else if (!List.of("fast", "archive", "pooler", "proxy").contains(word)) {
         throw new IllegalArgumentException("unknown option " + word);
       }
     }
@@ -121,6 +121,7 @@ final class Scenario {
         words.contains("archive"),
         words.contains("fast"),
         words.contains("pooler"),
+        words.contains("proxy"),
         zones,
         priorities);
   }
