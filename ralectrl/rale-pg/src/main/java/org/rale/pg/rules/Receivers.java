@@ -23,7 +23,7 @@ import org.rale.postgres.Text;
  *
  * <p>A connection that is still unconfirmed after 3 s is in doubt, and no commit relies on its
  * name. That protects the data, and a slow agent explains it as well as an impostor does. It is
- * therefore disconnected only on further evidence: see {@link #isImpostor}.
+ * therefore disconnected only on further evidence: see {@link #isCopy} and {@link #isOverdue}.
  *
  * <p>The key {@code sync} omits an impostor's name until it has stayed away for 12 s. For 30 s, any
  * unconfirmed connection under that name removes it again, and its address is reported.
@@ -74,7 +74,10 @@ final class Receivers {
    */
   private record ReportedPort(long port, boolean streaming, long since, boolean outdated) {}
 
-  private record Impostor(Server.Client client, long seenAt) {}
+  /**
+   * @param proven false if it was only {@link #isOverdue overdue}, and so may be the standby itself
+   */
+  private record Impostor(Server.Client client, long seenAt, boolean proven) {}
 
   /** A connection under the name of a server. */
   private static final class Connection {
@@ -246,7 +249,11 @@ final class Receivers {
       } else if (member.state() == Member.State.REPLICA) {
         confirm(connection, member);
       }
-    } else if (!connection.wasConfirmed && !isImpostor(seen, connection, own)) {
+    } else if (!connection.wasConfirmed
+        && !isCopy(seen, connection, own)
+        && !isOverdue(seen, connection)) {
+      impostors.computeIfPresent(
+          name, (same, last) -> new Impostor(last.client(), seen.now(), last.proven()));
       if (!connection.inDoubt) {
         out.info(describeDoubt(connection.firstSeen).message());
       }
@@ -254,8 +261,8 @@ final class Receivers {
     } else {
       connection.inDoubt = false;
       // A connection that the standby has abandoned is no impostor, but would count in a quorum.
-      if (!connection.wasConfirmed
-          && impostors.put(name, new Impostor(client, seen.now())) == null) {
+      Impostor impostor = new Impostor(client, seen.now(), isCopy(seen, connection, own));
+      if (!connection.wasConfirmed && impostors.put(name, impostor) == null) {
         out.warn(describe(name, client).text());
       }
       if (seen.since(connection.disconnectedAt) >= DISCONNECT_AGAIN_MS) {
@@ -270,22 +277,26 @@ final class Receivers {
    *
    * @param own the confirmed connection under the same name, which the standby may have abandoned
    */
-  private boolean isImpostor(Observation seen, Connection connection, Server.@Nullable Client own) {
+  private boolean isCopy(Observation seen, Connection connection, Server.@Nullable Client own) {
     String name = connection.firstSeen.name();
     String host = connection.firstSeen.client().host();
     Impostor earlier = impostors.get(name);
-    boolean returns = earlier != null && earlier.client().host().equals(host);
-    if (name.equals(Command.NOBODY) || (returns && own != null)) {
+    if (name.equals(Command.NOBODY)
+        || (earlier != null && earlier.proven() && earlier.client().host().equals(host))) {
       return true;
     }
-    long doubtMs = seen.since(connection.unconfirmedSince);
     if (!isHostOf(seen, name, host)) {
-      return returns || own != null || doubtMs >= STRANGER_MS;
+      return own != null || seen.since(connection.unconfirmedSince) >= STRANGER_MS;
     }
-    // A standby has one receiver. An agent that keeps its lease this long is more than slow.
+    // A standby has one receiver.
     Connection rival = own == null ? null : connections.get(own);
-    return (rival != null && rival.advancedAt > connection.unconfirmedSince)
-        || (seen.cluster().member(name) != null && doubtMs >= 2 * seen.policy().ttlMs());
+    return rival != null && rival.advancedAt > connection.unconfirmedSince;
+  }
+
+  /** An agent that keeps its lease this long without a confirmation is more than slow. */
+  private static boolean isOverdue(Observation seen, Connection connection) {
+    return seen.cluster().member(connection.firstSeen.name()) != null
+        && seen.since(connection.unconfirmedSince) >= 2 * seen.policy().ttlMs();
   }
 
   /**
@@ -321,7 +332,12 @@ final class Receivers {
         last != null
             && last.port() > 0
             && (last.port() == member.receiverPort() || connection.wasConfirmed);
+    // A poll also misses a receiver that is logging in or changing timelines, so this wait ends.
     ReportedPort reported = ports.get(member.name());
+    boolean awaitsReport =
+        reported != null
+            && reported.outdated()
+            && seen.since(connection.unconfirmedSince) < seen.policy().ttlMs();
     // The report may be about a receiver that came directly, and ended before it was seen.
     boolean bypassesProxy =
         !isDirect(connection.firstSeen.client(), member)
@@ -329,7 +345,7 @@ final class Receivers {
     return hasReceiver(member)
         && !bypassesProxy
         && !accountedFor
-        && (reported == null || !reported.outdated())
+        && !awaitsReport
         && (member.state() != Member.State.REPLICA
             || member.lsn() >= connection.firstSeen.flushed());
   }
