@@ -120,11 +120,19 @@ class NoHarmIT {
   @ClusterTest
   void startThatFailsAfterChangeOfSettingsCostsNoClone(PgCluster cluster) {
     Server standby = cluster.standby();
-    standby.awaitSql("select count(*) > 0 from pg_replication_slots", "t");
+    cluster
+        .primary()
+        .sql(
+            "select pg_replication_origin_create(i::text) from generate_series(1, 6) i",
+            "select pg_replication_origin_advance(roname, '0/1') from pg_replication_origin");
+    standby.awaitSql("select count(*) from pg_replication_origin_status", "6");
     String file = Server.DATA + "/postgresql.conf";
     String settings = standby.read(file);
-    // Recovery fails on this server's slots, but a scratch cluster has none.
-    standby.configure("max_replication_slots = 0");
+    // Recovery fails on these origins, but a scratch cluster has none.
+    standby.configure(
+        standby.majorVersion() < 18
+            ? "max_replication_slots = 5"
+            : "max_active_replication_origins = 5");
     standby.postgres().kill().awaitExit();
     standby.awaitProblem(ProblemCode.START_FAILED);
     Until.remains("it keeps its data", OBSERVATION, () -> standby.cloneCount() == 0);
