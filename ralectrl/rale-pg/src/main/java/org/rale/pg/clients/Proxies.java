@@ -24,6 +24,8 @@ public final class Proxies {
       # "fall" at 2 or more.
       global
           maxconn 1000
+          # HAProxy takes every server for healthy until its first check, so begin all checks at once.
+          max-spread-checks 10
           stats socket /run/haproxy/admin.sock mode 600 level admin
 
       defaults

@@ -39,7 +39,13 @@ public final class Examples {
   }
 
   public void startHaproxy() {
-    start(HAPROXY, "haproxy.cfg", "haproxy", "-db", "-f");
+    Job proxy = start(HAPROXY, "haproxy.cfg", "haproxy", "-db", "-f");
+    // Each server fails the check of one port. Until then, a session there would be closed.
+    Until.holds(
+        "HAProxy has checked every server",
+        () ->
+            proxy.output().lines().filter(line -> line.contains("code: 503")).count()
+                >= cluster.servers().size());
   }
 
   /** HAProxy must be running. The password of the administrator rale_pg is "secret". */
@@ -48,7 +54,7 @@ public final class Examples {
     start(PGBOUNCER, "pgbouncer.ini", "pgbouncer", "-q");
   }
 
-  private void start(String connection, String file, String... command) {
+  private Job start(String connection, String file, String... command) {
     String copy = Machine.HOME + "/" + file;
     client.write(copy, text(file));
     Job proxy = client.start(Machine.concat(List.of(command), copy));
@@ -61,6 +67,7 @@ public final class Examples {
               .require()
               .equals("f");
         });
+    return proxy;
   }
 
   /** Installs pg_service.conf, and returns the libpq string that uses it. */
