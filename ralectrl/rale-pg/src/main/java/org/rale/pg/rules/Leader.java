@@ -353,6 +353,7 @@ final class Leader implements Role {
       recovery.useArchive(Eligibility.isForced(seen.cluster()));
       syncSetting.set(recovery.firstSyncNames(seen));
       out.command(new Command.Promote(reserved.timeline()));
+      recovery.forgetScan();
     } else if (recovery.scanArchive(seen)) {
       reserve(seen);
     }
