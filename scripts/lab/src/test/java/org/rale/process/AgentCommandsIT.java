@@ -210,6 +210,20 @@ class AgentCommandsIT {
   }
 
   @Test
+  void reloadOmitsAStandbysComplaintThatThePrimarysReloadResolves() throws Exception {
+    put("node/pg1", "state=primary tl=2 lsn=9000 hba=123456");
+    RalePg command = start("", "reload", "--all");
+    await("request", "reload pg2");
+    put("request", "done pg2 PostgreSQL~rejected~pg_hba.conf:9");
+    for (String name : List.of("pg1", "pg2")) {
+      await("request", "reload " + name);
+      put("request", "done " + name + " all~fine");
+    }
+
+    assertThat(command.end()).isEqualTo(new Cli.Ended(0, "pg2: all fine\npg1: all fine\n", ""));
+  }
+
+  @Test
   void reloadAsksThePrimaryLastAndNamesAMissingServer() throws Exception {
     put("server/pg3", "conn=db3:5432");
     RalePg command = start("", "reload", "--all");

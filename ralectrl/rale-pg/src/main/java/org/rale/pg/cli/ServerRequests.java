@@ -30,15 +30,16 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
    */
   private void reload(List<String> servers) throws Failure, InterruptedException {
     Map<String, Answer> answers = new LinkedHashMap<>();
-    for (String node : servers) {
-      reload(node, answers);
-    }
-    // The standbys have tried their logins before the primary had its new access rules.
-    Member primary = admin.state().leader();
-    if (primary != null && !primary.accessRules().isEmpty()) {
-      for (String node : servers.subList(0, Math.max(0, servers.indexOf(primary.name())))) {
-        reload(node, answers);
+    try {
+      reload(servers, answers);
+      // The standbys have tried their logins before the primary had its new access rules.
+      Member primary = admin.state().leader();
+      if (primary != null && !primary.accessRules().isEmpty()) {
+        reload(servers.subList(0, Math.max(0, servers.indexOf(primary.name()))), answers);
       }
+    } finally {
+      // A standby's first answer may complain of the very rule that this reload has corrected.
+      answers.forEach((node, answer) -> print.accept(node + ": " + answer.message()));
     }
     List<String> invalid = new ArrayList<>();
     for (Map.Entry<String, Answer> each : answers.entrySet()) {
@@ -53,11 +54,10 @@ record ServerRequests(ClusterAdmin admin, Consumer<String> print) {
     }
   }
 
-  private void reload(String node, Map<String, Answer> answers)
+  private void reload(List<String> servers, Map<String, Answer> answers)
       throws Failure, InterruptedException {
-    Answer answer = AgentRequests.ask(admin, ServerRequest.Verb.RELOAD, node);
-    if (!answer.equals(answers.put(node, answer))) {
-      print.accept(node + ": " + answer.message());
+    for (String node : servers) {
+      answers.put(node, AgentRequests.ask(admin, ServerRequest.Verb.RELOAD, node));
     }
   }
 
