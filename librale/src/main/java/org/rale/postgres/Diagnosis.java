@@ -159,7 +159,7 @@ public record Diagnosis(List<Problem> problems, List<Problem> accepted, long las
             Problem.of(
                 ProblemCode.ACCESS_RULES_DIFFER,
                 "its pg_hba.conf has other rules than that of " + state.holder(),
-                "make them the same, and run rale-pg reload --all"
+                "compare the files, correct the wrong one, and run rale-pg reload --all"
                     + howToAccept(ProblemCode.ACCESS_RULES_DIFFER.word())));
       }
     }

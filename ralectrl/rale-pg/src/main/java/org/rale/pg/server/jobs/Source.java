@@ -303,7 +303,7 @@ public final class Source {
       advice = "check the replication_*_file settings here, and the ssl_*_file settings there";
     } else if (error.contains("pg_hba.conf")) {
       advice =
-          "add a line for %s to pg_hba.conf there"
+          "add a line for %s to pg_hba.conf there, or remove an earlier one that rejects it"
               .formatted(
                   replication
                       ? "host replication " + user
