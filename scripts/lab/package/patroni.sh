@@ -24,8 +24,7 @@ database_inodes() { for machine in pg1 pg2; do at "$machine" stat -c %i "/var/li
 slots() { for machine in pg1 pg2; do sql "$machine" 'select slot_name from pg_replication_slots'; done; }
 is_primary() { [[ $(primary) == "$1" ]]; }
 
-patroni() {
-  local machine inodes
+start_patroni() {
   say "Debian's Patroni runs two servers"
   boot "${machines[@]}"
   everywhere install_patroni
@@ -36,6 +35,11 @@ patroni() {
   logged pg2 systemctl enable --now "${value[unit]}"
   start_plain_inserts
   synchronous
+}
+
+patroni() {
+  local machine inodes
+  start_patroni
   inodes=$(database_inodes)
 
   logged pg1 ralectrl INIT
