@@ -337,7 +337,8 @@ final class Receivers {
     boolean awaitsReport =
         reported != null
             && reported.outdated()
-            && seen.since(connection.unconfirmedSince) < seen.policy().ttlMs();
+            && seen.since(connection.unconfirmedSince)
+                < Math.min(seen.policy().ttlMs(), STRANGER_MS);
     // The report may be about a receiver that came directly, and ended before it was seen.
     boolean bypassesProxy =
         !isDirect(connection.firstSeen.client(), member)
@@ -346,8 +347,26 @@ final class Receivers {
         && !bypassesProxy
         && !accountedFor
         && !awaitsReport
+        && !hasOverdueRival(connection)
         && (member.state() != Member.State.REPLICA
             || member.lsn() >= connection.firstSeen.flushed());
+  }
+
+  /**
+   * A receiver that was only overdue gets the full time again when it returns, so the report may be
+   * about either connection.
+   */
+  private boolean hasOverdueRival(Connection connection) {
+    String name = connection.firstSeen.name();
+    Impostor earlier = impostors.get(name);
+    return earlier != null
+        && !earlier.proven()
+        && connections.values().stream()
+            .anyMatch(
+                each ->
+                    !each.equals(connection)
+                        && !each.wasConfirmed
+                        && each.firstSeen.name().equals(name));
   }
 
   private static boolean isDirect(Server.Client client, Member member) {
