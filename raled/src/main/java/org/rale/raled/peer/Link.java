@@ -65,6 +65,8 @@ final class Link {
 
   private boolean probed;
 
+  private volatile boolean heardSinceProbe;
+
   /** Whether the link was reported to {@link org.rale.PeerEvents}. */
   private volatile boolean isReported;
 
@@ -125,6 +127,9 @@ final class Link {
    * member.
    */
   void heard() {
+    if (!heardSinceProbe) {
+      heardSinceProbe = true;
+    }
     if (isReported) {
       contact.heard();
     }
@@ -132,7 +137,8 @@ final class Link {
 
   /**
    * Whether the peer has proved to be alive: it was probed more than {@code timeoutNanos} ago, and
-   * its link is still open. A peer that had not answered would have lost its link by now.
+   * has been heard since. That the link is still open proves nothing, because the timer that closes
+   * a silent one may be late.
    *
    * <p>If the last probe is too old or there was none, this sends a new one and returns false.
    */
@@ -141,10 +147,11 @@ final class Link {
     if (!probed || sinceNanos > 3 * timeoutNanos) {
       probed = true;
       probedNanos = nowNanos;
+      heardSinceProbe = false;
       probe();
       return false;
     }
-    return sinceNanos > timeoutNanos;
+    return sinceNanos > timeoutNanos && heardSinceProbe;
   }
 
   /** See {@link LinkHandler#probe}. */

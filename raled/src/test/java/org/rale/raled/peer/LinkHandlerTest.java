@@ -56,6 +56,20 @@ final class LinkHandlerTest {
   }
 
   @Test
+  void silentLinkThatIsNotClosedYetHasNotAnsweredItsProbe() {
+    accept();
+    receive(new Handshake.Hello(OTHER, 9, 1, 1));
+    Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
+    owner.handler.open(link, new Handshake.Welcome(SELF, 9, 1));
+    long timeoutNanos = 1_000;
+
+    assertThat(link.hasAnsweredProbe(nowNanos, timeoutNanos)).isFalse();
+    assertThat(link.hasAnsweredProbe(nowNanos + 2 * timeoutNanos, timeoutNanos)).isFalse();
+    receive(new StateDigest(1, 1));
+    assertThat(link.hasAnsweredProbe(nowNanos + 2 * timeoutNanos, timeoutNanos)).isTrue();
+  }
+
+  @Test
   void partialMessageCountsAsContact() {
     acceptAndOpen();
     assertThat(contact.silentMs()).isEqualTo(PathInfo.UNKNOWN);
