@@ -103,7 +103,7 @@ final class PostgresCheck {
   /** For DOCTOR it is also a problem if a cluster with standbys would not survive a failure. */
   private static Finding finding(String cluster, Problem problem, ClusterState state) {
     boolean serious = problem.severity() == Severity.CRITICAL;
-    String hint = "On one of its servers, see \"rale-pg status\" and \"journalctl -u rale-pg\".";
+    String hint = "See \"%s\" in PROBLEMS.md for the remedy.".formatted(problem.code().word());
     if (problem.code() == ProblemCode.NO_FAILOVER_CANDIDATE) {
       serious = state.servers().size() > 1 || state.members().size() > 1;
       hint =

@@ -232,6 +232,8 @@ class ChecksTest {
     assertThat(complaints(postgres(standby)))
         .containsExactly("problem: cluster main: no primary: no server holds the lock");
     assertThat(new DoctorReport(postgres(standby)).json()).contains("\"code\":\"no_primary\"");
+    assertThat(new DoctorReport(postgres(standby)).text())
+        .contains("See \"no_primary\" in PROBLEMS.md");
   }
 
   @Test
