@@ -32,7 +32,7 @@ class BuildTest {
   }
 
   @Test
-  void theManualListsThisRelease() throws IOException {
+  void releaseTableInManualListsCurrentVersion() throws IOException {
     String version = Build.CURRENT.version();
 
     assertThat(Files.readString(Path.of("../docs/RELEASES.md")))

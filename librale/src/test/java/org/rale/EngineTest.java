@@ -168,7 +168,7 @@ final class EngineTest {
   }
 
   @Test
-  void failureDuringFinitAnswersRequestsAndUnlocksDataDirectory() throws Exception {
+  void failureDuringShutdownAnswersRequestsAndUnlocksDataDirectory() throws Exception {
     NoNetwork network = new NoNetwork();
     Rale node = Rale.init(config(), network);
     node.submit(ADD_SELF, 1000, replies::add);

@@ -8,7 +8,7 @@ class HeapBudgetTest {
   private static final long MIB = 1L << 20;
 
   @Test
-  void thePartsAddUpToTheHeap() {
+  void budgetSharesSumToHeapSize() {
     for (long heap = 64 * MIB; heap < 1L << 38; heap += heap / 50) {
       HeapBudget budget = new HeapBudget(heap);
       long sum =

@@ -148,7 +148,7 @@ final class LostFileTest {
   }
 
   @Test
-  void S_21_withoutADirectoryTheDataIsSavedElsewhere() throws Exception {
+  void S_21_dataIsSalvagedElsewhereIfDataDirectoryIsLost() throws Exception {
     cause(Mishap.DIRECTORY_DELETED);
     Files.createFile(data);
 
@@ -169,7 +169,7 @@ final class LostFileTest {
   }
 
   @Test
-  void aBackupToolMayTouchAndLinkTheFile() throws Exception {
+  void touchingOrHardLinkingDataFileIsNotTreatedAsFileLoss() throws Exception {
     Files.setLastModifiedTime(file, FileTime.fromMillis(0));
     Files.createLink(home.resolve("link"), file);
 

@@ -193,7 +193,7 @@ final class RaleTest {
   }
 
   @Test
-  void finitHandsLeadershipOver() throws Exception {
+  void clusterAcceptsWritesAfterLeaderShutsDown() throws Exception {
     startThree();
     int leader = nodes.get(1).state().leaderId();
     nodes.remove(leader).finit();
@@ -219,7 +219,7 @@ final class RaleTest {
   }
 
   @Test
-  void hurriedFinitDoesNotWaitForPendingRequests() throws Exception {
+  void fastShutdownFailsPendingRequestsWithoutWaitingForThem() throws Exception {
     int electionTimeoutMaxMs = 3000;
     Rale node = start(1, electionTimeoutMaxMs);
     assertThat(node.processCommand("ADD 1 node1 127.0.0.1 7401 7501"))

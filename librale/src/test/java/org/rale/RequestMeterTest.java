@@ -40,7 +40,7 @@ final class RequestMeterTest {
   }
 
   @Test
-  void aChangeIsPendingUntilItsReplyAndThenMeasured() {
+  void writesCountAsPendingUntilReplyThenAsCommittedOrFailed() {
     List<Response> passedOn = new ArrayList<>();
     Consumer<Response> first = meter.begin(PUT, passedOn::add);
     Consumer<Response> second = meter.begin(PUT, passedOn::add);

@@ -19,7 +19,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 @EnabledIfSystemProperty(named = "rale.canary.survey", matches = ".+")
 public class CanarySurveyTest {
   @Test
-  void listsWhatCatchesEachCanary() throws IOException {
+  void writesReportOfWhichTestsDetectEachInjectedBug() throws IOException {
     List<String> lines = new ArrayList<>();
     for (Canary canary : Canary.selected()) {
       lines.add(canary.name());

@@ -299,7 +299,7 @@ final class ClusterDbFileTest {
   }
 
   @Test
-  void rereadingABatchRetractsItsEarlierRecords() throws Exception {
+  void partlyWrittenBatchIsListedAgainAfterRereadMarker() throws Exception {
     Growing growing = Growing.make();
     // The first of the entries is whole, and the second one is not.
     byte[] half =

@@ -165,7 +165,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_04_theOldFileIsClosedOnlyWhenTheNewOnesNameIsDurable() throws Exception {
+  void S_04_rewriteClosesOldFileOnlyAfterRenameAndDirectorySync() throws Exception {
     perform(Samples.join());
     for (DiskTask task : List.of(Samples.compact(1, 1, 0, 0), Samples.install(90, 2, 9, 9))) {
       storage.record();
@@ -257,7 +257,7 @@ final class ClusterDbTest {
   }
 
   @Test
-  void S_03_afterAFailedWriteOrSyncNothingIsTriedAgain() throws Exception {
+  void S_03_failedWriteOrSyncBlocksAllFurtherIoUntilReopen() throws Exception {
     perform(Samples.write(1, 3, 1));
     for (int n = 1; n <= 2; n++) {
       storage.failAt(n);

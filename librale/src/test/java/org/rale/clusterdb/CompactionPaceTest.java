@@ -10,7 +10,7 @@ final class CompactionPaceTest {
   private static final long MB = 1 << 20;
 
   @Test
-  void withoutWritersStepsAreShort() {
+  void stepSizeGrowsOnlyAfterConcurrentWrites() {
     CompactionPace pace = new CompactionPace(1_000 * MB);
     assertThat(pace.snapshotStep(0)).isEqualTo(MB);
     pace.batchWritten(100_000);

@@ -84,7 +84,7 @@ final class CompactionTest {
   }
 
   @Test
-  void batchesBetweenTheStepsAreInTheNewFile() throws Exception {
+  void writesDuringCompactionSurviveInNewFile() throws Exception {
     perform(Samples.compact(20, 1, 19, 200_000));
     long next = 21;
     while (!db.step()) {

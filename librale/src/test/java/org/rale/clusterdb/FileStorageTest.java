@@ -82,7 +82,7 @@ final class FileStorageTest {
     "Input/output error,",
     "Read-only file system,"
   })
-  void shortagesAreRecognizedByTheSystemMessage(String words, Lack lack) {
+  void diskDescriptorAndMemoryExhaustionAreRecognizedFromOsErrorText(String words, Lack lack) {
     assertThat(Lack.toldBy("could not create file \"x\": " + words))
         .isEqualTo(Optional.ofNullable(lack));
   }

@@ -129,7 +129,7 @@ final class RecoveryTest {
 
   /** Bad frame, nothing later behind it: the last batch lost from any byte on. */
   @Test
-  void S_05_aLastBatchThatIsLostFromAnyByteOnIsATornTail() throws Exception {
+  void S_05_lastBatchZeroedFromAnyOffsetIsDiscardedAsTornTail() throws Exception {
     Image image = imageOf(LOG);
     for (int at = image.lastBatch; at < image.end; at++) {
       byte[] zeroed = Arrays.copyOf(Arrays.copyOf(image.bytes, at), image.bytes.length);
@@ -217,7 +217,7 @@ final class RecoveryTest {
   }
 
   @Test
-  void S_17_aValueIsNotMistakenForAFrame() throws Exception {
+  void S_17_recoveryDoesNotMistakeFramesEmbeddedInValueForRealOnes() throws Exception {
     Image image = imageOf(LOG);
     byte[] frames = Arrays.copyOfRange(image.bytes, Layout.HEADER_BYTES, image.end);
     for (int pad = 0; pad < 8; pad++) {

@@ -48,7 +48,7 @@ final class DStoreTest {
   }
 
   @Test
-  void S_14_aCommandThatCannotBeReadChangesNothing() throws Exception {
+  void S_14_malformedCommandThrowsAndLeavesStoreUnchanged() throws Exception {
     put(1);
     long hash = store.stateHash();
     assertThatThrownBy(() -> store.apply(2, Bytes.utf8("?")))

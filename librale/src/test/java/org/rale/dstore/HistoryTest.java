@@ -149,7 +149,7 @@ final class HistoryTest {
   }
 
   @Test
-  void changedKeysAreFoundByTheirPrefix() {
+  void changedKeySetReportsWhetherAnyKeyHasGivenPrefix() {
     for (int questions : new int[] {1, 1_000}) {
       byte[][] keys = new byte[][] {key("b/2"), key("a"), key("b/1"), key("d\u00ff")};
       ChangedKeys changed = new ChangedKeys(keys, questions);
@@ -187,7 +187,7 @@ final class HistoryTest {
   }
 
   @Test
-  void S_16_anOverfullTableDoesNotKeepTheRowsOfADeletedRange() throws Exception {
+  void S_16_rangeDeleteInOverfullTableIsDroppedFromHistory() throws Exception {
     DStore overfull = new DStore();
     overfull.past().limitHistory(new HistoryLimits(5_000, 5_000, 20_000));
     for (int i = 1; i <= 100; i++) {

@@ -173,7 +173,7 @@ final class ImageTest {
 
   /** The pieces are renumbered, so that only their content reveals the damage. */
   @Test
-  void S_17_piecesThatWereRenumberedAfterALossOrASwapAreRefused() {
+  void S_17_missingDuplicateOrSwappedSnapshotPiecesAreRejectedEvenIfRenumbered() {
     for (int i = 0; i < pieces.size(); i++) {
       List<Bytes> missing = new ArrayList<>(pieces);
       missing.remove(i);

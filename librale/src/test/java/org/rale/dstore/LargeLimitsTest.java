@@ -79,7 +79,7 @@ final class LargeLimitsTest {
 
   @ParameterizedTest
   @MethodSource("kinds")
-  void onlyACommandBeyondTheFormerLimitsHasFormat5(int kind) throws Exception {
+  void onlyCommandsExceedingOldSizeLimitsAreEncodedInFormat5(int kind) throws Exception {
     for (int beyond = 0; beyond <= 1; beyond++) {
       StoreCommand command = commands(beyond).get(kind);
       byte[] encoded = StoreCodec.encode(command).toByteArray();
@@ -173,7 +173,7 @@ final class LargeLimitsTest {
   }
 
   @Test
-  void S_16_theRowsOfWholeRangesAreBoundedByTheHeap() throws Exception {
+  void S_16_unpagedRangeReadsShareRowLimitDerivedFromHeapSize() throws Exception {
     fill(110_000, Bytes.EMPTY, 0);
     ReadLimits limits = ReadLimits.beside(150_000 * 1_024);
     assertThat(read(1, Step.Extent.PAGE, limits)).containsExactly(100_000);

@@ -35,7 +35,7 @@ final class LeasesTest {
   }
 
   @Test
-  void skipOffsetsNewLeaseIdsAndKeepsExistingLeases() throws Exception {
+  void skippingLeaseIdsAdvancesNewIdsAndKeepsExistingLeases() throws Exception {
     grant(1);
     apply(2, new StoreCommand.SkipLeaseIds(1_000));
     long first = ((Outcome.LeaseGranted) grant(3)).lease();
@@ -58,7 +58,7 @@ final class LeasesTest {
   }
 
   @Test
-  void leaseIdsStayExactAsDoublesAfterLargestSkips() throws Exception {
+  void leaseIdsStayBelow2Pow53AfterRepeatedMaximalIdSkips() throws Exception {
     long index = 0;
     while (index < 100_000) {
       apply(++index, new StoreCommand.SkipLeaseIds(Long.MAX_VALUE));
@@ -67,7 +67,7 @@ final class LeasesTest {
   }
 
   @Test
-  void theLastWriteDeterminesTheLease() throws Exception {
+  void overwriteMovesKeyToNewLeaseOrDetachesIt() throws Exception {
     grant(1);
     grant(2);
     put(3, A, 1);
@@ -110,7 +110,7 @@ final class LeasesTest {
   }
 
   @Test
-  void S_16_theKeysOfALeaseAreBoundedInOneTransactionOrInMany() throws Exception {
+  void S_16_keysPerLeaseLimitAppliesToTransactionsAndSinglePuts() throws Exception {
     grant(1);
     for (int i = 0; i < FormatLimits.FORMER.leaseKeys() - 1; i++) {
       put(2 + i, Bytes.utf8("k" + i), 1);

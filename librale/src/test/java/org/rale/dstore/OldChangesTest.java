@@ -176,7 +176,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void recentChangesOfFormerlyQuietKeyComeFromRecentHistory() throws Exception {
+  void watchFromOldRevisionStillGetsRecentChangesWithLargeValues() throws Exception {
     long from = put("/service/leader", "pg1");
     churn();
     // The sparse history keeps no values of this length.
@@ -219,7 +219,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void aCompactedRevisionIsRefusedAndItsValuesLeaveTheImage() throws Exception {
+  void compactedRevisionIsUnavailableAndItsValuesAreOmittedFromSnapshot() throws Exception {
     long from = put("/service/leader", "secret");
     put("/service/leader", "pg1");
     long compacted = put("/service/leader", "pg2");
@@ -232,7 +232,7 @@ final class OldChangesTest {
   }
 
   @Test
-  void S_16_aRangeWithTooManyKeysIsNotSearched() throws Exception {
+  void S_16_historyQueryIsRefusedIfRangeHoldsTooManyKeys() throws Exception {
     for (int i = 1; i <= StoreLimits.MAX_READ_ROWS + 100; i++) {
       store.table().put(i, Bytes.utf8("k" + (1_000_000 + i)), Bytes.EMPTY, 0);
     }

@@ -11,7 +11,7 @@ class PrefixCacheTest {
   private final PrefixCache cache = new PrefixCache();
 
   @Test
-  void coversTheKeysThatStartWithAPrefixUntilItIsCleared() {
+  void matchesKeysUnderAddedPrefixesUntilCleared() {
     String longPrefix = "x".repeat(70);
     List<String> covered = List.of("/jobs/", "/jobs/7/a", "/jobs/8", longPrefix + "y");
     List.of("/jobs/", "/jobs/7/", longPrefix).forEach(this::add);

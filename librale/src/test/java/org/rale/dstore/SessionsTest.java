@@ -14,7 +14,7 @@ final class SessionsTest {
   private DStore store = new DStore(new SessionBounds(2, 3, 5));
 
   @Test
-  void S_15_aRepeatedChangeGetsItsFirstOutcome() throws Exception {
+  void S_15_duplicateWriteReturnsOriginalOutcomeWithoutBeingReapplied() throws Exception {
     Origin first = origin(1, 1);
     assertThat(put(5, first)).isEqualTo(new Outcome.Stored(5, 5, 1));
     put(6, origin(1, 2));
@@ -52,7 +52,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_whatTheClientAcknowledgedIsForgottenAndNotAppliedAgain() throws Exception {
+  void S_15_retryOfWriteAcknowledgedByClientIsReportedForgottenAndNotReapplied() throws Exception {
     put(1, origin(1, 1));
     put(2, origin(1, 2));
     put(3, new Origin(0, 1, 3, 2, false, 0));
@@ -63,7 +63,7 @@ final class SessionsTest {
   }
 
   @Test
-  void S_15_beyondTheWindowTheLowestSequenceIsForgottenAndNotAppliedAgain() throws Exception {
+  void S_15_retryOlderThanDeduplicationWindowIsReportedForgottenAndNotReapplied() throws Exception {
     for (int sequence = 1; sequence <= 4; sequence++) {
       put(sequence, origin(1, sequence));
     }

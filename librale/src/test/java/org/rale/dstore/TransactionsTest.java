@@ -128,7 +128,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void S_15_failedConditionsAreRememberedSoALateCopyChangesNothing() throws Exception {
+  void S_15_duplicateOfFailedTransactionStillFailsAfterItsConditionBecomesTrue() throws Exception {
     Origin origin = new Origin(1, 2, 3, 2, false, 0);
     StoreCommand.Txn txn =
         new StoreCommand.Txn(
@@ -209,7 +209,7 @@ final class TransactionsTest {
   }
 
   @Test
-  void S_20_aStoreIsOfFormat1UntilItMeetsACommandOfFormat2() throws Exception {
+  void S_20_storeStaysInFormat1UntilFirstFormat2CommandIsApplied() throws Exception {
     apply(1, put(A, ONE));
     assertThat(store.format()).isEqualTo(1);
     assertThat(Images.pieces(store.freeze(), 100)).allMatch(piece -> piece.at(0) == 1);

@@ -35,7 +35,7 @@ final class RevisionsTest {
   }
 
   @Test
-  void revisionsRiseOverAllKeys() {
+  void checkerRequiresRevisionsToIncreaseAcrossKeys() {
     holds(put("a", 10, 20, 1), put("b", 30, 40, 2), put("c", 50, 60, 9));
     breaks("fall", put("a", 10, 20, 5), put("b", 30, 40, 4));
     breaks("fall", put("a", 10, 20, 5), op(Op.Kind.DELETE, "b", 30, 40, false, 4));
@@ -68,7 +68,7 @@ final class RevisionsTest {
   }
 
   @Test
-  void aValueHasOneRevision() {
+  void checkerRejectsSameWriteSeenWithTwoRevisions() {
     breaks("two revisions", put("a", 10, 20, 1), get("a", 30, 40, 2));
     breaks("two revisions", get("a", 30, 40, 1), get("a", 30, 40, 2));
   }

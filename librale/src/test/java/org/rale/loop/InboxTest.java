@@ -67,7 +67,7 @@ final class InboxTest {
   }
 
   @Test
-  void S_16_requestsThatWereTakenMakeRoomForOthers() {
+  void S_16_drainingQueueRestoresFullRequestCapacity() {
     int most = fill(put(LONG));
     inbox.drain();
     assertThat(fill(put(LONG))).isEqualTo(most);
@@ -101,7 +101,7 @@ final class InboxTest {
   }
 
   @Test
-  void S_16_messagesOfNodesAreBoundedInNumber() {
+  void S_16_peerMessagesAreBoundedInNumber() {
     for (int i = 0; i < Inbox.MAX_MESSAGES; i++) {
       assertThat(inbox.offer(heartbeat())).isTrue();
     }
@@ -109,7 +109,7 @@ final class InboxTest {
   }
 
   @Test
-  void aTurnTakesABoundedNumberOfRequestsInTheirOrder() throws Exception {
+  void drainReturnsBoundedNumberOfRequestsInArrivalOrder() throws Exception {
     for (int token = 0; token <= Inbox.MAX_REQUESTS_A_TURN; token++) {
       inbox.offer(ping(token));
     }

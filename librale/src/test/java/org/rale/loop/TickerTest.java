@@ -78,7 +78,7 @@ final class TickerTest {
   }
 
   @Test
-  void reportsWhenIdleSleepIsShortened() {
+  void settingIdleTicksReportsWhetherNextWakeupMovedEarlier() {
     assertThat(ticker.rest(3)).isFalse();
     assertThat(ticker.rest(1)).isTrue();
   }

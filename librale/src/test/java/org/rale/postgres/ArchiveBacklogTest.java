@@ -31,7 +31,7 @@ final class ArchiveBacklogTest {
   }
 
   @Test
-  void surplusRangesAreJoinedAndNotDropped() {
+  void unarchivedWalRangesBeyondLimitAreMergedNotDropped() {
     LsnRanges lacking = LsnRanges.ALL;
     for (int hole = 1; hole < 1000; hole += 2) {
       lacking = lacking.minus(hole, hole + 1);

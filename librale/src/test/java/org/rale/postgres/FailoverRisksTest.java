@@ -31,7 +31,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void slotsThatASuccessorLacksAreNamed() {
+  void warnsOfReplicationSlotsThatFailoverWouldLose() {
     assertThat(problems(report("pg1", SLOTS), report("pg2", PLAIN)))
         .containsExactly(
             "pg1: the physical slot barman would be missing after a failover to pg2",
@@ -45,7 +45,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void aSettingThatDiffersIsNamedWithBothValues() {
+  void settingMismatchBetweenServersIsReportedWithBothValues() {
     assertThat(
             problems(
                 report("pg1", settings(Map.of("pgbouncers", "pool:6432", "slot_size", "1GB"))),
@@ -79,7 +79,7 @@ class FailoverRisksTest {
   }
 
   @Test
-  void aStandbyAcceptsOnlyWarningsAboutItself() {
+  void standbysAcceptedWarningsSettingSilencesOnlyItsOwnWarnings() {
     Inventory standby =
         settings(Map.of("accepted_warnings", "slot_lost_at_failover, standby_lagging"));
     String lagging = States.STANDBY.replace("lag=0", "lag=60");

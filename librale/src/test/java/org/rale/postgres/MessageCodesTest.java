@@ -89,7 +89,7 @@ class MessageCodesTest {
   }
 
   @Test
-  void longReportsAreTruncatedAndCountAsStored() {
+  void oversizedAgentStatusIsTruncatedButStillRecognizedAsStored() {
     Problem problem = Problem.of(ProblemCode.CLONE_FAILED, "€".repeat(9000), "€".repeat(9000));
     Member member =
         Member.parse("pg1", "", "", new AgentStatus("", problem, Collections.nCopies(50, problem)));

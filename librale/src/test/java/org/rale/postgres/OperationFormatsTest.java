@@ -26,7 +26,7 @@ final class OperationFormatsTest {
   }
 
   @Test
-  void orderOfVersion1IsReadAndWritten() {
+  void agentTaskOrderRoundTripsInVersion1AndNewerVersionIsIgnored() {
     String stored =
         "{'version':1,'id':'7f','task':'check_upgrade','servers':['pg1'],'arguments':{'to':'18'}}"
             .replace('\'', '"');

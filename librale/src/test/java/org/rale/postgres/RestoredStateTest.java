@@ -22,7 +22,7 @@ class RestoredStateTest {
   }
 
   @Test
-  void theKeysAreStaleUntilTimelineAndPositionAreBothReplaced() {
+  void restoredStateIsStaleUntilTimelineAndWalPositionAreRewritten() {
     assertThat(written("timeline:2", "position:2 9").isRestored()).isFalse();
     assertThat(written("timeline:2", "position:2 9", "restored:x").isRestored()).isTrue();
     assertThat(written("restored:x").isRestored()).isTrue();
@@ -34,7 +34,7 @@ class RestoredStateTest {
   }
 
   @Test
-  void thePrimaryOfTheBackupIsNotReported() {
+  void primaryRecordedBeforeRestoreIsNotReportedAsLeader() {
     assertThat(written("primary:a i 1", "node/a:state=primary").leader()).isNotNull();
     assertThat(written("primary:a i 1", "node/a:state=primary", "restored:x").leader()).isNull();
   }
@@ -48,7 +48,7 @@ class RestoredStateTest {
   }
 
   @Test
-  void theRosterKeepsItsFormat() {
+  void serverRosterTextFormatIsStable() {
     String text = "1 77\na h1:5432\nb h2:5433\n";
     assertThat(TWO.encode()).isEqualTo(text);
     assertThat(Roster.parse(text.replace("\n", "\r\n"))).isEqualTo(TWO);

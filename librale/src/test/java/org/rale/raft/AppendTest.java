@@ -94,7 +94,7 @@ class AppendTest {
   }
 
   @Test
-  void aHeartbeatIsAnsweredAtOnceWithItsRound() {
+  void heartbeatIsAnsweredImmediatelyEchoingItsRoundNumber() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(2, new Message.Heartbeat(1, 0, 6, 1)))
         .containsExactly(send(2, new Message.HeartbeatResponse(1, 6, -1)));

@@ -44,7 +44,8 @@ class CatchUpTest {
           2 5 5 5 5 5 5 5 5, 2 4 4 4 4 4,           1
           2 2 2 2 2,         2 4 4 4 4 4 4 4,       1
           """)
-  void oneRefusalFindsWhereTwoLogsAgree(String mine, String theirs, long agreed) {
+  void leaderFindsLastMatchingIndexAfterSingleAppendRejection(
+      String mine, String theirs, long agreed) {
     Node leader = node(1, 1, 2, 3).log(terms(mine)).term(8).candidate();
     Node follower = node(2, 1, 2, 3).log(terms(theirs)).term(8).start();
     List<Effect> effects = leader.receive(3, new Message.VoteResponse(9, Denial.NONE, 0));
@@ -91,7 +92,7 @@ class CatchUpTest {
   }
 
   @Test
-  void S_16_aFollowerThatGetsNothingIsSentNoMoreThanAWindowAndCatchesUp() {
+  void S_16_appendsToUnreachableFollowerStopAtInFlightLimitAndResumeLater() {
     ManualCluster cluster = ManualCluster.led();
     AtomicInteger lost = new AtomicInteger();
     cluster.lose(

@@ -113,7 +113,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void aCandidateThatHearsTheLeaderOfItsOwnTermTakesItsLog() {
+  void candidateStepsDownAndReplicatesFromLeaderOfSameTerm() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.lose(packet -> packet.from() == 1 && packet.is(Message.VoteRequest.class));
     cluster.campaign(1);
@@ -182,7 +182,7 @@ class ClusterElectionTest {
   }
 
   @Test
-  void aNodeOfAnOldTermAndOneOfTheNewestElectALeaderWhenTheOldOneDies() {
+  void electionSucceedsAfterLeaderDiesDespiteVoterWithStaleTerm() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.cutOff(3);
     cluster.elect(1);

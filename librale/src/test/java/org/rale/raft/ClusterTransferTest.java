@@ -50,7 +50,7 @@ class ClusterTransferTest {
 
   /** Raft dissertation, section 3.10 step 2. */
   @Test
-  void aTargetThatNeedsASnapshotLeadsWhenItHasItAndNotBefore() {
+  void leadershipTransferWaitsUntilTargetHasInstalledSnapshot() {
     ManualCluster cluster = new ManualCluster().memory(0).founders(voters(1, 2, 3));
     cluster.elect(1);
     cluster.run(HEARTBEAT);
@@ -104,7 +104,7 @@ class ClusterTransferTest {
   }
 
   @Test
-  void aLeaderThatIsReplacedWhileItHandsOverTakesWritesWhenItLeadsAgain() {
+  void leaderDeposedDuringTransferAcceptsWritesAfterReelection() {
     ManualCluster cluster = ManualCluster.led();
     cluster.lose(packet -> packet.is(Message.TimeoutNow.class));
     cluster.transfer(1, 3);

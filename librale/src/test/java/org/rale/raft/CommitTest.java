@@ -39,8 +39,7 @@ class CommitTest {
     "5, 3, true",
     "5, 4, true"
   })
-  void anEntryIsCommittedWhenAMajorityHasItTheLeaderAmongThem(
-      int size, int answers, boolean committed) {
+  void leaderCountsItselfTowardCommitMajority(int size, int answers, boolean committed) {
     Node leader = node(1, IntStream.rangeClosed(1, size).toArray()).leading();
     for (int peer = 2; peer < 2 + answers; peer++) {
       leader.receive(peer, accepted(1, peer - 1, 1, 1));
@@ -103,7 +102,7 @@ class CommitTest {
   }
 
   @Test
-  void committedEntriesThatAreHandedOutInSmallPagesComeInOrderWithoutAGap() {
+  void committedEntriesAreAppliedInOrderWithoutGapsAcrossSmallBatches() {
     Node follower = node(1, 1, 2, 3).log(1, 1, 1, 1, 1, 1, 1, 1, 1, 1).following(2);
     follower.raft().step(new Input.Received(2, append(1, 1, 10, 1, 10)));
     List<Long> applied = new ArrayList<>();

@@ -74,7 +74,7 @@ class HeartbeatIntervalTest {
   }
 
   @Test
-  void S_12_extraHeartbeatDoesNotCarryRoundOfNewerRead() {
+  void S_12_extraHeartbeatOnLossyPathCannotConfirmNewerRead() {
     Node leader = ReplicationTest.replicating();
     leader.receive(2, new Message.HeartbeatResponse(1, 0, 300));
     List<Effect> effects = leader.step(new Input.Read(7), new Input.Tick());

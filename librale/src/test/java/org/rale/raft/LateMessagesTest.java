@@ -89,7 +89,7 @@ class LateMessagesTest {
   }
 
   @Test
-  void aLateAnswerAboutAnEarlierSnapshotDoesNotEndTheOneUnderWay() {
+  void staleSnapshotResponseDoesNotEndCurrentSnapshotTransfer() {
     Node leader = node(1, 1, 2, 3).snapshot(9, 2).leading();
     leader.receive(2, refused(3, 1, 9, 1, 1, 1));
     assertThat(second(leader).mode()).isEqualTo("snapshot");
@@ -155,7 +155,7 @@ class LateMessagesTest {
 
   /** Node 3 is down, and the answer to the late request arrives before the vote. */
   @Test
-  void S_07_aCandidatesLateRequestOfItsFormerTermCostsItNoVote() {
+  void S_07_candidateWinsDespiteDelayedVoteRequestFromItsPreviousTerm() {
     ManualCluster cluster = ManualCluster.of(1, 2, 3);
     cluster.stop(3);
     cluster.hold(to(2, Message.VoteRequest.class));
@@ -258,7 +258,7 @@ class LateMessagesTest {
 
   /** Node 1 does not know yet that node 2 leads the next term. */
   @Test
-  void S_12_lateAnswersToAnOldReadConfirmNoNewOneAtALeaderThatWasReplaced() {
+  void S_12_delayedHeartbeatResponsesDoNotConfirmNewReadAtDeposedLeader() {
     ManualCluster cluster = ManualCluster.led();
     cluster.hold(packet -> packet.is(Message.HeartbeatResponse.class));
     cluster.read(1);

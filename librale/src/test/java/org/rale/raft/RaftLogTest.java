@@ -41,7 +41,7 @@ class RaftLogTest {
 
   /** Raft paper, section 5.3. */
   @Test
-  void theLogFindsTheLastIndexAtWhichAnotherLogMayAgree() {
+  void conflictSearchReturnsLastIndexNotAboveGivenIndexAndTerm() {
     RaftLog log = log(0, 0, 1, 1, 1, 4, 4, 5);
     assertThat(log.lastAgreement(9, 3)).isEqualTo(3);
     assertThat(log.lastAgreement(2, 4)).isEqualTo(2);
@@ -50,7 +50,7 @@ class RaftLogTest {
   }
 
   @Test
-  void lastAgreementMayLieBeforeLogBase() {
+  void conflictSearchMayReturnIndexInCompactedPrefix() {
     RaftLog log = log(5, 2, 2, 2);
     assertThat(log.lastAgreement(7, 1)).isEqualTo(4);
     assertThat(log.lastAgreement(3, 1)).isEqualTo(3);

@@ -71,7 +71,7 @@ class ReadIndexTest {
   }
 
   @Test
-  void readsThatComeTogetherShareOneRound() {
+  void concurrentReadsShareOneHeartbeatRound() {
     Node leader = ready();
     List<Effect> effects = leader.step(new Input.Read(8), new Input.Read(9));
     assertThat(Node.messages(effects, Message.Heartbeat.class)).hasSize(2);
@@ -96,7 +96,7 @@ class ReadIndexTest {
 
   /** Raft dissertation, section 6.4. */
   @Test
-  void aFollowerAsksTheLeaderAndReadsAtTheIndexItGets() {
+  void followerServesReadAtReadIndexObtainedFromLeader() {
     Node follower = node(1, 1, 2, 3).term(1).following(2);
     Message.ReadIndexRequest request = asked(follower.step(new Input.Read(9)));
     assertThat(follower.receive(2, new Message.ReadIndexResponse(1, request.id(), 4)))

@@ -157,7 +157,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_07_anAcceptanceBeyondTheLeadersOwnLogIsIgnored() {
+  void S_07_acknowledgementBeyondLeadersLastIndexIsIgnored() {
     Node leader = replicating();
     leader.receive(2, accepted(1, 9, 99, 99));
     assertThat(match(leader, 2)).isEqualTo(1);
@@ -176,7 +176,7 @@ class ReplicationTest {
   }
 
   @Test
-  void S_06_S_12_aPeerWhoseDiskHasForgottenEntriesConfirmsNoRead() {
+  void S_06_S_12_peerThatLostAcknowledgedEntriesDoesNotCountTowardReadQuorum() {
     Node leader = replicating();
     leader.propose("x");
     leader.receive(2, accepted(1, 3, 2, 2));
@@ -241,7 +241,7 @@ class ReplicationTest {
   }
 
   @Test
-  void answersOfNodesThatAreNoPeersAreIgnored() {
+  void responsesFromNonMembersAreIgnored() {
     Node leader = replicating();
     assertThat(leader.receive(9, accepted(1, 1, 2, 2))).isEmpty();
     assertThat(leader.receive(9, new Message.HeartbeatResponse(1, 0, -1))).isEmpty();

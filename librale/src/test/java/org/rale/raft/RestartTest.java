@@ -21,7 +21,7 @@ class RestartTest {
 
   /** Raft paper, figure 2, volatile state. */
   @Test
-  void onlyWhatTheSnapshotHoldsIsKnownToBeCommitted() {
+  void commitIndexRestartsAtSnapshotIndex() {
     RaftStatus status = node(1, 1, 2, 3).snapshot(5, 1).log(1, 2).start().status();
     assertThat(status.commitIndex()).isEqualTo(5);
     assertThat(status.appliedIndex()).isEqualTo(5);

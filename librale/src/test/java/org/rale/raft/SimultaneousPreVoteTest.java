@@ -74,7 +74,7 @@ class SimultaneousPreVoteTest {
 
   /** The rival may be the only node that can reach a majority. */
   @Test
-  void rivalIsDeniedOnlyInFirstRound() {
+  void competingPreCandidateIsDeniedOnlyUntilFirstTimeout() {
     Node node = asking(1);
     assertThat(answerTo(node, 2)).isEqualTo(Denial.VOTED_OTHER);
     node.ticks(Node.TIMEOUT);

@@ -78,7 +78,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void aCandidateWaitsForAVoterThatWritesItsVoteUnlessAnotherHasRefused() {
+  void candidateWaitsForVotersSlowSyncUnlessAnotherVoterDenies() {
     Node node = node(1, 1, 2, 3).candidate();
     syncing(node, 3 * SECOND);
     assertThat(node.raft().role()).isEqualTo(Role.CANDIDATE);
@@ -136,7 +136,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void aHandOverWaitsForTheSuccessorsSlowVoteWhileItsLinkIsOpen() {
+  void leadershipTransferWaitsForSlowTargetUntilItDisconnects() {
     Node node = slowLeader();
     node.step(new Input.Transfer(7, 3));
     hearOnly(node, 2, 2 * SECOND);
@@ -188,7 +188,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void shortVeryLongStartupAndNonMemberPausesDoNotRaiseTimeout() {
+  void timeoutIgnoresPausesThatAreTooShortTooLongAtStartupOrOfNonMembers() {
     Node starting = node(1, 1, 2, 3).term(1).following(2);
     assertThat(starting.step(new Input.Woke(40))).isEmpty();
     Node node = follower();
@@ -201,7 +201,7 @@ class SlowMachinesTest {
   }
 
   @Test
-  void S_13_aLeaderOutlastsAPauseThatTheOthersExpect() {
+  void S_13_leaderStaysAfterProcessPauseOnlyIfWithinRaisedElectionTimeout() {
     Node node = node(1, 1, 2, 3).leading();
     node.receive(3, new Message.Paused(1, 400));
     node.step(new Input.Woke(40), new Input.Tick());

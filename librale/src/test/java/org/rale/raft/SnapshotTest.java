@@ -84,7 +84,7 @@ class SnapshotTest {
   }
 
   @Test
-  void whileASnapshotGoesToTheDiskAppendsAndPiecesAreNotAnswered() {
+  void followerIgnoresAppendsAndSnapshotPiecesWhilePersistingSnapshot() {
     Node node = node(1, 1, 2, 3).term(2).following(2);
     node.step(new Input.SnapshotArrived(2, AT_5));
     assertThat(node.receive(2, append(2, 1, 0, 0, 0, entry(1, 1)))).isEmpty();
@@ -122,14 +122,14 @@ class SnapshotTest {
   }
 
   @Test
-  void aLeaderWhoseTermIsOverLearnsItFromTheAnswerToItsSnapshot() {
+  void snapshotFromStaleLeaderIsAnsweredWithCurrentTerm() {
     Node node = node(1, 1, 2, 3).log(1).term(2).start();
     assertThat(node.receive(2, new Message.SnapshotPiece(1, AT_5, 0, true, 0, Bytes.EMPTY)))
         .containsExactly(send(2, new Message.HeartbeatResponse(2, 0, -1)));
   }
 
   @Test
-  void aSnapshotWhosePiecesGetNoAnswerIsBegunAgain() {
+  void unacknowledgedSnapshotTransferIsRestarted() {
     Node leader = node(1, 1, 2, 3).snapshot(5, 2).leading();
     leader.receive(3, accepted(3, 2, 6, 6));
     leader.receive(2, refused(3, 1, 5, 1, 1, 1));

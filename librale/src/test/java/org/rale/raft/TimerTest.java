@@ -90,7 +90,7 @@ class TimerTest {
   }
 
   @Test
-  void eachHigherPriorityVoterExtendsTimeoutUpToFour() {
+  void electionTimeoutGrowsForEachOfUpToFourHigherPriorityVoters() {
     Membership seven = Node.voters(1, 2, 3, 4, 5, 6, 7);
     hear(50, 5);
     hear(1, 500);

@@ -89,7 +89,7 @@ class TransferTest {
   }
 
   @Test
-  void aLearnerThatIsToldToTakeOverDoesNot() {
+  void learnerIgnoresTimeoutNow() {
     Membership membership = Node.voters(2, 3).with(Node.member(1, false));
     Node learner = node(1).membership(membership).term(1).following(2);
     assertThat(learner.receive(2, new Message.TimeoutNow(1))).isEmpty();
@@ -98,7 +98,7 @@ class TransferTest {
   }
 
   @Test
-  void onlyTheLeaderThatIsFollowedCanAskANodeToTakeOver() {
+  void timeoutNowFromNonLeaderIsIgnored() {
     Node node = node(1, 1, 2, 3).term(1).following(2);
     assertThat(node.receive(3, new Message.TimeoutNow(1))).isEmpty();
     assertThat(node.raft().role()).isEqualTo(Role.FOLLOWER);

@@ -75,7 +75,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void ownStaleRejectionOfNewDiskDoesNotFailAdd() {
+  void addSucceedsAfterLeaderFirstRejectsNodesNewIncarnation() {
     ManualReplica node = addingThree();
 
     node.turn(refusal(node.replica().identity(), Handshake.Refusal.OTHER_INCARNATION));
@@ -88,7 +88,7 @@ final class AddVoterTest {
 
   /** A link can outlive its machine, and so name a disk that no longer exists. */
   @Test
-  void S_06_addRestartsWithNewDiskIfFirstLinkWasStale() {
+  void S_06_addRestartsWithNewIncarnationIfFirstConnectionWasStale() {
     ManualReplica node = addingThree();
     node.link(3);
     commit(node);
@@ -337,7 +337,7 @@ final class AddVoterTest {
   }
 
   @Test
-  void anAddThroughAFollowerHasAsMuchTimeAsOneAtTheLeader() {
+  void addForwardedByFollowerKeepsItsFullTimeout() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(new ReplicaInput.Submit(ADD, add(4), 4_000));
 

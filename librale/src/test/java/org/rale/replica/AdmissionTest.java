@@ -39,7 +39,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void aMemberIsLetIn() {
+  void memberWithMatchingIncarnationIsAdmitted() {
     assertThat(judged(view(), new Identity(CLUSTER, 2, 22))).isEmpty();
   }
 
@@ -49,18 +49,18 @@ final class AdmissionTest {
   }
 
   @Test
-  void aNodeThatIsAskedToJoinIsLetInWithAnyDisk() {
+  void nodeBeingAddedIsAdmittedWithAnyIncarnation() {
     assertThat(judged(view(member(3, 0)), new Identity(0, 3, 33))).isEmpty();
   }
 
   @Test
-  void S_06_aMembersIdWithAnEmptiedDiskIsRefused() {
+  void S_06_memberWithWipedDiskIsRejected() {
     assertThat(judged(view(), new Identity(0, 2, 99))).contains(Refusal.OTHER_INCARNATION);
     assertThat(judged(following(), new Identity(0, 2, 99))).contains(Refusal.OTHER_INCARNATION);
   }
 
   @Test
-  void S_06_everyDiskButTheOneThatTheMembershipNamesIsRefused() {
+  void S_06_memberWithIncarnationOtherThanRecordedIsRejected() {
     assertThat(judged(view(), new Identity(CLUSTER, 2, 99))).contains(Refusal.OTHER_INCARNATION);
     assertThat(judged(following(), new Identity(CLUSTER, 2, 99)))
         .contains(Refusal.OTHER_INCARNATION);
@@ -104,7 +104,7 @@ final class AdmissionTest {
   }
 
   @Test
-  void anotherClusterAndTheOwnIdAreRefused() {
+  void peerFromAnotherClusterOrWithSameNodeIdIsRejected() {
     assertThat(judged(view(), new Identity(8, 2, 22))).contains(Refusal.OTHER_CLUSTER);
     assertThat(judged(view(), new Identity(CLUSTER, 1, 11))).contains(Refusal.SAME_ID);
   }

@@ -60,7 +60,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void aRequestThatComesBeforeTheClusterIsThereWaitsForIt() {
+  void writeSubmittedBeforeBootstrapSucceedsOnceClusterForms() {
     ManualReplica node = ManualReplica.founder();
     node.link(2, 0);
     long change = node.put("k", "v", Origin.NONE);
@@ -141,7 +141,7 @@ final class BootstrapTest {
   }
 
   @Test
-  void S_06_aFounderThatHasMetAClusterFoundsNoneWhenItsMembersAreEmptiedToo() {
+  void S_06_nodeThatSawExistingClusterDoesNotBootstrapAfterPeersAreWiped() {
     ManualReplica linked = ManualReplica.founder();
     linked.link(2);
     ManualReplica refused = ManualReplica.founder();

@@ -70,7 +70,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aReadSeesTheChangesBeforeItAndNoneAfterIt() {
+  void pipelinedReadSeesEarlierWritesButNotLaterOnes() {
     ManualReplica node = leader();
     node.turn(get(1), put(2, "one"), get(3), put(4, "two"), readInTransaction(5), get(6));
     node.sync();
@@ -90,7 +90,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aConfirmedReadWaitsForTheChangeBeforeIt() {
+  void readWaitsForPrecedingWriteEvenAfterLeadershipIsConfirmed() {
     ManualReplica node = leader();
     node.turn(put(1, "one"), get(2));
     confirm(node);
@@ -241,7 +241,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aChangeDoesNotOvertakeOneThatWaitedForThisNodeToLead() {
+  void writeQueuedBeforeNodeBecameLeaderCommitsBeforeLaterWrite() {
     ManualReplica node = ManualReplica.inCluster();
     node.link(2);
     node.turn(put(1, "one"));
@@ -273,7 +273,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aRefusedChangeFailsWhenALaterOneWasMade() {
+  void rejectedWriteFailsWithoutRetryOnceLaterWriteSucceeds() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"), put(3, "three"));
     answersForward(node, 0, turnedAway());
@@ -297,7 +297,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void changesThatALeaderLostAreTriedAgainInTheirOrder() {
+  void unansweredWritesAreResentToNewLeaderInOrder() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     node.turn(put(1, "one"), put(2, "two"));
@@ -355,7 +355,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aReadSeesNoOlderTableThanTheReadBeforeIt() {
+  void readsStayMonotonicAfterPrecedingWriteTimesOut() {
     ManualReplica node = leader();
     node.turn(put(1, "one", 50), get(2));
     node.sync();
@@ -386,7 +386,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aConfirmedReadAtAFollowerConfirmsTheReadsBeforeIt() {
+  void readIndexResponseAlsoCompletesEarlierReadsAtFollower() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(get(1), get(2), get(3));
     long second = node.messages(2, Message.ReadIndexRequest.class).get(1).id();
@@ -413,7 +413,7 @@ final class ConnectionOrderTest {
   }
 
   @Test
-  void aChangeIsNotTriedAgainAfterALaterOneWasMade() {
+  void writeRejectedAfterLaterWriteSucceededIsNotRetried() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.turn(put(1, "one"), put(2, "two"), get(3));
     answersForward(node, 1, new Response.Stored(11, 11, 1));

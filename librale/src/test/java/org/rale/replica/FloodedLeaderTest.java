@@ -17,7 +17,7 @@ import org.rale.wire.PeerMessage;
 /** A leader throttles a flooding client while light clients are active. */
 final class FloodedLeaderTest {
   @Test
-  void singleWriteTriggersFloodThrottlingButBackupDoesNot() {
+  void floodIsThrottledAfterAnotherClientsWriteButNotAfterBackup() {
     ManualReplica node = ManualReplica.inCluster().leading();
     node.sync();
     node.turn(new ReplicaInput.Submit(1, new Request.Backup(true), 1_000));
@@ -54,7 +54,7 @@ final class FloodedLeaderTest {
   }
 
   @Test
-  void S_16_floodIsThrottledForLightClientButCompletesInOrder() {
+  void S_16_floodingClientYieldsToLightClientButCompletesInOrder() {
     ManualReplica node = leaderBesideLittle();
     assertThat(node.answer(1)).isInstanceOf(Response.Stored.class);
 

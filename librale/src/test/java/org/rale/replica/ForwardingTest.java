@@ -154,7 +154,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void aFollowerRefusesAForwardedChange() {
+  void followerRejectsWriteForwardedToItWithNoLeaderError() {
     ManualReplica node = ManualReplica.inCluster().following();
 
     node.turn(from(3, new Forward(78, 78, 0, 1000, put("k", Bytes.utf8("v")))));
@@ -304,7 +304,7 @@ final class ForwardingTest {
   }
 
   @Test
-  void S_15_aChangeThatTimesOutInTheTurnOfItsProposalHasAnUnknownOutcome() {
+  void S_15_writeTimingOutRightAfterBeingProposedReportsUnknownOutcome() {
     ManualReplica leader = ManualReplica.inCluster().leading();
 
     leader.turn(new ReplicaInput.Submit(1, put("k", Bytes.utf8("v")), 10), new ReplicaInput.Tick());

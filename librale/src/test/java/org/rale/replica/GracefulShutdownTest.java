@@ -26,7 +26,7 @@ final class GracefulShutdownTest {
 
   /** A leader stays until its successor is heard: its vote makes the election shorter. */
   @Test
-  void aLeaderStaysUntilItsSuccessorIsHeard() {
+  void leaderDelaysShutdownUntilNewLeadersFirstHeartbeat() {
     ManualReplica node = handingOver();
     assertThat(node.replica().mayEnd()).as("its vote is not on disk").isFalse();
     node.sync();

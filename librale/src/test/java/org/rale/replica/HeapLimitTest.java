@@ -142,7 +142,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void theSmallestVoterSetsTheLimitEvenWhileItIsDown() {
+  void voterWithSmallestHeapLimitsStoreSizeEvenWhileDown() {
     node.leading();
     report(3, SMALL_THREE);
     node.turn(new ReplicaInput.LinkDown(3));
@@ -161,7 +161,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void capacitiesArePassedOnButNotToAnOlderRelease() {
+  void heapCapacityReportsAreRelayedExceptToOlderReleases() {
     node.link(3);
     report(3, SMALL_THREE);
     node.speaking(6).link(2);
@@ -295,7 +295,7 @@ final class HeapLimitTest {
   }
 
   @Test
-  void S_16_backupsOfLongValuesAreLimitedByTheirBuffers() {
+  void S_16_secondBackupOfLargeValuesIsRejectedForLackOfBufferMemory() {
     node =
         ManualReplica.withHeap(
                 ManualReplica.THREE, new HeapLimits(64 << 20, 4 << 20, 3 << 20, 10 << 20))

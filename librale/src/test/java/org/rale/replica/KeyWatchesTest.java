@@ -318,7 +318,7 @@ final class KeyWatchesTest {
   }
 
   @Test
-  void S_16_waiterKeepsItsSlotAfterUnrelatedChange() {
+  void S_16_pendingWaitKeepsItsWatchLimitSlotAfterUnrelatedKeyChanges() {
     long token = await("a", 0);
     readIndex(10);
     for (int i = 0; i < 24; i++) {

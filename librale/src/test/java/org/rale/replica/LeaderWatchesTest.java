@@ -70,7 +70,7 @@ final class LeaderWatchesTest {
   }
 
   @Test
-  void theSameLeaderInAnotherTermIsAChange() {
+  void watchFiresWhenSameLeaderIsReelectedInNewTerm() {
     ManualReplica node = ManualReplica.inCluster().following();
     long token = watch(node, 2, 2);
     heartbeat(node, 3);

@@ -240,7 +240,7 @@ final class LessorTest {
   }
 
   @Test
-  void S_08_aNewLeaderGivesEachLeaseItsFullTimeFromItsFirstCommittedEntryOn() {
+  void S_08_newLeaderRestartsFullLeaseTtlAtItsFirstCommit() {
     ManualReplica node = followed(grant());
     elect(node);
     node.ticks(15);

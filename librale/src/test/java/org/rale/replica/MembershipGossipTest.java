@@ -142,7 +142,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_removedNodeStillLearnsPeersCurrentDisks() {
+  void S_06_removedNodeStillLearnsPeersCurrentIncarnations() {
     ManualReplica node = linked(2);
     node.turn(from(2, new Members(20, 2, NEWER.without(1))));
     assertThat(node.replica().view().membership()).isEqualTo(NEWER);
@@ -194,7 +194,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_06_staleMismatchedOrForeignIntroductionIsIgnored() {
+  void S_06_staleMismatchedOrForeignMembershipFromConnectingNodeIsIgnored() {
     ManualReplica node = ManualReplica.inCluster();
     node.turn(introduction(NEW_DISK, new Members(9, 1, NEWER)));
     node.turn(introduction(NEW_DISK, new Members(20, 2, ManualReplica.THREE)));
@@ -204,7 +204,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void S_17_introductionExpiresUnlessNodeConnects() {
+  void S_17_membershipPresentedInHandshakeExpiresUnlessNodeConnects() {
     ManualReplica node = ManualReplica.inCluster();
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.ticks(6 * ManualReplica.PATIENCE);
@@ -217,7 +217,7 @@ final class MembershipGossipTest {
   }
 
   @Test
-  void introductionSurvivesDisconnectOfOldDisk() {
+  void membershipPresentedInHandshakeSurvivesDisconnectOfOldIncarnation() {
     ManualReplica node = linked(3);
     node.turn(introduction(NEW_DISK, new Members(20, 2, NEWER)));
     node.turn(new ReplicaInput.LinkDown(3));

@@ -147,7 +147,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void anOlderLeaderIsNotSentALongValue() {
+  void largeValueIsNotForwardedToLeaderOfOlderRelease() {
     ManualReplica node =
         ManualReplica.inCluster().speaking(HandshakeCodec.FORMAT_5_SINCE - 1).following();
     refused(node.answer(node.submit(longValue())), ErrorCode.NOT_SUPPORTED, "member is updated");
@@ -200,7 +200,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void oldLimitErrorExplainsThatAMemberConnectedTooLate() {
+  void deleteSubmittedBeforeLastMemberUpgradedFailsWithExplanation() {
     ManualReplica node = ManualReplica.inCluster().leading();
     node.turn(linked(3, HandshakeCodec.FORMAT_5_SINCE - 1));
     fill(node, 100);
@@ -210,7 +210,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void theFormatDoesNotRiseByItselfWhileAMemberIsDown() {
+  void formatUpgradeIsRefusedWhileAMemberIsDown() {
     ManualReplica node = ManualReplica.inCluster().leading();
     fill(node, 100);
     node.turn(new ReplicaInput.LinkDown(3));
@@ -238,7 +238,7 @@ final class PeerFormatsTest {
   }
 
   @Test
-  void aNodeOfVersion5IsNotToldOfSlowDisks() {
+  void slowSyncNoticeIsNotSentToPeerOnProtocolVersion5() {
     for (int version : List.of(NEW, NEW + 1)) {
       ManualReplica node = ManualReplica.inCluster().speaking(version).following();
       List<Entry> entries = List.of(new Entry(11, 2, new Payload.Empty()));

@@ -35,7 +35,7 @@ final class PendingReadsTest {
   }
 
   @Test
-  void S_16_aTurnAnswersABoundedNumberOfReadsAndTheNextOneGoesOnInOrder() {
+  void S_16_readsBeyondBudgetAreAnsweredInOrderInLaterEventLoopTurns() {
     ManualReplica node = confirmed(3 * A_TURN);
     assertThat(node.answers).hasSize(A_TURN);
     assertThat(node.replica().isBehind()).isTrue();

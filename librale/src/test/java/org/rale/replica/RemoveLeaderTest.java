@@ -40,7 +40,7 @@ final class RemoveLeaderTest {
 
   /** The request comes in the very turn that makes this node the leader. */
   @Test
-  void ownRemovalIsDelayedEvenInTurnOfElection() {
+  void leaderDelaysOwnRemovalEvenIfRequestArrivesAsItIsElected() {
     ManualReplica node = ManualReplica.inCluster().following();
     node.link(3);
     while (node.messages(2, Message.PreVoteRequest.class).isEmpty()) {

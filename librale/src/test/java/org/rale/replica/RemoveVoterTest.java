@@ -23,7 +23,7 @@ final class RemoveVoterTest {
   }
 
   @Test
-  void aNewLeaderRemovesNobodyBeforeItKnowsThatTheOthersAreAQuorum() {
+  void newLeaderDefersRemovalUntilQuorumOfRemainingVotersResponds() {
     assertThat(members()).isEqualTo(3);
     assertThat(node.answers).isEmpty();
 
@@ -32,7 +32,7 @@ final class RemoveVoterTest {
   }
 
   @Test
-  void aLeaderRemovesNobodyBeforeAQuorumOfTheOthersHasAnsweredOnceMore() {
+  void removalWaitsForFreshResponsesFromQuorumOfRemainingVoters() {
     ManualReplica leader = ManualReplica.inCluster().leading();
     leader.hear(3, leader.refused());
     leader.ticks(5);

@@ -104,7 +104,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void higherReportedAgeOfSameRenewalWins() {
+  void newLeaderUsesHighestReportedAgeOfSameLeaseRenewal() {
     summary(1, 2_000);
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, GRANTED_AT, 0, renewal(1, 7_000)));
@@ -130,7 +130,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void aFormerLeaderReportsThatItKnowsAllRenewalsOfItsTerm() {
+  void formerLeaderReportsItsLeaseRenewalRecordAsCompleteThroughItsTerm() {
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, GRANTED_AT, 0, renewal(1, 7_000)));
     node.hear(3, new Message.Heartbeat(4, 0, 0, 1));
@@ -149,7 +149,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void S_12_aSummaryOfAFormerMembershipDoesNotCount() {
+  void S_12_newLeaderIgnoresRenewalSummaryFromEarlierMembership() {
     node.hear(2, new LeaseMessage.Summary(2, 1, 9, renewal(1, 9_000)));
     elect();
     node.hear(3, new LeaseMessage.Report(3, 2, 9, 0, renewal(1, 9_000)));
@@ -173,7 +173,7 @@ final class RenewalsTest {
   }
 
   @Test
-  void aRenewalWaitsForNoDisk() {
+  void leaseRenewalDoesNotWaitForLeadersDiskSync() {
     elect();
     node.put("k", "v", Origin.NONE);
     long last = GRANTED_AT + 2;

@@ -67,7 +67,7 @@ final class SizeLimitTest {
   }
 
   @Test
-  void atTheLimitDeletesAndWritesThatAddNothingAreTaken() {
+  void fullStoreAcceptsDeletesAndWritesThatDoNotGrowIt() {
     put("k1", 400);
     put("k2", 400);
     commit(2);

@@ -69,7 +69,7 @@ final class SnapshotConsistencyTest {
   }
 
   @Test
-  void S_11_aNodeWhoseDiskHangsDoesNotAnswerForPiecesOfASnapshot() {
+  void S_11_followerWithHungDiskDefersSnapshotResponsesUntilSync() {
     ManualReplica node = ManualReplica.inCluster().following();
     SnapshotMeta meta = new SnapshotMeta(20, 2, ManualReplica.THREE);
     Message.SnapshotPiece second = new Message.SnapshotPiece(2, meta, 1, false, 0, Bytes.EMPTY);

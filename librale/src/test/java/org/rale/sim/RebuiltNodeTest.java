@@ -119,7 +119,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void nodeRemovedWhileDownStopsClaimingFormerPeers() {
+  void nodeRemovedWhileDownStopsReportingFormerPeersAsMembers() {
     World world = running(3);
     world.machine(3).crash(false);
     world.machine(1).process().submit(new Request.Remove(3), 2_000, response -> {});
@@ -160,7 +160,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void briefClaimsByAnotherClusterDoNotAccumulate() {
+  void briefMembershipClaimsByAnotherClusterDoNotAddUpToAHalt() {
     StandaloneNode node = founded();
     claim(node, 2, true);
     pass(node, 11_000);
@@ -182,7 +182,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void S_22_contestedNodeStepsDownAndFailsRequests() {
+  void S_22_nodeClaimedByAnotherClusterStepsDownAndFailsRequests() {
     StandaloneNode node = founded();
     claim(node, 2, true);
     long add = node.submit(Operator.add(3));
@@ -198,7 +198,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void contestedMarkerDoesNotApplyToNewCluster() throws IOException {
+  void nodeHaltedByClusterConflictCanFoundNewClusterAfterWipe() throws IOException {
     StandaloneNode node = founded();
     claim(node, 3, true);
     node.storage.delete("cluster.db");
@@ -223,7 +223,7 @@ final class RebuiltNodeTest {
   }
 
   @Test
-  void storedClusterIdStillIdentifiesItsFounder() {
+  void founderIsRecognizedFromPreviouslyStoredClusterId() {
     long id = 0x1234567853ce32a1L;
     assertThat(Founding.isFounder(new Identity(id, 1, 101))).isTrue();
     assertThat(Founding.isFounder(new Identity(id, 2, 102))).isFalse();

@@ -66,7 +66,7 @@ final class RelocationTest {
   }
 
   @Test
-  void membersThatSwapAddressesFindEachOtherThroughTheirLists() {
+  void membersThatSwapAddressesReconnectViaClusterMembersSetting() {
     found(3);
     world.machines.forEach(machine -> machine.crash(true));
     world.machines.forEach(
@@ -172,7 +172,7 @@ final class RelocationTest {
   }
 
   @Test
-  void S_23_anOldCopyOfADiskDoesNotMoveItsMember() {
+  void S_23_staleDiskCopyStartedElsewhereDoesNotChangeRecordedAddress() {
     found(3);
     assertThat(ask(1, new Request.Transfer(1))).isEqualTo(new Response.Transferred(1));
     var copy = world.machine(2).copyOfDisk();
@@ -195,7 +195,7 @@ final class RelocationTest {
   }
 
   @Test
-  void anOlderReleaseDelaysTheChangeUntilItIsUpgraded() {
+  void addressChangeWaitsUntilOlderMembersAreUpgraded() {
     found(3);
     world.network.relink(HandshakeCodec.LOCATIONS_SINCE - 1);
     restartAt(2, elsewhere(2));

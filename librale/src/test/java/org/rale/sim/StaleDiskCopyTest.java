@@ -102,7 +102,7 @@ final class StaleDiskCopyTest {
 
   /** Its disk may have been replaced since its last process ran. */
   @Test
-  void faultSkipsNodeThatIsDown() {
+  void staleDiskFaultIsNotInjectedIntoNodeThatIsDown() {
     Machine down = follower();
     down.crash(false);
     operator.staleCopy.begin(down);

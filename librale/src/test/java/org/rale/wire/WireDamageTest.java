@@ -199,7 +199,7 @@ class WireDamageTest {
   }
 
   @Test
-  void S_17_theLongestAnswerFitsAFrame() throws Exception {
+  void S_17_largestKeyListFitsInFrameAndOversizedMessageIsRejected() throws Exception {
     Bytes key = Bytes.wrap(new byte[Limits.MAX_KEY_BYTES]);
     PeerMessage longest =
         new PeerMessage.ForwardReply(

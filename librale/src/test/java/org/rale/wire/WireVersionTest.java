@@ -146,7 +146,7 @@ class WireVersionTest {
   }
 
   @Test
-  void aValueAbove1MiBTravelsInFormat5WithALeaseOf0() {
+  void putAbove1MiBWithoutLeaseIsEncodedInFormat5WithLeaseIdZero() {
     Bytes value = Bytes.wrap(new byte[(1 << 20) + 1]);
     ByteWriter out = new ByteWriter();
     LinkCodec.encode(forward(new StoreCommand.Put(Origin.NONE, Bytes.utf8("k"), value)), out);
@@ -195,7 +195,7 @@ class WireVersionTest {
 
   /** The first release says that it speaks versions 1 to 4. */
   @Test
-  void theFirstReleaseIsLetInWithItsVersion() throws Exception {
+  void handshakeOfRelease01IsAcceptedAtProtocolVersion4() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 4;
     bytes[OLDEST_AT] = 1;
@@ -204,7 +204,7 @@ class WireVersionTest {
   }
 
   @Test
-  void theSecondReleaseIsLetInWithItsVersion() throws Exception {
+  void handshakeOfRelease02IsAcceptedAtProtocolVersion5() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 5;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
@@ -212,7 +212,7 @@ class WireVersionTest {
   }
 
   @Test
-  void release04IsLetInWithItsVersionAndIsSentNoLocations() throws Exception {
+  void handshakeOfRelease04IsAcceptedAtVersion8AndLocationsMessageNeeds9() throws Exception {
     byte[] bytes = handshake(new Handshake.Hello(IDENTITY, PROCESS, 7, 9));
     bytes[VERSION_AT] = 8;
     assertThat(HandshakeCodec.decode(bytes, 0, bytes.length))
@@ -222,7 +222,7 @@ class WireVersionTest {
   }
 
   @Test
-  void capacitiesNeedVersion7() {
+  void heapCapacityMessageRequiresProtocolVersion7() {
     assertThat(LinkCodec.firstVersionOf(new PeerMessage.Capacities(List.of()))).isEqualTo(7);
   }
 

@@ -71,7 +71,7 @@ class BenchTest {
   }
 
   @Test
-  void theKeysCanBeDeletedAtTheEndOrLater() throws IOException {
+  void cleanOptionAndCleanCommandDeleteOnlyTheBenchmarkKeys() throws IOException {
     try (FakeServer server = server()) {
       assertThat(run(server, "mix", "--prefix", "b/", "--clean").exit()).isZero();
       assertThat(keys.keySet()).containsExactly("b", "b/x");

@@ -55,7 +55,7 @@ class ExitCodesTest {
   }
 
   @Test
-  void everyCodeIsTested() throws NoSuchMethodException {
+  void exitCodeTableHasARowForEveryErrorCode() throws NoSuchMethodException {
     String[] rows =
         ExitCodesTest.class
             .getDeclaredMethod("eachFailureHasItsExitCode", ErrorCode.class, int.class)

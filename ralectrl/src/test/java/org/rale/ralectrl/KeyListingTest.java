@@ -35,7 +35,7 @@ class KeyListingTest {
   }
 
   @Test
-  void asJsonAllPagesAreOneReply() throws IOException {
+  void jsonOutputMergesAllPagesIntoOneObject() throws IOException {
     replying(FIRST, SECOND, THIRD);
     run("KEYS", "a", "-o", "json")
         .printed(
@@ -68,7 +68,7 @@ class KeyListingTest {
   }
 
   @Test
-  void aLimitHoldsForRangesToo() throws IOException {
+  void limitTruncatesARangeListingWithAWarning() throws IOException {
     replying(SECOND);
     Program.Run run = run("KEYS", "--start", "a3", "--limit", "1");
     assertThat(run.out()).isEqualTo("a3\n");

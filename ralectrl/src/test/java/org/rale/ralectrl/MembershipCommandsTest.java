@@ -64,7 +64,7 @@ class MembershipCommandsTest {
   }
 
   @Test
-  void addReadsTheFileAndNotTheVariablesOfTheCallersNode() throws IOException {
+  void addTakesTheNodeFromItsFileAndOptionsAndIgnoresEnvironmentVariables() throws IOException {
     try (FakeServer server = member("a")) {
       run(server, "ADD", file()).printed("node 3 added\n");
       run(server, "ADD", file(), "--rale-port", "9").printed("node 3 added\n");

@@ -94,7 +94,7 @@ class RestartScriptTest {
   }
 
   @Test
-  void anotherNodesFileDoesNotRestartTheService() throws Exception {
+  void restartIsRefusedIfTheServiceUsesADifferentConfigurationFile() throws Exception {
     Files.writeString(dir.resolve("service.conf"), "node_id = 2");
     script(
         "systemctl",

@@ -39,7 +39,7 @@ class TerminalTest {
   }
 
   @Test
-  void setWithASettingsNamePointsToRaledConf() throws IOException {
+  void setOfAKeyNamedLikeASettingHintsAtRaledConfOnlyOnATerminal() throws IOException {
     onlyTerminalSees(
         "raled.conf",
         "SET --key log_level --value error",
@@ -48,7 +48,7 @@ class TerminalTest {
   }
 
   @Test
-  void statusKeepsItsLineAndAddsOneForEachField() throws IOException {
+  void statusOnATerminalPrintsTheSummaryLineAndThenOneLinePerField() throws IOException {
     // The fake server answers STATUS by itself, with five fields.
     FakeServer.Conduct status = FakeServer.replying("");
     assertThat(run(new Program().onTerminal(), "STATUS", status).out())

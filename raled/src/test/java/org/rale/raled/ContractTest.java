@@ -62,7 +62,7 @@ class ContractTest {
   }
 
   @Test
-  void everyRowNamesATest() throws IOException {
+  void everyRowOfTheContractDocumentCitesATest() throws IOException {
     assertThat(rows()).hasSizeGreaterThan(50).allMatch(row -> tests(row).find());
   }
 

@@ -65,7 +65,8 @@ class DaemonTest {
   }
 
   @Test
-  void aReloadReplacesNoGoodCertificateByOneThatOthersRefuse() throws IOException {
+  void reloadKeepsCurrentCertificateIfNewOneIsExpiredNotYetValidOrForAnotherHost()
+      throws IOException {
     TestCertificates certificates = TestCertificates.make(dir.resolve("ca"), "n1=127.0.0.1");
     write(certificates.config("n1"));
     signal("HUP");
@@ -144,7 +145,7 @@ class DaemonTest {
   }
 
   @Test
-  void theUnitsReloadReportsWhatHasChanged() throws Exception {
+  void systemctlReloadPrintsTheChangedSettings() throws Exception {
     write("dstore_keep_alive_timeout = 20\n");
     Process reload = systemctlReload();
     assertThat(reload.exitValue()).isZero();
@@ -154,7 +155,7 @@ class DaemonTest {
   }
 
   @Test
-  void theUnitsReloadFailsWithTheReason() throws Exception {
+  void systemctlReloadFailsAndPrintsTheConfigurationError() throws Exception {
     Files.writeString(file, "node_id = x\n");
     Process reload = systemctlReload();
     assertThat(reload.exitValue()).isEqualTo(1);

@@ -418,7 +418,8 @@ class LauncherIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"raled", "ralectrl"})
-  void theJavaOfJavaHomeGetsTheOptionsInOrder(String program) throws Exception {
+  void launcherExecsJavaFromJavaHomeWithOptionsAndArgumentsInOrder(String program)
+      throws Exception {
     Path launcher = copy(program, Files.createDirectories(dir.resolve("a b/bin")));
     Path lib = Files.createDirectories(dir.resolve("a b/lib/rale"));
     copy("java.sh", lib);
@@ -447,7 +448,7 @@ class LauncherIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"1.8.0_392", "11.0.2", "16"})
-  void aJavaThatIsTooOldIsNamed(String version) throws Exception {
+  void javaOlderThan17IsRefusedWithHintToSetJavaHome(String version) throws Exception {
     Path home = fakeJava(version);
     ProcessBuilder command = command(installed, "--version");
     command.environment().put("JAVA_HOME", home.toString());
@@ -466,8 +467,8 @@ class LauncherIT {
     "raled, -Xms64m -Xmx32m, true",
     "raled, -javaagent:missing.jar, true"
   })
-  void theJavaOptsOfAnotherProgramDoNoHarm(String program, String options, boolean warns)
-      throws Exception {
+  void incompatibleJavaOptsDoNotPreventStartupOrPolluteStdout(
+      String program, String options, boolean warns) throws Exception {
     ProcessBuilder command = command(SCRIPTS.resolve(program), "--version");
     command.environment().put("JAVA_OPTS", options);
     Ended ended = run(command);

@@ -92,7 +92,7 @@ class MainTest {
   }
 
   @Test
-  void theWarningsOfAStartAreInTheLogToo() throws IOException {
+  void startupWarningsGoToBothStderrAndTheLog() throws IOException {
     assertThat(
             run(
                 "--pid-file",
@@ -205,7 +205,7 @@ class MainTest {
   }
 
   @Test
-  void checkReportsAndChangesNothing() throws IOException {
+  void checkOptionReportsEachItemAsOkAndCreatesNoFiles() throws IOException {
     String file = config("");
     assertThat(run("--check", "--pid-file", pidFile.toString(), "-c", file)).isZero();
     assertThat(out())
@@ -227,7 +227,7 @@ class MainTest {
   }
 
   @Test
-  void checkFindsEverythingThatIsWrong() throws IOException {
+  void checkOptionReportsEveryUnusablePortAndPath() throws IOException {
     String file = config("");
     Files.writeString(dir.resolve("data"), "");
     Files.writeString(dir.resolve("log"), "");

@@ -41,7 +41,7 @@ final class ReplyWordingTest {
           "raled/(etcd|http|monitoring|page|postgres)/.*|protocol/(Json(?!Member)|ReplyParser).*|(raft|wire)/.*");
 
   @Test
-  void noPhraseOfAReplyChanges() throws IOException {
+  void replyMessagesInTheSourceMatchThePinnedList() throws IOException {
     List<String> pinned = Files.readAllLines(PINNED);
     List<String> found = new ArrayList<>();
     for (String module : List.of("librale", "raled")) {

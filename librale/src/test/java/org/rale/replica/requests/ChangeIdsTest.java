@@ -61,7 +61,7 @@ final class ChangeIdsTest {
   }
 
   @Test
-  void S_15_longOvertakenWriteIsAppliedInsteadOfReportedForgotten() throws Exception {
+  void S_15_writeOvertakenByManyLaterWritesIsAppliedNotReportedForgotten() throws Exception {
     Deque<Origin> behind = new ArrayDeque<>();
     List<Origin> all = new ArrayList<>();
     for (int i = 0; i < 10 * WINDOW; i++) {

@@ -132,7 +132,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void connectionsOwnLightUseDoesNotThrottleItsBurst() {
+  void burstIsNotThrottledBySameConnectionsEarlierSingleRequest() {
     ConnectionId line = new ConnectionId(0, 1_000);
     FairScheduler.Part single = share.part(line);
     single.setDemand(1);
@@ -152,7 +152,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void theEndOfABurstDoesNotCountAsLight() {
+  void lastRequestOfBurstDoesNotCauseThrottlingOfOtherConnections() {
     FairScheduler.Part burst = share.part(new ConnectionId(0, 1_000));
     burst.setDemand(33);
     burst.setDemand(1);
@@ -165,7 +165,7 @@ final class FairSchedulerTest {
   }
 
   @Test
-  void aFloodThatIsAnsweredInBatchesStaysHeavy() {
+  void floodingConnectionCountsAsLightOnlyAfterCooldown() {
     ConnectionId line = new ConnectionId(0, 1_000);
     FairScheduler.Part batch = share.part(line);
     batch.setDemand(500);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class PortsTest {
   @Test
-  void twoRunsShareNoPort() throws Exception {
+  void twoAllocatorsNeverReturnTheSamePort() throws Exception {
     Set<Integer> given = new HashSet<>();
     try (Ports one = new Ports();
         Ports other = new Ports()) {

@@ -34,7 +34,7 @@ final class AgentLogTest {
 
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void hungOutputBlocksNoCallerAndKeepsRoomForErrors() {
+  void blockedOutputDoesNotBlockLoggingAndErrorsSurviveAFloodOfInfoLines() {
     PrintStream out = new PrintStream(written);
     try (AgentLog log = new AgentLog(out, "pg1", Level.INFO)) {
       // The stream's methods need its monitor, so it hangs meanwhile.

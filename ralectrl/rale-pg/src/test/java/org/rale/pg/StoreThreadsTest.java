@@ -71,7 +71,7 @@ class StoreThreadsTest {
   }
 
   @Test
-  void onlyAMissingLeaseCountsAsEnded() {
+  void onlyLeaseNotFoundIsTreatedAsLeaseExpiry() {
     assertThat(exchange(3, "renew", ErrorCode.LEASE_NOT_FOUND)).isEqualTo(new Input.LeaseEnded());
     assertThat(exchange(3, "renew", ErrorCode.NO_LEADER))
         .isEqualTo(new Input.StoreFailed("renew failed"));

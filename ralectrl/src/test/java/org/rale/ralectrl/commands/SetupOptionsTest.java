@@ -45,7 +45,7 @@ class SetupOptionsTest {
   }
 
   @Test
-  void besideEtcdAnotherHttpPortIsChosenAndNamed() {
+  void anotherHttpPortIsChosenAndReportedIf2379IsInUse() {
     assertThat(SetupOptions.httpPort(port -> true)).isEqualTo(2379);
     int port = SetupOptions.httpPort(each -> each != 2379 && each != 7402);
     NodeFile node = new NodeFile(1, "a", "10.0.0.1", null, 7400, 7401, port, Path.of("data"));

@@ -192,7 +192,7 @@ class ChecksTest {
   }
 
   @Test
-  void jsonHasTheWorstStatusAndQuotesWhatNodesSay() {
+  void jsonReportsTheWorstStatusAndEscapesMessages() {
     DoctorReport report =
         new DoctorReport(
             List.of(
@@ -237,7 +237,7 @@ class ChecksTest {
   }
 
   @Test
-  void namesAClockThatDiffers() {
+  void warnsOfANodeWithLargeClockSkew() {
     String clock = WELL + " clock_ms=";
     long now = NOW.toEpochMilli();
     assertThat(complaints(examine(WELL, clock + (now + 30_000), clock + (now - 600_000))))

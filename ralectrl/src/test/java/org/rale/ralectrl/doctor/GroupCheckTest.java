@@ -8,7 +8,7 @@ class GroupCheckTest {
   private static final String BY_SETUP = "rale = 10.0.0.1:7401\n";
 
   @Test
-  void postgresInTheGroupIsReported() {
+  void postgresUserInTheRaleGroupIsReported() {
     assertThat(GroupCheck.of("rale:x:998:alice,postgres\n", BY_SETUP))
         .singleElement()
         .satisfies(finding -> assertThat(finding.hint()).contains("gpasswd -d postgres rale"));
@@ -16,7 +16,7 @@ class GroupCheckTest {
   }
 
   @Test
-  void anAgentOnTheControlSocketNeedsTheGroup() {
+  void postgresUserInTheRaleGroupIsAcceptedIfTheAgentUsesTheControlSocket() {
     assertThat(GroupCheck.of("rale:x:998:postgres\n", "rale = unix:/run/rale/raled.sock\n"))
         .isEmpty();
   }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LocalNetworkTest {
   @Test
-  void anyHostNameGivesANodeName() {
+  void hostNameIsSanitizedIntoAValidNodeName() {
     assertThat(LocalNetwork.nodeName("pg1.example.org\n")).isEqualTo("pg1");
     assertThat(LocalNetwork.nodeName("_db+1")).isEqualTo("db-1");
     assertThat(LocalNetwork.nodeName("")).isEqualTo("node");

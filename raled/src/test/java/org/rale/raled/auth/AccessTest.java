@@ -113,7 +113,7 @@ final class AccessTest {
   }
 
   @Test
-  void keysAreNotHandedOutToUsersOrWithoutTls() throws Exception {
+  void joinTokenRequiresAnAdministratorAndJoinRequiresTls() throws Exception {
     isRefused(node.client("bob", "b1"), "TOKEN 60", "user bob is not an administrator");
     assertThat(
             node.client(Caller.NOBODY)
@@ -418,7 +418,7 @@ final class AccessTest {
   }
 
   @Test
-  void clientsHaveAMinuteToLogInAgainWhenAPasswordEnds() throws Exception {
+  void loginGracePeriodStartsOnlyWhenAPasswordIsInvalidated() throws Exception {
     long minuteLater = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
     done("USER PASSWORD bob b2 KEEP");
     done("USER ADD zoe z1");

@@ -84,7 +84,7 @@ class CallerIdentifierTest {
   }
 
   @Test
-  void aProofOfTheSecretHoldsOnlyBetweenItsTwoCertificates() throws Exception {
+  void sharedSecretProofIsValidOnlyForTheSameSecretAndCertificatePair() throws Exception {
     var one = files.certificate("n1.crt");
     var two = files.certificate("n2.crt");
     var web = files.certificate("www.crt");

@@ -159,7 +159,7 @@ class CertificateShapesTest {
   }
 
   @Test
-  void aClientMayAskForANameWithAnUnderscoreOrAFinalDot() throws Exception {
+  void sniHostNameWithUnderscoreOrTrailingDotIsAccepted() throws Exception {
     SecuritySettings security = files.security("n1");
     try (TestNode node =
         new TestNode(directory, new Identity(7, 1, 1), new SecurityContext(security)).start()) {

@@ -90,7 +90,7 @@ class IdentityTest {
   }
 
   @Test
-  void everyRefusalTakesTheSameNumberOfRounds() {
+  void failedLoginsArePaddedToTheSameNumberOfHashRounds() {
     Users users = users(user("old", 100_000), user("none"));
     assertThat(Logins.paddingRounds(users, null)).isEqualTo(600_000);
     assertThat(Logins.paddingRounds(users, users.user("none"))).isEqualTo(600_000);

@@ -65,7 +65,7 @@ class AddedAuthoritiesTest {
   }
 
   @Test
-  void onlyAddedAuthoritiesOutliveRotationsAndTheirInterruptions() throws Exception {
+  void rotationKeepsAddedCasButDropsOldOnesAndThoseOfInterruptedRotations() throws Exception {
     String otherCluster =
         Files.readString(TestCertificates.make(home.resolve("other"), "n=10.0.0.2").file("ca.crt"));
     rotate(tls.user("alice").certificate("alice.crt"));
@@ -79,7 +79,7 @@ class AddedAuthoritiesTest {
   }
 
   @Test
-  void aRotationThatRelease04LeftUnfinishedIsRetired() throws Exception {
+  void rotationDropsCaLeftByAnUnfinishedRotationOfRelease04() throws Exception {
     Keys abandoned = successor();
     setTrusted(trusted() + abandoned.authority());
     Files.write(tls.file("secret"), List.of("the first secret", abandoned.secret().text()));

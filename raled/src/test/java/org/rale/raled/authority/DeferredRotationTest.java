@@ -53,7 +53,7 @@ class DeferredRotationTest {
   }
 
   @Test
-  void waitsForTheNextRemovalIfTheClientHasRotated() {
+  void manualRotationCancelsTheDeferredOneUntilTheNextMemberRemoval() {
     removeMember();
     exposed = false;
     runUntil(100);

@@ -51,7 +51,7 @@ class PlacementTest {
   }
 
   @Test
-  void takesAnIdAboveAllThatWereUsed() throws Exception {
+  void joiningNodeGetsAnIdAboveAllPreviouslyUsedIds() throws Exception {
     assertThat(place("new", 9, 7401, null)).isEqualTo("4 new");
     invitations = new Invitations(8, List.of());
     assertThat(place("new", 9, 7401, null)).isEqualTo("9 new");

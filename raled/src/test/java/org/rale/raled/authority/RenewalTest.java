@@ -60,7 +60,7 @@ class RenewalTest {
   }
 
   @Test
-  void postgresCertificateTracksSharedNamesAndKeepsItsOwn() throws Exception {
+  void postgresCertificateTracksClusterWideHostNamesAndKeepsPerServerNames() throws Exception {
     String name = "pg-my-db-pg-1-server";
     files.openssl("x509 -in server.crt -noout -pubkey -out public");
     new CertificateTool(Path.of("sh"))
@@ -119,7 +119,7 @@ class RenewalTest {
   }
 
   @Test
-  void replacesACertificateFromTheFutureWithoutLengtheningIt() throws Exception {
+  void notYetValidCertificateIsReissuedWithTheSameExpiry() throws Exception {
     assertThat(checkAfter(-2)).containsExactly("automatic");
     X509Certificate next = files.certificate("server.crt");
     assertThat(next).isNotEqualTo(old);

@@ -78,7 +78,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void aFileThatSetsNothingNamesTheNodeAndPathThatItGets() {
+  void emptyConfigurationWarnsWithTheDefaultNodeIdAndDataDirectory() {
     assertThat(problems("# node_id = 3"))
         .isEqualTo(
             """
@@ -89,7 +89,7 @@ class ConfigReaderTest {
   }
 
   @Test
-  void theFileMayBeSavedByAnyEditor(@TempDir Path dir) throws IOException {
+  void fileMayUseByteOrderMarkUtf16OrAnyLineEnding(@TempDir Path dir) throws IOException {
     String text = "# node 3 \u2013 the third\nnode_id = 3  # of three\npath = /var/lib/rale\n";
     Map<String, byte[]> saved =
         Map.of(

@@ -59,7 +59,7 @@ class CredentialsReaderTest {
   }
 
   @Test
-  void anRsaKeyMayHaveItsOldForm() throws IOException {
+  void rsaKeyInPkcs1FormatIsAccepted() throws IOException {
     certificates.openssl("genrsa -out new 2048");
     certificates.openssl("rsa -in new -out n1.key -traditional");
     assertThat(Files.readString(certificates.file("n1.key"))).contains("BEGIN RSA PRIVATE KEY");

@@ -122,7 +122,7 @@ class ForeignConfigTest {
   }
 
   @Test
-  void joinHandsOutOnlyTheClustersSecret() throws IOException {
+  void rootUsesCaKeyOnlyIfItAndTheSecretFileAreInTheClustersTlsDirectory() throws IOException {
     TestCertificates tls = TestCertificates.make(home.resolve("tls"), "node=127.0.0.1");
     Files.setAttribute(Files.writeString(tls.file("secret"), "x".repeat(32)), "unix:mode", 0600);
     set("TLS_CA_FILE", "tls/ca.crt");

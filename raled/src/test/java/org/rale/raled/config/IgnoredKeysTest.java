@@ -31,14 +31,14 @@ class IgnoredKeysTest {
   }
 
   @Test
-  void anAuthenticationMethodPreventsTheStart() {
+  void legacyAuthMethodSettingIsAnErrorThatPointsToRequireAuth() {
     Loaded loaded = read("auth_method = password");
     assertThat(loaded.config()).isEmpty();
     assertThat(loaded.errors().get(0).render()).contains("require_auth");
   }
 
   @Test
-  void logSettingsKeepTheirMeaning() {
+  void legacyLogDirectoryAndLogLevelSettingsStillApply() {
     NodeConfig.Logging logs =
         read("log_dir = /srv/log\nlog_level_dstore = DEBUG\nlog_level_network = error")
             .config()

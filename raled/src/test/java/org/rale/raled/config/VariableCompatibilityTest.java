@@ -17,7 +17,8 @@ class VariableCompatibilityTest {
     "log_directory = /other # ${RALE_LOG_DIR}, /logs, 1",
     "log_directory = /$${RALE_LOG_DIR}, /logs, 1"
   })
-  void aVariableOverridesOnlyAFileThatDoesNotExpandIt(String line, String directory, int warnings) {
+  void environmentVariableOverridesSettingUnlessTheFileExpandsThatVariable(
+      String line, String directory, int warnings) {
     Loaded loaded = ConfigReader.parse("a.conf", line, Map.of("RALE_LOG_DIR", "/logs"));
     assertThat(loaded.config().orElseThrow().logging().directory()).hasToString(directory);
     assertThat(loaded.problems()).hasSize(warnings);

@@ -192,7 +192,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void aPermissionReplacesTheFormerOneOfItsKeys() {
+  void grantOnTheSameKeyRangeReplacesTheEarlierPermission() {
     Channel bob = as("bob", "b1");
     permit(Permission.Type.READ);
     range(bob, "k", "l");
@@ -371,7 +371,7 @@ class AuthServiceTest {
   }
 
   @Test
-  void aWatchWithoutTheRightIsCreatedAndCanceled() throws Exception {
+  void watchIsCanceledIfReadPermissionIsMissingOrRevoked() throws Exception {
     BlockingQueue<WatchResponse> messages = new LinkedBlockingQueue<>();
     StreamObserver<WatchRequest> watches =
         WatchGrpc.newStub(as("bob", "b1"))

@@ -204,7 +204,7 @@ class GrpcTest {
   }
 
   @Test
-  void aCallThatNeedsALeaderOutlivesAnElectionAndEndsWithoutOne() throws Exception {
+  void requireLeaderStreamSurvivesBriefElectionButFailsIfNoLeaderIsElected() throws Exception {
     Metadata needsLeader = new Metadata();
     needsLeader.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
     LeaseGrpc.LeaseStub stub =

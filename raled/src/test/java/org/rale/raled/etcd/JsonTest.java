@@ -63,7 +63,7 @@ class JsonTest {
   }
 
   @Test
-  void zeroValuesAreLeftOutAndLongNumbersAreText() throws IOException {
+  void responseOmitsDefaultValuesAndEncodesInt64AsStrings() throws IOException {
     assertThat(server.post("/v3/cluster/member/list", "{}"))
         .isEqualTo(
             "200 {"
@@ -123,7 +123,7 @@ class JsonTest {
   }
 
   @Test
-  void aStreamMayHaveSeveralRequestsOrNone() throws IOException {
+  void streamingCallAcceptsBodyWithZeroOrSeveralJsonRequests() throws IOException {
     assertThat(server.post("/v3/lease/keepalive", "{\"ID\":7}{\"ID\":8}\n{\"ID\":7}"))
         .containsSubsequence("\"ID\":\"7\",\"TTL\"", "\"ID\":\"8\"}", "\"ID\":\"7\",\"TTL\"");
     assertThat(server.post("/v3/lease/keepalive", "")).isEqualTo("200 0\r\n\r\n");
@@ -236,7 +236,7 @@ class JsonTest {
   }
 
   @Test
-  void anErrorOfTheStoreHasTheTextThatClientsCompare() throws IOException {
+  void fullStoreReturnsEtcdsDatabaseSpaceExceededError() throws IOException {
     failure = Failed.of(ErrorCode.STORE_FULL, "full");
     assertThat(server.post("/v3/lease/grant", "{}"))
         .isEqualTo(

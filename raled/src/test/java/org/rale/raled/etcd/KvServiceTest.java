@@ -77,7 +77,7 @@ class KvServiceTest {
   }
 
   @Test
-  void otherClientsSeeTheSameKeys() throws Exception {
+  void etcdApiAndTextProtocolShareOneKeyspace() throws Exception {
     kv.put(put("k", "v").build());
     assertThat(node.command("GET k")).isEqualTo("OK: v");
     node.command("PUT k w");
@@ -223,7 +223,7 @@ class KvServiceTest {
   }
 
   @Test
-  void S_17_jsonWithCountlessValuesIsNotParsed() throws Exception {
+  void S_17_jsonRequestWithTooManyValuesIsRefusedAsTooLarge() throws Exception {
     assertThat(
             node.server.post(
                 "/v3/kv/range", "{\"key\":\"aw==\",\"x\":[" + "{},".repeat(30_000) + "{}]}"))

@@ -76,7 +76,7 @@ class LargeRequestsTest {
   }
 
   @Test
-  void manyThousandKeysAreOnOneLeaseAndInOneDelete() {
+  void twelveThousandKeysCanShareALeaseAndBeDeletedInOneRequest() {
     long lease = leases.leaseGrant(grant(600)).getID();
     for (int i = 0; i < 120; i++) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();

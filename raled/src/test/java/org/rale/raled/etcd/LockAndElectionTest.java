@@ -64,7 +64,7 @@ class LockAndElectionTest extends LiveNodeFixture {
   }
 
   @Test
-  void aClientThatGoesAwayDoesNotHoldUpTheNext() throws Exception {
+  void canceledLockWaiterIsRemovedAndTheNextWaiterGetsTheLock() throws Exception {
     ByteString key = lock(lease()).get(PATIENCE_S, TimeUnit.SECONDS).getKey();
     long second = lease();
     ListenableFuture<LockResponse> leaves = lock(second);
@@ -79,7 +79,7 @@ class LockAndElectionTest extends LiveNodeFixture {
   }
 
   @Test
-  void aClientThatLosesItsRightDoesNotHoldUpTheNext() throws Exception {
+  void lockWaiterThatLosesPermissionFailsAndItsKeyIsDeleted() throws Exception {
     lock(lease()).get(PATIENCE_S, TimeUnit.SECONDS);
     long second = lease();
     ListenableFuture<LockResponse> waits = lock(second);

@@ -125,7 +125,7 @@ class MaintenanceTest extends LiveNodeFixture {
   }
 
   @Test
-  void jsonIsServedUnderItsFormerPrefix() throws Exception {
+  void jsonApiIsAlsoServedUnderV3beta() throws Exception {
     put("k", "v");
     assertThat(node.server.post("/v3beta/kv/range", "{\"key\":\"aw==\"}"))
         .startsWith("200 ")

@@ -34,7 +34,8 @@ class HookStateTest {
     "9, 4, 1, none",
     "0, 1, -1, none"
   })
-  void theRoleFollowsFromTheClusterAndItsLeader(long cluster, int self, int leader, String role) {
+  void roleVariableIsLeaderFollowerLearnerOrNoneByMembershipAndLeader(
+      long cluster, int self, int leader, String role) {
     assertThat(standing(cluster, self, leader, 5).variables()).containsEntry("RALE_ROLE", role);
   }
 

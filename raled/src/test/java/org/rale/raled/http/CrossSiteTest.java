@@ -21,7 +21,7 @@ class CrossSiteTest {
   }
 
   @Test
-  void clientsOfEtcdAreServed() {
+  void postWithoutBrowserHeadersIsAllowed() {
     assertThat(refused(HttpMethod.POST)).isFalse();
   }
 

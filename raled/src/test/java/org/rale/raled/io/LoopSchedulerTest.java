@@ -43,7 +43,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void requestsInOneLoopIterationAreCoalescedIntoOneTurn() throws Exception {
+  void taskScheduledTwiceInOneLoopIterationRunsOnce() throws Exception {
     Runnable turn = turns::incrementAndGet;
     inOneRound(
         () -> {
@@ -69,7 +69,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void S_18_noTurnFollowsOneThatHasFailed() throws Exception {
+  void S_18_noTaskRunsAfterOneHasThrown() throws Exception {
     Runnable turn =
         () -> {
           throw new IllegalStateException("turn " + turns.incrementAndGet());

@@ -13,7 +13,7 @@ final class ConnectionGateTest {
   private static final int LEAST = 60;
 
   @Test
-  void S_16_listenersShareSlotsAndReserveOverflow() {
+  void S_16_listenersShareConnectionSlotsButEachHasItsOwnOverflowSlots() {
     Semaphore slots = new Semaphore(3);
     ConnectionGate tcp = new ConnectionGate(2, 1, slots);
     ConnectionGate control = new ConnectionGate(2, 1, slots);
@@ -36,7 +36,7 @@ final class ConnectionGateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {100, 128, 160, 256, 1_024, 4_096, 65_536})
-  void clientsLeaveDescriptorsToTheNode(int descriptors) {
+  void clientConnectionLimitsLeaveFileDescriptorsReservedForTheNode(int descriptors) {
     ConnectionSlots slots = ConnectionSlots.within(descriptors);
     assertThat(slots.served()).isPositive();
     assertThat(slots.late()).isPositive();
@@ -45,7 +45,7 @@ final class ConnectionGateTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 50, 1_000, 100_000})
-  void theAdvisedLimitCoversBothListeners(int connections) {
+  void recommendedOpenFileLimitCoversMaxConnectionsOnTcpAndControlSocket(int connections) {
     ConnectionSlots slots = ConnectionSlots.within(ConnectionSlots.descriptorsFor(connections));
     assertThat(slots.served()).isGreaterThanOrEqualTo(2 * connections);
   }

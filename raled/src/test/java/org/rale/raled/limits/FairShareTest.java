@@ -138,7 +138,7 @@ final class FairShareTest {
   }
 
   @Test
-  void S_16_aConnectionThatWasHeavyOnceGetsItsSmallWindowDuringAFlood() {
+  void S_16_formerlyHeavyConnectionKeepsSixteenRequestsInFlightDuringAFlood() {
     Client modest = new Client(share);
     modest.send(100);
     List<Client> floods = clients(4);
@@ -166,7 +166,7 @@ final class FairShareTest {
   }
 
   @Test
-  void longRequestsAndRangesWeighMoreAndWatchesNothing() {
+  void largeRequestsAndRangeReadsHaveHigherWeightAndWatchesHaveZero() {
     Bytes key = Bytes.utf8("a");
     Request put =
         new Request.Change(

@@ -225,7 +225,7 @@ final class NetworkTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void aHalfClosedLocalUserGetsTheReplyThatComesLater() throws Exception {
+  void halfClosedControlSocketClientGetsItsPendingReply() throws Exception {
     network(false);
     Path path = directory.resolve("c.sock");
     try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(path))) {

@@ -48,7 +48,7 @@ class PlainHttpRefusalTest {
     "GET /version, Patroni/3.0.2",
     "POST /v3/cluster/member/list, Patroni/3.0.2"
   })
-  void otherRequestsGetAReasonThatCanBeRead(String line, String userAgent) {
+  void otherPlainHttpRequestsGet400WithHintToUseHttps(String line, String userAgent) {
     assertThat(answer(line, userAgent)).startsWith("HTTP/1.1 400 ").endsWith("use https://\n");
   }
 }

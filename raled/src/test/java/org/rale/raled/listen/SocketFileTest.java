@@ -77,7 +77,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void aFileOfAnotherKindIsRefused() throws Exception {
+  void regularFileOrDirectoryAtTheSocketPathIsRefused() throws Exception {
     Files.writeString(path(), "precious");
     assertThatThrownBy(() -> new SocketFile(path(), false).prepare())
         .isInstanceOf(PortException.class)
@@ -90,7 +90,7 @@ final class SocketFileTest {
   }
 
   @Test
-  void aLinkIsRefusedWhereverItLeads() throws Exception {
+  void symlinkAtTheSocketPathIsRefusedEvenIfDangling() throws Exception {
     Path elsewhere = directory.resolve("elsewhere.sock");
     bind(new SocketFile(elsewhere, false)).close();
     Files.createSymbolicLink(path(), elsewhere);

@@ -53,7 +53,7 @@ class MemberClientTest {
   }
 
   @Test
-  void theSecretIsProvedInsideTls() throws Exception {
+  void clientWithSharedSecretOverTlsIsAuthenticatedAsANode() throws Exception {
     try (TestNode node = node(files.security("n2", "shared_secret = " + SECRET))) {
       assertThat(node.ping(HOST, tlsAndSecret(false))).isEqualTo(new Response.Pong());
       assertThat(node.callers).containsExactly(Caller.NODE);
@@ -61,7 +61,7 @@ class MemberClientTest {
   }
 
   @Test
-  void withAllowPlainOnlyTheFailingLayerIsLeftOut() throws Exception {
+  void allowPlainFallsBackFromTlsButStillAuthenticatesWithTheSharedSecret() throws Exception {
     try (TestNode node =
         node(
             new SecuritySettings(
@@ -102,7 +102,7 @@ class MemberClientTest {
   }
 
   @Test
-  void aMemberThatHasGoneKeepsItsLatestReportButIsNotCurrent() throws Exception {
+  void lastStatusOfUnreachableMemberIsKeptButNotListedAsCurrent() throws Exception {
     TestNode node = node(SecuritySettings.OFF);
     Member self = new Member(1, "n1", HOST, 1, 1, 1, true);
     try (MemberStatuses statuses =

@@ -184,14 +184,14 @@ class ExpositionTest {
   }
 
   @Test
-  void aNodeThatLosesItsLeaderStopsReportingAtOnce() {
+  void postgresMetricsAreReplacedByStaleMarkerAsSoonAsTheLeaderIsLost() {
     assertThat(postgres(true)).contains("has_primary{} 1.0");
     node.leader = -1;
     assertThat(postgres(true)).containsExactly("view{state=\"stale\"} 1.0");
   }
 
   @Test
-  void keysThatTheLeaderDoesNotConfirmAreNotReported() {
+  void postgresMetricsAreReplacedByStaleMarkerIfLinearizableReadTimesOut() {
     node.answers =
         request ->
             ((Request.Read) request).local()
@@ -217,7 +217,7 @@ class ExpositionTest {
 
   @ParameterizedTest
   @EnumSource(ProblemCode.class)
-  void metricsFollowTheCodeAndNotTheMessage(ProblemCode code) throws Exception {
+  void problemMetricsDependOnTheProblemCodeNotTheMessageText(ProblemCode code) throws Exception {
     boolean waiting = code == ProblemCode.WAITING_FOR_SYNC_STANDBY;
     boolean archive = code == ProblemCode.ARCHIVE_FAILING;
     table.reporting(

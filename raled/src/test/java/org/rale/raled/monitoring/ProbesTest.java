@@ -159,7 +159,7 @@ class ProbesTest {
     "POST /api/v1/leader/step-down, ralectrl TRANSFER",
     "POST /api/v1/shutdown, ralectrl STOP"
   })
-  void theApiChangesNothingAndNamesTheCommandThatDoes(String line, String command) {
+  void mutatingApiRequestGets403WithTheEquivalentRalectrlCommand(String line, String command) {
     node.answers =
         request -> {
           throw new AssertionError("the node was asked for " + request);

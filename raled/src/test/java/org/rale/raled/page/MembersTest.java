@@ -47,7 +47,7 @@ class MembersTest {
   }
 
   @Test
-  void aFollowerShowsWhatOnlyTheLeaderKnows() {
+  void followerShowsMemberLagAndRoundTripTimeFromTheLeadersReport() {
     NodeInfo away =
         new NodeInfo(
             3,

@@ -114,7 +114,7 @@ class OverviewHtmlTest {
   }
 
   @Test
-  void eachServerHasItsVersion() throws Exception {
+  void serverTableShowsEachServersPostgresVersion() throws Exception {
     Server server =
         new Server("pg1", "db:5432", "17.2", true, true, "", false, false, -1, -1, List.of());
     PostgresCluster cluster =

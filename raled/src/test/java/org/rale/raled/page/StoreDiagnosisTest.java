@@ -10,7 +10,7 @@ class StoreDiagnosisTest {
   private static final long MAX = 1 << 20;
 
   @Test
-  void aFullStoreIsBrokenAndANearlyFullOneAWarning() {
+  void fullStoreIsReportedAsBrokenAndNearlyFullStoreAsAWarning() {
     assertThat(StoreDiagnosis.of(MAX - 100, MAX, Extent.ALL))
         .extracting(Finding::level)
         .containsExactly(Level.BROKEN);

@@ -92,7 +92,7 @@ final class ClaimsTest {
   }
 
   @Test
-  void S_22_addFromAnotherClusterDoesNotClaimTheNodeAsItsMember() throws Exception {
+  void S_22_addAttemptByAnotherClusterIsNotReportedAsAMembershipClaim() throws Exception {
     TestNode node = rebuilt(SecuritySettings.OFF);
     TestNode adding = node(THREE, SecuritySettings.OFF);
     adding.start(

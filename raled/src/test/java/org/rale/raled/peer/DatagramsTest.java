@@ -100,7 +100,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void followersProbeEachOtherAndGoOnUsingTheLink() {
+  void followersSendUdpProbesToEachOtherButStayOnTcp() {
     udp(true);
     toOne.drop(true);
     Membership members =
@@ -184,7 +184,7 @@ final class DatagramsTest {
   }
 
   @Test
-  void whenUdpIsFilteredHeartbeatsGoOnOverTheLinkAndReturn() {
+  void heartbeatsFallBackToTcpWhileUdpIsFilteredAndThenReturnToUdp() {
     udp(true);
     exchangeUntilUdpWorks();
 

@@ -132,7 +132,7 @@ final class DialerTest {
   }
 
   @Test
-  void aWakeUpDialsWithoutWaitingAndOnlyOnce() {
+  void repeatedWakeUpsCancelTheBackoffAndStartOnlyOneAttempt() {
     dialer.wake();
     connectFails();
     dialer.wake();
@@ -264,7 +264,8 @@ final class DialerTest {
   }
 
   @Test
-  void S_23_aMemberThatAnswersWithARefusalIsNotSoughtElsewhere() throws UnknownHostException {
+  void S_23_memberThatRefusesTheHandshakeIsNotDialedAtAlternativeAddresses()
+      throws UnknownHostException {
     dialer.adopt(MEMBER, List.of(MEMBER.location(), ELSEWHERE), false);
     for (int attempt = 0; attempt < 2 * Dialer.RECORDED_ROUNDS; attempt++) {
       resolveTo(1);
@@ -276,8 +277,7 @@ final class DialerTest {
   }
 
   @Test
-  void aWorkingLinkYieldsToAPreferredLocationOnlyIfAnotherLinkRemains()
-      throws UnknownHostException {
+  void openLinkIsDroppedForAPreferredAddressOnlyIfAnotherLinkRemains() throws UnknownHostException {
     dialer.wake();
     resolveTo(1);
     dialer.linkOpened();

@@ -56,7 +56,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void silentLinkThatIsNotClosedYetHasNotAnsweredItsProbe() {
+  void probeCountsAsAnsweredOnlyAfterThePeerSendsAMessage() {
     accept();
     receive(new Handshake.Hello(OTHER, 9, 1, 1));
     Link link = new Link(channel, OTHER, 9, 1, 2, false, nowNanos, contact);
@@ -135,7 +135,7 @@ final class LinkHandlerTest {
   }
 
   @Test
-  void theAnswerMayComeByteByByte() {
+  void handshakeWelcomeIsDecodedWhenItArrivesByteByByte() {
     dial();
     ByteWriter writer = new ByteWriter();
     HandshakeCodec.encode(new Handshake.Welcome(OTHER, 9, 9), writer);

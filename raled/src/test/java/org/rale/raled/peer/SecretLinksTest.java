@@ -84,7 +84,7 @@ final class SecretLinksTest {
   }
 
   @Test
-  void withOneSecretNodesAreLinkedAndTheirDatagramsSealed() throws Exception {
+  void nodesWithTheSameSecretConnectAndDropReplayedOrUnencryptedDatagrams() throws Exception {
     start(security(false, SECRET), security(false, SECRET));
     awaitLinks();
     awaitDatagrams();
@@ -148,7 +148,7 @@ final class SecretLinksTest {
   }
 
   @Test
-  void anotherSecretIsRefused() throws Exception {
+  void peerWithADifferentSharedSecretIsRefused() throws Exception {
     refused(security(false, SECRET), security(false, NEXT), "its shared_secret is not this node's");
   }
 

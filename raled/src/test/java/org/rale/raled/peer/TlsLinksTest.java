@@ -148,7 +148,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void aLinkIsUnprotectedOnceItsAuthorityIsRemoved() throws Exception {
+  void openLinkCountsAsUnprotectedOnceItsCaIsNoLongerTrusted() throws Exception {
     TestCertificates others = TestCertificates.make(directory.resolve("other"), "n1=127.0.0.1");
     SecurityContext one = new SecurityContext(certificates.security("n1"));
     try (TestNode first = new TestNode(directory, new Identity(CLUSTER, 1, 1), one);
@@ -212,7 +212,7 @@ class TlsLinksTest {
   }
 
   @Test
-  void S_22_bothSidesReportAFounderWithANewAuthority() throws Exception {
+  void S_22_nodeRebootstrappedWithANewCaAndItsFormerPeerBothWarn() throws Exception {
     TestCertificates others = TestCertificates.make(directory.resolve("other"), "n1=127.0.0.1");
     try (TestNode rebuilt =
             new TestNode(

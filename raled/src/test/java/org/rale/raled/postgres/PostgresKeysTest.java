@@ -209,7 +209,7 @@ class PostgresKeysTest {
           4.1.4  | "replication_state":"streaming","tags":{"failover_priority":0}        | true  | 0
           4.1.4  | "replication_state":"streaming","tags":{"nofailover":false}           | true  | 1
           """)
-  void aPatroniStandbyIsJudgedByWhatItsVersionReports(
+  void patroniStandbyHealthAndCandidacyUseTheFieldsOfItsPatroniVersion(
       String version, String fields, boolean well, int candidates) throws Exception {
     patroni("/service/lab/");
     put(
@@ -238,7 +238,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void aStandbyOfAQuorumCouldTakeOverOnlyIfEnoughOfThemStream() throws Exception {
+  void quorumStandbysAreFailoverCandidatesOnlyIfEnoughAreStreaming() throws Exception {
     ralePg("main");
     put("pg/main/sync", "pg1 any1(pg2) term=7");
     assertThat(table.cluster().candidates()).isOne();
@@ -249,7 +249,7 @@ class PostgresKeysTest {
   }
 
   @Test
-  void patronisHistoryHasTheEndsOfTimelines() throws Exception {
+  void patroniHistoryEntryIsReadAsPromotionToTheNextTimeline() throws Exception {
     patroni("/service/lab/");
     put(
         "/service/lab/history",

@@ -91,7 +91,7 @@ class WitnessTest {
   }
 
   @Test
-  void limitsTheRateOfEachCluster() throws Exception {
+  void probeRequestsAreRateLimitedPerPostgresCluster() throws Exception {
     for (int count = 0; count < Witness.MAX_PER_CLUSTER; count++) {
       assertThat(probe("main", "")).isInstanceOf(Response.Probed.class);
     }

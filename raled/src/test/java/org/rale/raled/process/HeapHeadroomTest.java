@@ -52,7 +52,7 @@ class HeapHeadroomTest {
   }
 
   @Test
-  void higherSettingsOfTheUserRemain() {
+  void higherUserConfiguredFreeHeapRatiosAreNotLowered() {
     FreeHeap generous = new FreeHeap("70", "90");
     set(generous);
 

@@ -118,7 +118,7 @@ class ServiceManagerTest {
 
   @Test
   @Timeout(30)
-  void theWatchdogOfAnotherProcessIsLeftAlone() {
+  void watchdogIsNotNotifiedIfWatchdogPidNamesAnotherProcess() {
     String path = dir.resolve("notify").toString();
     try (Receiver receiver = new Receiver(path)) {
       Map<String, String> environment =

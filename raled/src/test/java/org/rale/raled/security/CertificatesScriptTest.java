@@ -14,7 +14,7 @@ class CertificatesScriptTest {
   @TempDir private Path directory;
 
   @Test
-  void renewsTheOthersIfAKeyIsGone() throws Exception {
+  void renewReportsAMissingPrivateKeyButStillRenewsOtherCertificates() throws Exception {
     Path ca = directory.resolve("ca");
     TestCertificates certificates = TestCertificates.make(ca, "n1=127.0.0.1", "n2=127.0.0.1");
     Files.delete(certificates.file("n1.key"));

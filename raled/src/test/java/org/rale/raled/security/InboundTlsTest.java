@@ -27,7 +27,7 @@ class InboundTlsTest {
   }
 
   @Test
-  void nothingIsReadWhileAStepOfTheHandshakeWaits() throws Exception {
+  void socketReadsPauseWhileATlsHandshakeTaskIsQueued() throws Exception {
     Tls tls =
         new SecurityContext(
                 TestCertificates.make(directory.resolve("ca"), "n1=127.0.0.1").security("n1"))

@@ -83,7 +83,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_aReadWhoseReplyFindsNoMemoryIsRepeated() {
+  void S_16_readIsRetriedIfReplyMemoryIsExhausted() {
     session.replyMemory().add(1 << 20);
     channel.freezeTime();
     submit(session, GET, 1);
@@ -98,7 +98,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_16_aPipelinedWatchWhoseReplyFindsNoMemoryIsRepeated() {
+  void S_16_pipelinedWatchIsRetriedIfReplyMemoryIsExhausted() {
     EmbeddedChannel text = new EmbeddedChannel();
     text.freezeTime();
     session.replyMemory().add(1 << 20);
@@ -114,7 +114,7 @@ class ClientSessionTest {
   }
 
   @Test
-  void S_15_aChangeWhoseResultFindsNoMemoryIsNeitherRepeatedNorCalledFailed() {
+  void S_15_writeReportsUnknownOutcomeWithoutRetryIfReplyMemoryIsExhausted() {
     session.replyMemory().add(1 << 20);
     submit(session, new Request.Change(new StoreCommand.Delete(Origin.NONE, Bytes.utf8("a"))), 1);
     answerOldest(LONG);

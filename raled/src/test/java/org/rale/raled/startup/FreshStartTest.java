@@ -242,7 +242,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aConfirmationOfAnotherClusterIsRefused() throws Exception {
+  void forceNewClusterIsRefusedIfConfirmOptionNamesAnotherClusterId() throws Exception {
     aNodeOfThree();
     byte[] before = bytes();
     assertThat(run(null, "--force-new-cluster", "--confirm", "0000000000000001"))
@@ -334,7 +334,7 @@ class FreshStartTest {
   }
 
   @Test
-  void aForcedClusterKeepsTheOldFile() throws Exception {
+  void forceNewClusterKeepsACopyOfTheOldDataFile() throws Exception {
     aNodeOfThree();
     byte[] before = bytes();
     assertThat(run(OLD_ID + "\n", "--force-new-cluster", "--exit-when-done")).isZero();
@@ -374,7 +374,7 @@ class FreshStartTest {
   }
 
   @Test
-  void onlyBackupsAreRestored() throws Exception {
+  void restoreFailsIfTheFileIsMissingOrNotABackup() throws Exception {
     assertThat(run(null, "--restore", dir.resolve("absent") + "")).isEqualTo(ExitCode.FAILED);
     assertThat(err()).contains("could not open file", "No such file or directory");
     assertThat(run(null, "--restore", config.toString())).isEqualTo(ExitCode.BAD_DATA);

@@ -142,13 +142,13 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_12_aRangeRunsAloneSoThatItCanBeRepeated() {
+  void S_12_laterPipelinedReadWaitsForAPendingRangeRead() {
     client.say("KEYS a\nGET a LOCAL\n");
     assertThat(client.node.requests()).singleElement().isInstanceOf(Request.Keys.class);
   }
 
   @Test
-  void piecesOfABackupRunOneByOne() {
+  void pipelinedBackupChunkRequestsRunOneAtATime() {
     client.say("BACKUP 7 0\nBACKUP 7 1\nGET a\n");
     assertThat(client.node.requests()).containsExactly(new Request.BackupPiece(7, 0));
     client.node.pending.get(0).reply().accept(new Response.BackupPart(0, false, 1, Bytes.EMPTY));
@@ -420,7 +420,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void S_16_aLongReplyWithoutMemoryIsReadAgainOnceAnotherClientHasReadItsOwn() {
+  void S_16_largeReadIsRetriedInOrderOnceAStalledClientFreesReplyMemory() {
     TestClient.Server small = new TestClient.Server(2 << 20);
     TestClient stalled = stalledWithLongReplies(small);
     TestClient other = new TestClient(small);
@@ -542,7 +542,7 @@ final class TextConnectionTest {
   }
 
   @Test
-  void longAndShortRepliesKeepTheirBytes() {
+  void shortEmptyAndMultiChunkUtf8RepliesArriveIntact() {
     client.say("GET a\nGET b\nGET c\n");
     String text = "ä".repeat(70_000);
     assertThat(text.getBytes(StandardCharsets.UTF_8).length).isGreaterThan(Pieces.DATA_BYTES);

@@ -140,7 +140,7 @@ class AddRemoveHintsIT {
   }
 
   @Test
-  void aNodeInNoClusterRejoins() throws Exception {
+  void hintOnRemoveAtANodeInNoClusterMakesItJoinWithTheRejoinOption() throws Exception {
     guest.set("cluster_members", guest.founder() + "," + cluster.node(1).founder());
     restartGuest(advice(refused(guest, "REMOVE 1"), "start it with raled (--rejoin)"));
     hasJoined(guest);

@@ -94,7 +94,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void aWitnessIsToldThatItsFileNamesTheWrongCluster() throws Exception {
+  void commandsOnAWitnessReportAWrongClusterSetting() throws Exception {
     settings = settings.replace(cluster, "main");
 
     assertThat(run("pause").err()).contains("main has no servers; for the cluster c");
@@ -210,7 +210,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void reloadOmitsAStandbysComplaintThatThePrimarysReloadResolves() throws Exception {
+  void reloadRetriesAFailedStandbyAfterThePrimaryAndOmitsTheResolvedError() throws Exception {
     put("node/pg1", "state=primary tl=2 lsn=9000 hba=123456");
     RalePg command = start("", "reload", "--all");
     await("request", "reload pg2");
@@ -280,7 +280,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void restartFailsWhenTheAgentEnds() throws Exception {
+  void restartFailsAndClearsItsRequestIfTheTargetAgentDisappears() throws Exception {
     RalePg command = start("", "restart", "--node", "pg2");
     await("request", "restart pg2");
     assertThat(run("reload", "--node", "pg1").err()).contains("another request is under way");
@@ -314,7 +314,7 @@ class AgentCommandsIT {
   }
 
   @Test
-  void adoptForgetsTheWalOfThePreviousDatabase() throws Exception {
+  void adoptRecordsTheNewSystemIdentifierAndResetsStoredWalPositions() throws Exception {
     Path global = Files.createDirectories(home.resolve("data/global"));
     ByteBuffer control = ByteBuffer.allocate(16).order(ByteOrder.nativeOrder()).putLong(-2);
     Files.write(global.resolve("pg_control"), control.array());

@@ -65,7 +65,8 @@ class AgentTlsIT {
     "alone, alone, alone",
     "leaf, leaf, leaf",
   })
-  void acceptsAChainOfAnyShape(String name, String chain, String trusted) throws Exception {
+  void connectsWithCertificateChainsOfAnyOrderDepthAndTrustAnchor(
+      String name, String chain, String trusted) throws Exception {
     TlsFiles files = new TlsFiles(join(trusted), join(chain), home.resolve(name + ".key"));
     try (Daemon node = new Daemon(Files.createTempDirectory(home, "d"), 1).tls(home)) {
       node.set("tls_ca_file", files.authorities().toString())
@@ -81,7 +82,7 @@ class AgentTlsIT {
   }
 
   @Test
-  void saysWhichSettingIsWrong() throws Exception {
+  void tlsAndLoginErrorsNameTheSettingOrFileToFix() throws Exception {
     openssl("x509 -in ca.crt -outform DER -out ca.der");
     openssl("pkcs12 -export -in node1.crt -inkey node1.key -passout pass:secret -out node1.p12");
     Files.writeString(home.resolve("ca.utf16"), Files.readString(home.resolve("ca.crt")), UTF_16);

@@ -127,7 +127,7 @@ class BenchIT {
   }
 
   @Test
-  void anInterruptPrintsWhatWasMeasured() throws Exception {
+  void interruptedBenchmarkPrintsPartialResults() throws Exception {
     Process process =
         start(
             List.of(

@@ -278,7 +278,7 @@ class CommandsIT {
   }
 
   @Test
-  void helpKeepAliveAndInvalidRequestsGetTheirReplies() throws Exception {
+  void helpAndKeepAliveSucceedAndInvalidRequestsGetSpecificErrors() throws Exception {
     assertThat(ask("HELP")).startsWith("OK: GET key [LOCAL] [AT revision], PUT key value, ");
     assertThat(ask("KEEP_ALIVE")).isEqualTo("OK");
     assertThat(ask("{\"command\":\"KEEP_ALIVE\"}")).isEqualTo("{\"status\":\"ok\"}");

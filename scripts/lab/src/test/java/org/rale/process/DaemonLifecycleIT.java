@@ -35,7 +35,7 @@ class DaemonLifecycleIT {
   }
 
   @Test
-  void signalsMakeTheDaemonReportAndReload() throws Exception {
+  void sigusrLogsStatusAndHealthSighupReloadsAndSigintStopsCleanly() throws Exception {
     node.start();
     assertThat(node.pidFile()).hasContent(node.pid() + "\n");
     node.signal("USR1");

@@ -55,7 +55,7 @@ class DbIT {
   }
 
   @Test
-  void checkNamesTheDaemonOnlyWhileItHasTheFileOpen() throws Exception {
+  void checkShowsThePidOfRaledOnlyWhileItHasTheFileOpen() throws Exception {
     String open =
         "open in         raled, process " + node.pid() + ": the contents may still change\n";
     Cli.Ended check = db("check", node.clusterDb());

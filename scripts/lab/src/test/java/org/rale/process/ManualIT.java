@@ -60,7 +60,7 @@ class ManualIT {
   }
 
   @Test
-  void thePagesOfScriptsHaveTheirInstalledNamesAndTheirText() throws IOException {
+  void manPagesOfScriptsUseTheInstalledNamesAndIncludeTheDescription() throws IOException {
     assertThat(page("man8/rale-certificates.8"))
         .contains("\nrale-certificates COMMAND", "\\fBrenew DIR", "ralectrl(1)", "rale-restart(8)");
     assertThat(page("man8/rale-restart.8")).contains(".SH \"DESCRIPTION\"\nRestarts ");

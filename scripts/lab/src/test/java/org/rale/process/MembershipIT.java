@@ -38,7 +38,7 @@ class MembershipIT {
   }
 
   @Test
-  void S_09_theLeaderIsRemovedSaysSoAndComesBackWithAnAdd() throws Exception {
+  void S_09_removedLeaderRefusesWritesAndCanBeAddedAgain() throws Exception {
     cluster.put("kept", "x");
     Daemon old = cluster.leader();
     Daemon other = cluster.follower();
@@ -82,7 +82,7 @@ class MembershipIT {
   }
 
   @Test
-  void S_06_anEmptiedDiskUnderAKnownIdIsRefusedSaysSoAndDoesNotVote() throws Exception {
+  void S_06_memberRestartedWithoutItsDataIsRefusedAndDoesNotVote() throws Exception {
     Daemon forgetful = cluster.follower();
     forgetful.kill9();
     Path kept = Files.move(forgetful.clusterDb(), forgetful.home.resolve("kept"));

@@ -77,7 +77,7 @@ class OtherNodesFileIT {
 
   @Test
   @Tag("release")
-  void aCopyOfItsFileAndItsEditedFileStillReachTheNode() throws Exception {
+  void commandsReachTheNodeWithACopiedOrEditedConfigurationFile() throws Exception {
     Path link = Files.createSymbolicLink(home.resolve("link"), node.data());
     assertThat(run(copyWith("path", link), "PING").err()).isEmpty();
     assertThat(run(copyWith("node_id", "${ONLY_RALED_HAS_THIS}"), "PING").err()).isEmpty();

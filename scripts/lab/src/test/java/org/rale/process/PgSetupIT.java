@@ -105,7 +105,7 @@ class PgSetupIT {
 
   @Test
   @Tag("release")
-  void anAdoptedDatabaseKeepsItsGuaranteeAndItsSecrets() throws Exception {
+  void adoptionKeepsSynchronousReplicationAndImportEncryptsSecretsInTheStore() throws Exception {
     Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
     String create =
         """

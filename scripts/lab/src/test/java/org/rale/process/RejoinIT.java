@@ -75,7 +75,7 @@ class RejoinIT {
 
   @Test
   @Tag("release")
-  void S_06_anEmptiedNodeRejoinsEvenAsFounderOrAfterAStartWithoutTheOption() throws Exception {
+  void S_06_wipedFoundingMemberRejoinsEvenAfterAStartWithoutTheRejoinOption() throws Exception {
     try (Cluster cluster = Cluster.of(home)) {
       String members = cluster.nodes.stream().map(Daemon::founder).collect(Collectors.joining(","));
       for (Daemon node : cluster.nodes) {

@@ -32,7 +32,7 @@ class SmallHeapIT {
   }
 
   @Test
-  void S_16_aSlowReaderIsDisconnectedWhenItsRowsAreOverwritten() throws Exception {
+  void S_16_slowRangeReaderIsDisconnectedWhenNewerWritesNeedTheMemory() throws Exception {
     try (Daemon node = new Daemon(home, 1)) {
       found(node, 128);
       fill(node, 250);

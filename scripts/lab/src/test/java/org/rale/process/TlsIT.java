@@ -138,7 +138,7 @@ class TlsIT {
   }
 
   @Test
-  void theLogSaysWhyAClientOfOpensslGivesUp() throws Exception {
+  void logExplainsHandshakeFailureOfOpensslClientThatDistrustsTheCa() throws Exception {
     Path other = Certificates.ofThreeNodes(home.resolve("other"));
     try (Daemon node = new Daemon(home, 1).tls(ca).start()) {
       Process openssl =
@@ -158,7 +158,7 @@ class TlsIT {
   }
 
   @Test
-  void theMetricsNameTheCertificatesThatWereShown() throws Exception {
+  void metricsListTheCertificatesThatClientsPresented() throws Exception {
     try (Daemon node = new Daemon(home, 1).http().secure(ca).set("require_auth", "false").start()) {
       node.status();
       var metrics =

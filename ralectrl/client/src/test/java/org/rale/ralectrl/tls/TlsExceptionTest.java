@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TlsExceptionTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "(unknown_ca) "})
-  void anAlertIsExplainedInTheWordingOfAnyJavaUpdate(String prefix) {
+  void unknownCaAlertIsExplainedWithOrWithoutTheJdkMessagePrefix(String prefix) {
     assertThat(TlsException.of(new SSLException(prefix + "Received fatal alert: unknown_ca")))
         .hasMessage("the server does not trust the CA of the client certificate");
   }

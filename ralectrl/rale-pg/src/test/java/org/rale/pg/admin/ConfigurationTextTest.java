@@ -58,7 +58,7 @@ class ConfigurationTextTest {
   }
 
   @Test
-  void anEscapeKeepsItsMeaningOrIsRefused() throws Failure {
+  void backslashEscapesAreDecodedButNonAsciiOctalEscapeIsRefused() throws Failure {
     assertThat(parse("a = '%m\\t$1\\''").settings()).containsEntry("a", "%m\t$1'");
     assertThat(parse("a = '\\303'").fault()).isPresent();
   }

@@ -94,7 +94,7 @@ class ArgumentsTest {
   }
 
   @Test
-  void setupParsesItsOptionsLikeSettings() throws Exception {
+  void setupNormalizesHostAndPathOptionsAndRejectsAnInvalidPort() throws Exception {
     assertThat(SetupCommand.options(parse("setup --host=[::1] --adopt /a/")))
         .isEqualTo(Map.of("--host", "::1", "--adopt", "/a"));
     assertThatThrownBy(() -> SetupCommand.options(parse("setup --port 54o2")))

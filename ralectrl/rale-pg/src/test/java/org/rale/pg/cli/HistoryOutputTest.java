@@ -31,7 +31,7 @@ class HistoryOutputTest {
   }
 
   @Test
-  void incidentsAreRowsAmongThePromotions() {
+  void textTableListsIncidentsAndPromotionsInTimeOrder() {
     assertThat(HISTORY.text(ZoneOffset.UTC).replaceAll(" +", " "))
         .isEqualTo(
             """

@@ -23,7 +23,7 @@ final class RestoreTargetTest {
         "2026-07-01T08:00:00,0-04:00",
         "2026-07-01 14:00 europe/berlin"
       })
-  void acceptsTheSpellingsOfPsqlAndDate(String text) throws Failure {
+  void acceptsPostgresAndIso8601TimestampFormats(String text) throws Failure {
     assertThat(RestoreTarget.parse(text, List.of())).isEqualTo(NOON);
   }
 

@@ -37,7 +37,7 @@ class StatusTest {
   }
 
   @Test
-  void keepsTheTableAndTheJsonThatScriptsRead() {
+  void textAndJsonOutputFormatsAreStable() {
     StatusOutput status =
         new StatusOutput(
             "main",
@@ -95,7 +95,7 @@ class StatusTest {
   }
 
   @Test
-  void doesNotClaimThatEachCommitWaitsIfSomeDoNot() {
+  void durabilityExceptionsAreShownInsteadOfClaimingThatEveryCommitIsSynchronous() {
     String sync = "sync=pg1 any1(pg2) term=7";
     StatusOutput status = status(healthy(sync, PRIMARY + " risks=role:batch"));
 
@@ -107,7 +107,7 @@ class StatusTest {
   }
 
   @Test
-  void aStatementInAWarningArrivesIntactButAControlCharacterDoesNot() {
+  void warningPreservesSqlTextButReplacesControlCharacters() {
     String statement = "ALTER SUBSCRIPTION \"Zürich ~#0041\" SET (synchronous_commit = on);";
     ClusterState state = healthy(PRIMARY + " warn0=" + MessageWord.encode(statement + "\n\033"));
 

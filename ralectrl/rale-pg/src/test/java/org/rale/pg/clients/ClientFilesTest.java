@@ -70,7 +70,7 @@ class ClientFilesTest {
 
   /** PostgreSQL has no certificate from RALE here, so that the examples suit any cluster. */
   @Test
-  void examplesAreTheOutputForThreeServers() throws Exception {
+  void exampleFilesMatchTheGeneratedOutputForThreeServers() throws Exception {
     Servers servers =
         servers(
             Map.of("node/pg2", "conn=10.0.0.2:5432 http=8008", "server/pg3", "conn=10.0.0.3:5432"));
@@ -120,7 +120,7 @@ class ClientFilesTest {
   }
 
   @Test
-  void textFromTheStoreNeverBecomesSyntax() throws Exception {
+  void namesAndAddressesThatCouldInjectConfigurationAreSkipped() throws Exception {
     Servers servers =
         servers(
             Map.of(
@@ -149,7 +149,7 @@ class ClientFilesTest {
   }
 
   @Test
-  void httpPortWithoutLoginsIsNotOpened() throws Exception {
+  void prometheusFileAdvisesEnablingAuthenticationBeforeExposingTheHttpPort() throws Exception {
     Scraping scraping =
         Scraping.of(
             List.of(member(1, "a", "http_port=2380", "http_ip=127.0.0.1"), member(2, "b")),

@@ -68,7 +68,7 @@ class SettingsTest {
   }
 
   @Test
-  void acceptedWarningsRefusesCodesOfRealFaults() {
+  void acceptedWarningsSettingRejectsNoPrimaryAndStandbyLagging() {
     assertThatThrownBy(() -> Settings.read(file("accepted_warnings = no_primary")))
         .hasMessageContaining("accepted_warnings");
     assertThatThrownBy(() -> Settings.read(file("accepted_warnings = standby_lagging:pg2")))
@@ -166,7 +166,7 @@ class SettingsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "ISO-8859-1"})
-  void readsTheFileAsEditorsSaveIt(String charset) throws Exception {
+  void settingsFileMayUseCrlfAndUtf8Utf16OrLatin1(String charset) throws Exception {
     String text = (least + "# für später\nport = 6000\n").replace("\n", "\r\n");
     Path file = Files.write(home.resolve("conf"), text.getBytes(charset));
 
@@ -233,7 +233,7 @@ class SettingsTest {
   }
 
   @Test
-  void thePackagedFileServesCommandsButNotTheAgent() throws Exception {
+  void packagedConfigurationIsValidForCommandsButLacksTheNodeNameTheAgentNeeds() throws Exception {
     Path packaged = Path.of("../../conf/package/rale-pg.conf");
 
     ClientSettings settings = ClientSettings.read(packaged);
@@ -252,7 +252,7 @@ class SettingsTest {
   }
 
   @Test
-  void readsTheLoginAsEditorsSaveIt() throws Exception {
+  void loginFileMayUseBomCrlfOrUtf16ButMustBeWellFormedAndPrivate() throws Exception {
     String line = "bob:\"a\tb:\\";
     AccessRequest.Login expected = new AccessRequest.Login("bob", new Secret("\"a\tb:\\"));
 
@@ -309,7 +309,7 @@ class SettingsTest {
   }
 
   @Test
-  void listsOfEarlierReleasesKeepTheirMeaning() throws Exception {
+  void legacyListSyntaxOfListenAddressesAndEndpointsIsStillAccepted() throws Exception {
     Settings settings =
         Settings.read(file("listen_addresses = a, b\nrale = unix:/a,b/s ::1:7401\n"));
 
@@ -329,7 +329,8 @@ class SettingsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"b:74o1", "b:70000", "b:7400:7401", "fd00::1", "unix:socket"})
-  void onlyAnAgentThatInheritsPostgresSkipsAMalformedEndpoint(String item) throws Exception {
+  void malformedEndpointIsSkippedAtStartupOnlyIfPostgresIsAlreadyRunning(String item)
+      throws Exception {
     Path file = file("rale = unix:/a,b/s " + item + " c:1");
 
     StartupSettings startup = StartupSettings.read(file, settings -> true);

@@ -67,7 +67,7 @@ class ChecksTest {
   }
 
   @Test
-  void theBodyHasPatronisMembers() {
+  void responseBodyHasPatroniCompatibleJsonFields() {
     assertThat(ask("quorum", "GET /patroni HTTP/1.1"))
         .endsWith(
             """

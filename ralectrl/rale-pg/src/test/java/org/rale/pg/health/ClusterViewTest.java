@@ -9,7 +9,7 @@ import org.rale.postgres.States;
 
 class ClusterViewTest {
   @Test
-  void membersHavePatronisForm() {
+  void clusterJsonListsMembersInPatroniFormat() {
     ClusterView view =
         new ClusterView(
             States.healthy(States.PRIMARY + " http=8008", "pause=pg1"), List.of(), List.of());

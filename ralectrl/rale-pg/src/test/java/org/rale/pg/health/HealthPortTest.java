@@ -79,7 +79,7 @@ class HealthPortTest {
   }
 
   @Test
-  void aPrimaryFailsWhileItIsFrozenOrItsAgentHangs() throws Exception {
+  void primaryCheckReturns503WhilePostgresIsFrozenOrTheAgentHangs() throws Exception {
     listen();
     assertThat(get("/primary")).isEqualTo("503");
     health.publish(ChecksTest.PRIMARY, null, List.of());

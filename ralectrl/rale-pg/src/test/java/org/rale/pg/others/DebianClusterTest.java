@@ -46,7 +46,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void withdrawalKeepsFilesInUseAndDetectsIgnoredEdits() throws Exception {
+  void unregisteringKeepsFilesThatPostgresUsesAndDetectsEditsToObsoleteOnes() throws Exception {
     withdraw("ssl_key_file = '" + etc + "/server.key'");
 
     assertThat(cluster.isKnown()).isFalse();
@@ -61,7 +61,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void withdrawalKeepsFilesThatTheAgentUses() throws Exception {
+  void unregisteringKeepsFilesThatTheAgentUses() throws Exception {
     Path passfile = Files.createFile(etc.resolve("pgpass"));
     Files.writeString(settings, "passfile = " + passfile);
     withdraw("");
@@ -76,7 +76,7 @@ class DebianClusterTest {
   }
 
   @Test
-  void withdrawalWarnsIfPostgresqlConfIsStillIncluded() throws Exception {
+  void unregisteringWarnsIfDebiansPostgresqlConfIsStillIncluded() throws Exception {
     withdraw("include '" + etc + "/postgresql.conf'");
 
     assertThat(cluster.warning(settings).orElseThrow()).contains("pg_dropcluster 15 main");

@@ -56,7 +56,8 @@ class ManagersTest {
           python3 supervisord -c /s.conf | s.conf | [program:a]~command=postgres~environment=A="1",PGDATA="/db"
           java org.rale.pg.Main --config /b.conf run | b.conf | data_directory = /db
           """)
-  void findsAManagerOnlyForItsOwnData(String command, String file, String text) throws IOException {
+  void detectsAClusterManagerOnlyIfItManagesThisDataDirectory(
+      String command, String file, String text) throws IOException {
     write(file, text);
     assertThat(ours.running()).as("leftovers").isEmpty();
     run(command);
@@ -153,7 +154,7 @@ class ManagersTest {
         "run --config=/other.conf",
         "-c /own.conf RUN -c/other.conf"
       })
-  void findsAnotherAgentInAnySpelling(String arguments) throws IOException {
+  void detectsAnotherAgentWithAnySyntaxOfItsConfigOption(String arguments) throws IOException {
     write("other.conf", "data_directory = /db");
     run("java -cp ralectrl.jar org.rale.pg.Main " + arguments);
 

@@ -21,7 +21,7 @@ final class TransitionsTest {
       Pattern.compile("(?m)^expect \\w+ ([\\w-]+): (\\S+(?: -> \\S+)+)");
 
   @Test
-  void architectureShowsTheDiagram() throws IOException {
+  void stateDiagramInArchitectureDocumentMatchesTheTransitionRules() throws IOException {
     StringBuilder diagram = new StringBuilder("```mermaid\nflowchart TB\n");
     for (String subject : List.of("role", "leader", "follower")) {
       diagram.append("  subgraph %s_states [%s]\n".formatted(subject, subject));
@@ -72,7 +72,7 @@ final class TransitionsTest {
   }
 
   @Test
-  void releaseOfTheLockCannotBeUndone() {
+  void transitionFromReleasingTheLockBackToPrimaryIsIllegal() {
     StateMachine<Leader.Phase> machine =
         new StateMachine<>(new Outbox(new PollSchedule()), new Leader.Releasing("failed"));
     assertThatIllegalStateException().isThrownBy(() -> machine.enter(new Leader.Primary()));

@@ -185,7 +185,7 @@ class ConfigurationKeeperTest {
   }
 
   @Test
-  void version1OfTheStoredFilesIsUsedOnlyForItsOwnDatabase() throws Exception {
+  void savedConfigurationInFormat1IsRestoredOnlyIfTheSystemIdentifierMatches() throws Exception {
     Path file = host.data().file("postgresql.conf");
     String stored =
         """

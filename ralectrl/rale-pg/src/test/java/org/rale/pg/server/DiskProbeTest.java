@@ -29,7 +29,7 @@ class DiskProbeTest {
   }
 
   @Test
-  void walOnAnotherFileSystemIsProbedWithoutATrace() throws Exception {
+  void walOnAnotherFileSystemIsProbedAndNoFileIsLeftBehind() throws Exception {
     Path data = Files.createDirectory(home.resolve("data"));
     Path wal = Files.createTempDirectory(Path.of("/dev/shm"), "rale-wal");
     Path obstacle = wal.resolve("pgsql_tmp.rale-probe");

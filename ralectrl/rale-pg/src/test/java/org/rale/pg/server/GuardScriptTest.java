@@ -330,7 +330,7 @@ class GuardScriptTest {
   }
 
   @Test
-  void feedsTheWatchdogOnlyWhileAResetWouldComeInTime() throws Exception {
+  void feedsTheWatchdogOnlyWhileItsTimeoutWouldExpireBeforeTheDeadline() throws Exception {
     Path watchdog = Files.createFile(root.resolve("watchdog"));
     environment.put("RALE_PG_WATCHDOG", watchdog.toString());
     ttlMs = 60_000;

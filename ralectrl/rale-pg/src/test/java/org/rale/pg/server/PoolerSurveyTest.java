@@ -44,7 +44,7 @@ class PoolerSurveyTest {
   }
 
   @Test
-  void databaseThatLeadsHereThroughAProxyIsNotLeftOut() {
+  void wholePoolerIsPausedIfItsOtherDatabaseReachesThisClusterThroughAProxy() {
     assertThat(toPause(List.of(CONSOLE, APP, PROXIED), "7")).isEmpty();
   }
 }

@@ -64,7 +64,7 @@ class RestoreScriptTest {
   }
 
   @Test
-  void aCommandThatIsKilledWhileTheArchiveIsOffCountsAsAMiss() throws Exception {
+  void restoreCommandKilledWhileRestoreIsDisabledExitsWith1AndIsNotRunAgain() throws Exception {
     write("restore_command", "echo >>calls; : >restore-off; kill -KILL $$");
 
     assertThat(restore(SEGMENT)).isEqualTo(1);

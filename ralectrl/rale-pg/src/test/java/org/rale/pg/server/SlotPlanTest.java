@@ -89,7 +89,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void keepsTheLastCheckpointForThePrimary() {
+  void slotForThePrimaryDoesNotAdvancePastTheLocalRedoPoint() {
     assertThat(plan(STANDBY, idle(100), peer("primary", 2, 5000)))
         .containsExactly(new Advance("a", 4800));
     assertThat(plan(PRIMARY, idle(4500), peer("primary", 2, 5000))).isEmpty();
@@ -113,7 +113,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void automaticLimitReservesAFifthOfTheRoom() {
+  void automaticLimitDropsSlotIfLessThanAFifthOfTheSpaceForWalIsFree() {
     assertThat(planAutomatically(1000, 100)).isEmpty();
     assertThat(planAutomatically(990, 100))
         .hasExactlyElementsOfTypes(Drop.class, SlotPlan.Reclaim.class);
@@ -127,7 +127,7 @@ class SlotPlanTest {
   }
 
   @Test
-  void smallDiskIsSharedEquallyAndReclaimedAtOnce() {
+  void automaticLimitOnSmallDiskDropsSlotOnceItRetainsMoreThanTheFreeSpace() {
     assertThat(planAutomatically(4000, 9000)).isEmpty();
     assertThat(planAutomatically(3990, 9000))
         .hasExactlyElementsOfTypes(Drop.class, SlotPlan.Reclaim.class);

@@ -32,7 +32,7 @@ class CommitGuaranteeTest {
   }
 
   @Test
-  void patronisCountMattersOnlyInItsSynchronousMode() throws Failure {
+  void patroniSynchronousNodeCountIsReportedAsLostOnlyInSynchronousMode() throws Failure {
     assertThat(lossesOf("{synchronous_node_count: 2}")).isEmpty();
     assertThat(lossesOf("{synchronous_mode: quorum, synchronous_node_count: 2}"))
         .singleElement()
@@ -69,7 +69,7 @@ class CommitGuaranteeTest {
   }
 
   @Test
-  void staleSettingsOfPatroniDoNotOverrideFixedNames() throws Failure {
+  void stalePatroniSettingsDoNotOverrideExplicitSynchronousStandbyNames() throws Failure {
     CommitGuarantee saved =
         CommitGuarantee.ofPatroni(Yaml.parse("dynamic", "{synchronous_mode: true}"));
     CommitGuarantee fixed = CommitGuarantee.ofNames("a");

@@ -66,7 +66,7 @@ class PatroniSettingsTest {
   }
 
   @Test
-  void tagsAreTranslatedOrListed() throws Failure {
+  void tagsBecomeSettingsOrAreReportedAsUntranslated() throws Failure {
     PatroniSettings settings =
         of(FILE + "tags: {failover_priority: 0, nosync: true, clonefrom: false}", "{}");
     assertThat(settings.settings()).containsEntry("may_lead", "off");

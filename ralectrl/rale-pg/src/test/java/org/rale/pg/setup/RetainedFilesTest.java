@@ -33,7 +33,8 @@ class RetainedFilesTest implements SetupListener {
   }
 
   @Test
-  void theConfigurationMeansTheSameWithoutRalesDirectories() throws Exception {
+  void referencedFilesAreCopiedSoThatConfigurationSurvivesDeletingRaleDirectories()
+      throws Exception {
     write(
         "data/postgresql.conf", "include_dir '~/rale/conf.d/'\r\nssl_cert_file = '~/own/a.crt'\n");
     write("data/postgresql.auto.conf", "primary_conninfo = 'passfile=~/etc/pgpass'\n");
@@ -70,7 +71,7 @@ class RetainedFilesTest implements SetupListener {
   }
 
   @Test
-  void everyDirectoryThatAPurgeDeletesIsKnown() throws Exception {
+  void everyDirectoryThatAPackagePurgeDeletesIsRecognizedAsBelongingToRale() throws Exception {
     RetainedFiles files = files();
     assertThat(
             Files.readAllLines(Path.of("../../conf/package/deb/postrm")).stream()

@@ -90,7 +90,7 @@ class SetupTest {
         "--bin-directory",
         "--adopt"
       })
-  void anOptionCannotAddASetting(String option) {
+  void optionValueWithNewlineIsAUsageError(String option) {
     assertThatThrownBy(() -> draft(Map.of(option, "/a\non_promote = x")))
         .isInstanceOfSatisfying(Failure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
   }
@@ -123,7 +123,7 @@ class SetupTest {
   }
 
   @Test
-  void onlyOneServerMakesTheDatabase() {
+  void onlyTheFirstServerMayInitializeTheDatabaseAndOnlyIfNoneExists() {
     Founder none = new Founder("", false, false, 0);
     Founder first = new Founder("pg1", true, false, 7);
     ClusterState made = new ClusterState(Map.of("system", new Entry(8, "1")), null);
@@ -138,7 +138,7 @@ class SetupTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void readsAPassfileAsEditorsSaveIt(String encoding) throws Exception {
+  void passfileWithBomCrlfOrUtf16IsNormalizedForLibpq(String encoding) throws Exception {
     byte[] saved =
         "\ufeff# a:b:c:d:e\r\n\\:\\:1:*:*:repl:x\r\n".getBytes(Charset.forName(encoding));
 
@@ -180,7 +180,7 @@ class SetupTest {
   }
 
   @Test
-  void aStoppedClusterDoesNotHideTheServerOnItsPort() throws Exception {
+  void portInUseIsReportedEvenIfAStoppedClusterIsConfiguredForIt() throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String port = Integer.toString(other.getLocalPort());
       Files.writeString(home.resolve("postgresql.conf"), "port = " + port);

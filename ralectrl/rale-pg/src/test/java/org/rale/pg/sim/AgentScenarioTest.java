@@ -26,7 +26,7 @@ final class AgentScenarioTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("names")
-  void holds(String name) {
+  void scenarioPasses(String name) {
     Scenario.run(name);
   }
 

@@ -46,7 +46,7 @@ final class PostgresModelIT {
   }
 
   @Test
-  void commitsWaitAfterTwoCheckpointsUntilTheNamedStandbyOrNoneIsSet() throws Exception {
+  void commitBlocksUntilSynchronousStandbyNamesIsEmptyOrNamesAConnectedStandby() throws Exception {
     primary.set("synchronous_standby_names", "rale_nobody");
     primary.sql("checkpoint; checkpoint");
     for (String name : List.of("standby", "")) {
@@ -62,7 +62,7 @@ final class PostgresModelIT {
   }
 
   @Test
-  void aReaderHoldsUpAPromotionWhichThenReplaysAllThatWasReceived() throws Exception {
+  void conflictingQueryDelaysPromotionWhichThenReplaysAllReceivedWal() throws Exception {
     Process reader = standby.begin("select pg_sleep(600), count(*) from t");
     standby.await("select count(*) = 1 from pg_stat_activity where wait_event = 'PgSleep'");
     primary.sql("truncate t; insert into t values (7)");
@@ -96,7 +96,7 @@ final class PostgresModelIT {
   }
 
   @Test
-  void twoPromotionsTakeTheSameNumberAndRewindSeesNoDifference() throws Exception {
+  void independentPromotionsGetTheSameTimelineIdAndPgRewindMissesTheDivergence() throws Exception {
     primary.stop();
     standby.await(
         "select pg_last_wal_replay_lsn() > '"

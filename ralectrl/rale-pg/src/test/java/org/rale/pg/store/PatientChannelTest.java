@@ -31,7 +31,7 @@ final class PatientChannelTest {
   }
 
   @Test
-  void requestFailsWhenThePatienceHasRunOut() {
+  void requestIsNotRetriedAfterTheRetryTimeout() {
     assertThatThrownBy(() -> failingOnce(ErrorCode.NO_LEADER, Duration.ZERO).ask(REQUEST))
         .isInstanceOf(Failure.class);
   }

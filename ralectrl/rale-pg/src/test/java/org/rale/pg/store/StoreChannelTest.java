@@ -130,7 +130,7 @@ class StoreChannelTest {
   }
 
   @Test
-  void aWrongPortIsNamedEvenIfAnotherEndpointWorks() throws Exception {
+  void endpointWithWrongProtocolIsReportedEvenIfAnotherEndpointWorks() throws Exception {
     try (FakeServer http = FakeServer.tcp(replying("HTTP/1.1 400 Bad Request"));
         FakeServer raled = FakeServer.tcp(replying(LEASE));
         StoreChannel alone = channel(http.address());

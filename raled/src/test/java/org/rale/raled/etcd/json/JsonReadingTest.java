@@ -37,7 +37,8 @@ class JsonReadingTest {
           {"key":null,"limit":1,"new":[{"x":1}]}|limit: 1
           {key:'YQ=='} ignored|key: "a"
           """)
-  void readsProtobufsMapping(String json, String expected) throws Exception {
+  void parsesRequestsAccordingToTheProtobufJsonMapping(String json, String expected)
+      throws Exception {
     assertThat(JsonReading.one(new StringReader(json), RANGE))
         .isEqualTo(TextFormat.parse(expected, RangeRequest.class));
   }

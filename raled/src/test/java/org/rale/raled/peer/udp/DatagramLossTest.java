@@ -45,7 +45,7 @@ final class DatagramLossTest {
   }
 
   @Test
-  void aWideGapLosesAllButTheNewest() {
+  void sequenceGapWiderThanTheWindowCountsAllButTheNewestDatagramAsLost() {
     arrive(1, 1_000);
     arrive(1_000_000, 1_000_000);
     assertThat(losses.permille()).isEqualTo(Math.round(255 * 1000.0 / 256));

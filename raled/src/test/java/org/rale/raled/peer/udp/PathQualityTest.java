@@ -38,7 +38,7 @@ final class PathQualityTest {
   }
 
   @Test
-  void theNewestClockIsEchoedAlsoWhenAnOlderOneComesLast() {
+  void newestTimestampIsEchoedEvenIfDatagramsArriveOutOfOrder() {
     Stamps older = one.stampsToSend();
     pass(100);
     Stamps newer = one.stampsToSend();

@@ -27,7 +27,7 @@ final class HkdfTest {
   }
 
   @Test
-  void aShortInputGivesTheKnownKeys() {
+  void shortInputMatchesRfc5869TestCase1() {
     byte[] key = Hkdf.extract(range(0, 0x0d), repeated(0x0b, 22));
     assertThat(key)
         .isEqualTo(hex("077709362c2e32df0ddc3f0dc47bba6390b6c73bb50f9c3122ec844ad7c2b3e5"));
@@ -39,7 +39,7 @@ final class HkdfTest {
   }
 
   @Test
-  void aLongInputGivesTheKnownKeys() {
+  void longInputMatchesRfc5869TestCase2() {
     byte[] key = Hkdf.extract(range(0x60, 0xb0), range(0, 0x50));
     assertThat(key)
         .isEqualTo(hex("06a6b88c5853361a06104c9ceb35b45cef760014904671014a193f40c15fc244"));
@@ -52,7 +52,7 @@ final class HkdfTest {
   }
 
   @Test
-  void anEmptyPurposeGivesTheKnownKey() {
+  void emptyInfoMatchesRfc5869TestCase3() {
     byte[] key = Hkdf.extract(new byte[32], repeated(0x0b, 22));
     assertThat(Hkdf.expand(key, new byte[0], 42))
         .isEqualTo(

@@ -169,7 +169,7 @@ class RejoinTest {
   }
 
   @Test
-  void aFileWithoutAHeaderIsThrownAwayWhenTheServerIsNamed() throws Exception {
+  void dataFileWithoutHeaderIsDeletedOnlyIfServerOptionIsGiven() throws Exception {
     makeMember();
     Files.write(file(), new byte[0]);
     refused(rejoin(), ExitCode.USAGE, "no member of its cluster is known", "--server");
@@ -206,7 +206,7 @@ class RejoinTest {
   }
 
   @Test
-  void aMemberThatMovedRejoinsTheClusterThatItsFileNames() throws Exception {
+  void memberWithDamagedFileMayRejoinAfterItsAddressChanged() throws Exception {
     long incarnation = make(leaderAsMember(), self(5));
     leader.members.put(
         3, new NodeInfo(3, "n3", "127.0.0.2", 3, 4, "unknown", false, incarnation, false));
@@ -249,7 +249,7 @@ class RejoinTest {
   }
 
   @Test
-  void theOnlyMemberStartsWithItsFileAndKeepsADamagedOne() throws Exception {
+  void soleMemberStartsWithIntactFileAndRefusesToDiscardADamagedOne() throws Exception {
     make(self(5));
     assertThat(rejoin().prepare()).isFalse();
 

@@ -43,7 +43,7 @@ class HistoryTest {
   }
 
   @Test
-  void slowPeriodEndsWithItsLastGap() {
+  void recoveryTimeRunsUntilTheEndOfTheLastLongGapBetweenCommits() {
     List<History.Commit> commits =
         Stream.of(11, 30, 31, 45, 46)
             .map(time -> new History.Commit(time, OLD, time, time))

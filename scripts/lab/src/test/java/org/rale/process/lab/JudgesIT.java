@@ -16,7 +16,7 @@ import org.rale.process.Until;
 @org.junit.jupiter.api.Timeout(900)
 class JudgesIT {
   @Test
-  void killedSessionDroppedStandbyAndLostRowFailTest() {
+  void harnessDetectsKilledSessionDisconnectedStandbyAndLostCommit() {
     try (PgCluster cluster = new PgCluster(ClusterSpec.fromProperties())) {
       cluster.start();
       Server primary = cluster.primary();

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ProductCanaryTest {
   @ParameterizedTest
   @EnumSource
-  void patchStillApplies(ProductCanary canary) throws IOException {
+  void everyBugInjectionPatchStillAppliesToTheSources(ProductCanary canary) throws IOException {
     canary.patchedSources().forEach((file, text) -> assertThat(file).content().isNotEqualTo(text));
   }
 }

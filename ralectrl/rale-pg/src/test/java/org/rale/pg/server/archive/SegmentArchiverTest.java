@@ -154,7 +154,7 @@ final class SegmentArchiverTest {
   }
 
   @Test
-  void firstBacklogHasOnlyWhatWaitsForTheArchiver() throws IOException {
+  void initialBacklogHasOnlyUnarchivedAndResubmittedSegments() throws IOException {
     queue.submit(List.of(name(6)));
     assertThat(archiver.backlog(SEGMENTS, null).lacking()).isEqualTo(from(8).plus(at(6), at(7)));
   }

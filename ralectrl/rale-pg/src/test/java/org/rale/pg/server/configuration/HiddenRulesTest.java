@@ -57,7 +57,7 @@ class HiddenRulesTest {
   }
 
   @Test
-  void aWarningQuotesNoOption() {
+  void warningOmitsAuthenticationOptionsSuchAsPasswords() {
     assertThat(warnings("local all all ldap ldapbindpasswd=hunter2; local a b reject"))
         .singleElement()
         .asString()

@@ -61,7 +61,7 @@ class SecretsTest {
         "host all all all password # with a password",
         "hostssl all all all cert map=staff"
       })
-  void otherLinesStayReadableForRelease04(String line) {
+  void linesWithoutSecretsAreNotEncrypted(String line) {
     assertThat(CIPHER.encrypt(of(line))).isEqualTo(of(line));
   }
 

@@ -74,7 +74,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void storedVersionBelowTheFilesIsClassifiedAsOutdatedOrUnrelated() {
+  void storedVersionLowerThanInPostgresqlConfIsOutdatedOrUnrelatedByItsTimestamp() {
     String file = SharedBlock.withSettings("", version(7, 1000));
     assertThat(SharedBlock.succession(file, version(7, 1000))).isEqualTo(Succession.FOLLOWS);
     assertThat(SharedBlock.succession(file, version(8, 900))).isEqualTo(Succession.FOLLOWS);
@@ -124,7 +124,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void aLocalRejectionStaysWithTheRuleThatItRestricts() {
+  void unsharedRejectRuleStaysAboveTheReplicationRuleThatItRestricts() {
     String reject = "host all,replication all 10.0.0.0/8 reject";
     String file = String.join("\n", "host app all all reject", reject, REPLICATION);
     assertThat(
@@ -134,7 +134,7 @@ class SharedBlockTest {
   }
 
   @Test
-  void anImportTreatsEveryConnectionAsBefore() {
+  void importingRandomHbaRulesChangesNoAuthenticationDecision() {
     Random random = new Random(1);
     for (int round = 0; round < 300; round++) {
       StringBuilder file = new StringBuilder();

@@ -41,7 +41,7 @@ class DataFilesTest {
   }
 
   @Test
-  void noLocationLiesInsideTheDataDirectoryByAnyPath() throws Exception {
+  void tablespaceLocationIsChosenOutsideTheDataDirectoryEvenThroughASymlink() throws Exception {
     Path alias = Files.createSymbolicLink(home.resolve("alias"), home);
     Locations locations = new Locations(host);
 
@@ -156,7 +156,7 @@ class DataFilesTest {
   }
 
   @Test
-  void removingTheOldDataSparesATablespaceOfKeptData() throws Exception {
+  void removingTheOldDataSparesATablespaceThatARetainedDataDirectoryUses() throws Exception {
     tablespace(data, home.resolve("space"));
     Path kept = tablespace(database(home.resolve("data.kept-1")), home.resolve("space"));
 
@@ -167,7 +167,7 @@ class DataFilesTest {
   }
 
   @Test
-  void keptDataStillFindTheirInnerTablespace() throws Exception {
+  void tablespaceInsideARetainedOldDataDirectoryStaysReachable() throws Exception {
     tablespace(data, data.resolve("space"));
 
     swap(true);

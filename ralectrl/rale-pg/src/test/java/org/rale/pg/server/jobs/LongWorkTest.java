@@ -55,7 +55,7 @@ class LongWorkTest {
   }
 
   @Test
-  void progressIsNeitherAMessageNorAnError() throws Exception {
+  void progressLineIsParsedAndLeftOutOfMessagesAndErrorText() throws Exception {
     Runner.Output output = run("echo connected; echo '   2/1024 kB (0%) copied'; exit 3");
     assertThat(progress).containsExactly(new Progress(Progress.Task.REWIND, 2048, 1 << 20));
     assertThat(messages).containsExactly("connected");

@@ -28,7 +28,7 @@ final class ArchiveRehearsalTest {
         "first %p || second %p",
         "$HOME/push %p"
       })
-  void doesNotGuessWhatOnlyTheShellCanKnow(String command) {
+  void findsNoProgramIfTheCommandIsEmptyOrNeedsShellEvaluation(String command) {
     assertThat(programs(command)).isEmpty();
   }
 

@@ -36,7 +36,8 @@ class BackupRecoveryIT {
             + HELD
             + "; sleep 0.2; done'"
       })
-  void recoveryPassesUnusedTimelinesAndInterruptedPromotion(PgCluster cluster) {
+  void archiveRecoveryReachesLatestDataAcrossSkippedTimelinesAndInterruptedPromotion(
+      PgCluster cluster) {
     Server former = cluster.primary();
     former.run("pg_basebackup", "-X", "none", "-c", "fast", "-D", BACKUP).require();
     int first = Integer.parseInt(cluster.store().get("timeline"));

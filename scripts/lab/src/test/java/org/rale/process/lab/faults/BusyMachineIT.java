@@ -12,7 +12,7 @@ import org.rale.process.lab.WithCluster;
 class BusyMachineIT {
   @ClusterTest
   @WithCluster(limitSeconds = 600)
-  void restartedStoreFindsItsQuorumAndAddsUser(PgCluster cluster) {
+  void restartedRaledClusterRegainsQuorumAndAcceptsUserAddUnderCpuLoad(PgCluster cluster) {
     startBusyLoops(cluster);
     cluster.machines().forEach(Machine::stopRaled);
     cluster.recover();

@@ -34,7 +34,7 @@ class ForeignFilesIT {
   }
 
   @ClusterTest
-  void cloneReplacesNeitherParentDirectoryNorForeignCopy(PgCluster cluster) {
+  void cloneOverwritesNeitherParentOfADataDirectoryNorUnknownStagingDirectory(PgCluster cluster) {
     Server standby = cluster.standby();
     whileStopped(standby, "mv data main; mkdir data; mv main data");
     standby.awaitProblem(ProblemCode.INVALID_DATA_DIRECTORY);

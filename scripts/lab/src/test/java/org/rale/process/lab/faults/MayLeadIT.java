@@ -35,7 +35,7 @@ class MayLeadIT {
 
   @ClusterTest
   @WithCluster(servers = 3)
-  void otherStandbyTakesOver(PgCluster cluster) {
+  void failoverSkipsHigherPriorityStandbyWithMayLeadOff(PgCluster cluster) {
     Server barred = barStandby(cluster);
     Server former = cluster.awaitHealthy();
     former.killAgentAndPostgres();

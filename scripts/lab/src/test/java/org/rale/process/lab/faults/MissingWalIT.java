@@ -37,7 +37,7 @@ class MissingWalIT {
   }
 
   @ClusterTest
-  void resetOfSynchronousStandbyNamesRemovesStandbyFromRecord(PgCluster cluster) {
+  void resetOfSynchronousStandbyNamesRemovesStandbyFromStoredSynchronousSet(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     standby.walReceiver().suspend();

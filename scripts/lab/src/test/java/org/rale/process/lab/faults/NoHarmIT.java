@@ -118,7 +118,7 @@ class NoHarmIT {
   }
 
   @ClusterTest
-  void startThatFailsAfterChangeOfSettingsCostsNoClone(PgCluster cluster) {
+  void standbyThatFailsToStartAfterSettingsChangeIsNotClonedAgain(PgCluster cluster) {
     Server standby = cluster.standby();
     cluster
         .primary()

@@ -46,7 +46,7 @@ class PauseToleranceIT {
 
   @ClusterTest
   @WithCluster(servers = 2, mode = "on", failover = "fast")
-  void leaseFollowsRoundTrip(PgCluster cluster) {
+  void leaseLengthensWithNetworkLatencyAndShortensAfterwards(PgCluster cluster) {
     Server primary = cluster.primary();
     cluster.expectDisruption("a retransmission may cost the standby its place");
     Baseline before = cluster.baseline();
@@ -60,7 +60,7 @@ class PauseToleranceIT {
 
   @ClusterTest
   @WithCluster(servers = 2, mode = "on", failover = "fast", olderMachines = "2")
-  void leaseIsExtendedOnlyWhenAllAgentsWaitForIt(PgCluster cluster) {
+  void pauseToleranceExtendsTheLeaseOnlyOnceAllAgentsAreUpgraded(PgCluster cluster) {
     Server newer = cluster.server("m1");
     Server older = cluster.server("m2");
     if (!newer.isPrimary()) {

@@ -37,7 +37,7 @@ class ReadinessIT {
   /** A reload skips an invalid value and applies the rest, so the value is in nobody's way. */
   @ClusterTest
   @WithCluster(mode = "on")
-  void invalidValueIsRevertedOnlyForStartAndTakesNoOtherSettingWithIt(PgCluster cluster) {
+  void invalidValueIsRevertedOnlyAtStartupAndOtherSettingsAreKept(PgCluster cluster) {
     Server primary = cluster.primary();
     primary.configure("work_mem = '64mb'");
     primary.sql("alter system set checkpoint_timeout = '7min'", "select pg_reload_conf()");
@@ -114,7 +114,7 @@ class ReadinessIT {
   }
 
   @ClusterTest
-  void standbyThatCannotStartReturnsToFilesThatWorked(PgCluster cluster) {
+  void standbyThatCannotStartRevertsToLastWorkingConfiguration(PgCluster cluster) {
     Server standby = cluster.standby();
     standby.sql("alter system set shared_preload_libraries = 'misspelled'");
     assertThat(standby.ralePg("reload").requireExit(1)).contains("misspelled");

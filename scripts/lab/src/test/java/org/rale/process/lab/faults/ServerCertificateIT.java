@@ -15,7 +15,7 @@ import org.rale.process.lab.Server;
 /** Clients that verify PostgreSQL by name. */
 class ServerCertificateIT {
   @ClusterTest
-  void machineAndSharedNamesSurviveRotationAndNewCertificate(PgCluster cluster) {
+  void certificateKeepsHostNameAndSharedNamesAfterRotationAndReissue(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     assertThat(login(primary, "db.example.org", ClientFile.CA).output())
@@ -48,7 +48,7 @@ class ServerCertificateIT {
 
   /** These are the steps of docs/APPLICATIONS.md. */
   @ClusterTest
-  void serversPresentCertificatesOfAnotherAuthority(PgCluster cluster) {
+  void replicationAndClientsWorkWithServerCertificatesFromAnExternalCa(PgCluster cluster) {
     String company = Machine.SHARED + "/company";
     Server first = cluster.primary();
     first.run("certificates", "authority", company).require();

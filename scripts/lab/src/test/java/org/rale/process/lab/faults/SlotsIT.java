@@ -13,7 +13,7 @@ import org.rale.process.lab.WithCluster;
 @WithCluster(settings = "wal_keep_size = 32MB", agentSettings = "slot_size = 1GB")
 class SlotsIT {
   @ClusterTest
-  void absentServerIsClonedOnlyBeyondSlotSize(PgCluster cluster) {
+  void returningServerIsClonedOnlyIfItsMissedWalExceededSlotSize(PgCluster cluster) {
     awaitSlotsInUse(cluster);
     Server absent = cluster.primary();
     absent.killAgentAndPostgres();

@@ -68,7 +68,7 @@ class WalArchiveIT {
   }
 
   @ClusterTest
-  void gapOutlastsACloneAndASwitchoverButNotABackup(PgCluster cluster) {
+  void archiveGapIsReportedDespiteCloneAndSwitchoverUntilANewBaseBackup(PgCluster cluster) {
     Server former = cluster.primary();
     Server standby = cluster.standby();
     lose(standby, fallBehind(cluster).subList(0, 1));

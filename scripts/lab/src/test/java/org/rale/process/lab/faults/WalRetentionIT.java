@@ -35,7 +35,7 @@ class WalRetentionIT {
   }
 
   @ClusterTest
-  void slotGivesWayBeforeTheDiskIsFull(PgCluster cluster) {
+  void walRetainedForAbsentStandbyIsRemovedBeforeTheDiskIsFull(PgCluster cluster) {
     Server primary = cluster.primary();
     // With a slot of someone else, PostgreSQL is not told to enforce the limit.
     primary.sql("select pg_create_physical_replication_slot('other')");

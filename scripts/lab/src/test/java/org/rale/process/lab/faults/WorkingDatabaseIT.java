@@ -22,7 +22,7 @@ class WorkingDatabaseIT {
 
   @ClusterTest
   @WithCluster(servers = 2)
-  void commitsAndProtectionNeedNoCheckpointer(PgCluster cluster) {
+  void commitsSynchronousReplicationAndFailoverWorkWhileCheckpointerHangs(PgCluster cluster) {
     Server primary = cluster.primary();
     Server standby = cluster.standby();
     primary.processes("checkpointer").suspend();
@@ -62,7 +62,7 @@ class WorkingDatabaseIT {
 
   @ClusterTest
   @WithCluster(servers = 3)
-  void quickStandbyTakesOverWithWalOfOneThatLagsInReplay(PgCluster cluster) {
+  void fasterStandbyIsPromotedAfterFetchingMissingWalFromOneThatLagsInReplay(PgCluster cluster) {
     Server primary = cluster.primary();
     Server quick = cluster.standbys().get(0);
     Server slow = cluster.standbys().get(1);
