@@ -332,13 +332,6 @@ final class Receivers {
         last != null
             && last.port() > 0
             && (last.port() == member.receiverPort() || connection.wasConfirmed);
-    // A poll also misses a receiver that is logging in or changing timelines, so this wait ends.
-    ReportedPort reported = ports.get(member.name());
-    boolean awaitsReport =
-        reported != null
-            && reported.outdated()
-            && seen.since(connection.unconfirmedSince)
-                < Math.min(seen.policy().ttlMs(), STRANGER_MS);
     // The report may be about a receiver that came directly, and ended before it was seen.
     boolean bypassesProxy =
         !isDirect(connection.firstSeen.client(), member)
@@ -346,10 +339,22 @@ final class Receivers {
     return hasReceiver(member)
         && !bypassesProxy
         && !accountedFor
-        && !awaitsReport
+        && !awaitsReport(seen, connection)
         && !hasOverdueRival(connection)
         && (member.state() != Member.State.REPLICA
             || member.lsn() >= connection.firstSeen.flushed());
+  }
+
+  /**
+   * An outdated report may be the last of a dead agent, so the wait must outlast that agent's
+   * lease. It must also end, because a poll misses a receiver that is logging in or changing
+   * timelines.
+   */
+  private boolean awaitsReport(Observation seen, Connection connection) {
+    ReportedPort reported = ports.get(connection.firstSeen.name());
+    return reported != null
+        && reported.outdated()
+        && seen.since(connection.unconfirmedSince) < seen.policy().ttlMs();
   }
 
   /**

@@ -101,11 +101,14 @@ final class Scenario {
     String zones = "";
     String priorities = "";
     Policy.Mode mode = Policy.Mode.ON;
+    long ttlMs = 10_000;
     for (String word : words.subList(1, words.size())) {
       if (word.equals(Character.toString('a' + servers))) {
         servers++;
       } else if (word.startsWith("mode=")) {
         mode = constant(Policy.Mode.class, word.substring("mode=".length()));
+      } else if (word.startsWith("ttl=")) {
+        ttlMs = millis(word.substring("ttl=".length()));
       } else if (word.startsWith("zones=")) {
         zones = word.substring("zones=".length());
       } else if (word.startsWith("priorities=")) {
@@ -118,6 +121,7 @@ final class Scenario {
         seed,
         servers,
         mode,
+        ttlMs,
         words.contains("archive"),
         words.contains("fast"),
         words.contains("pooler"),
