@@ -111,6 +111,8 @@ final class ForwardingTest {
     node.turn(from(2, new ForwardReply(node.forwards(2).get(0).id(), FORGOTTEN)));
 
     assertThat(node.answer(client)).isEqualTo(FORGOTTEN);
+    node.ticks(2);
+    assertThat(node.forwards(2)).hasSize(1);
   }
 
   @Test
